@@ -110,6 +110,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 }
                 Act::CreateMarker => return self.mark(leader()?, repair).await.map(Some),
                 Act::Upload => Box::pin(self.upload(leader()?, repair)).await?,
+                Act::HandOver => self.hand_over(leader()?).await,
                 Act::Terminate(name) => self.api(kube.signal(name, Signal::Terminate)).await?,
             }
             Ok(None)
@@ -182,6 +183,20 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             marker,
             ..repair.clone()
         })
+    }
+
+    async fn hand_over(&self, leader: &Pod) {
+        let name = &leader.pod.name;
+        if let Err(error) = self.ports().nodes.step_down(leader).await
+            && self
+                .api(self.kube.signal(name, Signal::Terminate))
+                .await
+                .is_err()
+        {
+            self.warn(format!(
+                "{name} did not step down, so writes fail until the others elect a leader: {error}"
+            ));
+        }
     }
 
     fn root(&self) -> Option<TemporaryRoot> {

@@ -66,6 +66,8 @@ pub(crate) enum Act {
     CreateMarker,
     Upload,
     Terminate(PodName),
+    /// Asks the leader to step down. If that is refused, signals its server, which has the same effect.
+    HandOver,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

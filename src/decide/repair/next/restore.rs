@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
-        names::PodName,
+        names::{PodName, PodRef},
         raft::quorum,
         repair::{Goal, Repair, SealKey, Step},
     },
@@ -226,7 +226,10 @@ impl Pass<'_> {
             // Start with a standby from another template, which must not win an election.
             let standbys = old.iter().filter(|it| it.pod != leader.pod);
             let next = standbys.min_by_key(|it| !pins::is_outdated(it, self.view));
-            return Decision::Act(Act::Delete(vec![next.unwrap_or(&leader).pod.clone()]));
+            return match next {
+                Some(next) => Decision::Act(Act::Delete(vec![next.pod.clone()])),
+                None => self.delete_leader(&leader.pod),
+            };
         }
         let is_settled = |name: &PodName| {
             self.view.is_unsealed(name)
@@ -247,6 +250,26 @@ impl Pass<'_> {
             }
             (Some(pod), _) | (None, Some(pod)) => self.wait_for(pod),
             (None, None) => self.no_leader(),
+        }
+    }
+
+    /// The chart stops a server with a signal, on which it hands over. The operator's pod does not.
+    fn delete_leader(self, leader: &PodRef) -> Decision {
+        let delete = Decision::Act(Act::Delete(vec![leader.clone()]));
+        let is_chart = self
+            .view
+            .observed
+            .cluster
+            .known()
+            .is_some_and(|it| it.chart.is_some());
+        match self.memory.since(&Act::HandOver) {
+            _ if is_chart || self.set.replicas == 1 => delete,
+            None => Decision::Act(Act::HandOver),
+            Some(_) => self.after(
+                Grace::Confirmation,
+                format!("{} has not stepped down yet", leader.name),
+                || delete,
+            ),
         }
     }
 
