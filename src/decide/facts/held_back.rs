@@ -41,7 +41,7 @@ pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<PodNam
         step.renews(pod) || *step == Step::SetAside { pod: pod.clone() }
     };
     let is_emptied = |pod: &PodName| {
-        repair.completed().any(|it| empties(it, pod))
+        (repair.completed().any(|it| empties(it, pod)) || repair.ignores_files_of(pod))
             && observed
                 .node(pod)
                 .and_then(|it| it.health.known())

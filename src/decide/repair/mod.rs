@@ -44,7 +44,7 @@ use crate::model::{
     node::{Health, NodeView},
     observation::Observation,
     raft::{Membership, Peer},
-    repair::Claim,
+    repair::{Claim, Volume},
     server_config::Server,
     server_details::ServerDetails,
     workload::{Pod, Workload},
@@ -84,6 +84,8 @@ pub(crate) struct View {
     /// The value of `--node-off`.
     pub(crate) nodes_off: Vec<String>,
     pub(crate) removal: Removal,
+    /// The empty servers that can join with the files that they have. Read only for a new plan.
+    pub(crate) blank: Vec<PodName>,
 }
 
 /// Whether a member repair removes the server from Raft.
@@ -198,6 +200,18 @@ impl View {
             && mentions
                 .iter()
                 .any(|it| it.contains(NAMES_MEMBER) || it.contains("failed to heartbeat"))
+    }
+
+    /// The volume of a server that runs the current template and reports that it has no data.
+    pub(crate) fn empty_volume(&self, name: &PodName) -> Option<Volume> {
+        self.observed.pod(name).filter(|it| {
+            self.condition(name) == Some(ProblemId::Empty) && !pins::is_outdated(it, self)
+        })?;
+        checks::volume(name, self).ok()
+    }
+
+    fn joins_itself(&self, pod: &PodName) -> bool {
+        self.details(pod).is_some_and(|it| it.next.joins_itself)
     }
 
     fn details(&self, pod: &PodName) -> Option<&ServerDetails> {

@@ -265,14 +265,21 @@ impl<'a> Draft<'a> {
         Ok(step)
     }
 
-    /// The steps that start a server empty and join it to the cluster, after its data was set
-    /// aside. The pod is replaced first, which ends its restart backoff.
-    fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
-        [
-            Step::replace(pod),
-            Step::Unblock { pod: pod.clone() },
-            self.join(pod),
-        ]
+    /// The steps that join `pods` to the cluster. A `blocked` pod is replaced first, which ends its
+    /// restart backoff.
+    fn rebuilds(&self, pods: &[PodName], blocked: &[PodName]) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for pod in pods {
+            if blocked.contains(pod) {
+                steps.extend([Step::replace(pod), Step::Unblock { pod: pod.clone() }]);
+            }
+            steps.push(self.join(pod));
+        }
+        // Servers that need no request from baoctl can start together.
+        if !self.set.ordered_ready && pods.iter().all(|it| self.view.joins_itself(it)) {
+            steps.sort_by_key(|it| matches!(it, Step::Join { .. }));
+        }
+        steps
     }
 
     fn join(&self, pod: &PodName) -> Step {
@@ -338,6 +345,10 @@ impl<'a> Draft<'a> {
         // Nothing blocks a server on a new volume, so it must have left Raft before it starts.
         if let renew @ Step::Renew { .. } = self.clears(pod)? {
             return Ok(vec![leave, renew, self.join(pod)]);
+        }
+        // A blank server with `retry_join` could be removed while it joins.
+        if view.blank.contains(pod) && !view.joins_itself(pod) {
+            return Ok(vec![leave, self.join(pod)]);
         }
         // Stop the server before removing it from Raft, so that it can neither become the leader
         // nor join again in the meantime.
@@ -507,7 +518,7 @@ impl<'a> Draft<'a> {
             Step::replace(first),
             Step::Unseal { pod: name() },
         ]);
-        steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
+        steps.extend(self.rebuilds(others, others));
         steps.push(Step::Verify);
         Ok(steps)
     }
@@ -556,6 +567,7 @@ impl<'a> Draft<'a> {
         for pod in &others {
             self.check(checks::rejoins(pod, survivor, self.set, view));
             match self.clears(pod)? {
+                Step::SetAside { pod } if view.blank.contains(&pod) => {}
                 Step::SetAside { pod } => blocked.push(pod),
                 step => renewals.push(step),
             }
@@ -585,13 +597,7 @@ impl<'a> Draft<'a> {
             pod: name.clone(),
             restart: Restart::Undecided,
         });
-        for pod in &others {
-            if blocked.contains(pod) {
-                steps.extend(self.rebuilds(pod));
-            } else {
-                steps.push(self.join(pod));
-            }
-        }
+        steps.extend(self.rebuilds(&others, &blocked));
         steps.push(Step::Verify);
         Ok(steps)
     }

@@ -213,6 +213,7 @@ impl Case {
             own_claims: self.claims.clone(),
             shares: BTreeMap::new(),
             has_tls_mismatch: false,
+            blank: Vec::new(),
             removal: Removal::Required,
             nodes_off: self.request.options.nodes_off.clone(),
         };

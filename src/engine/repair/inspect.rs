@@ -14,7 +14,10 @@ use crate::{
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
-    model::repair::{FileOperation, Repair, Usage, Volume},
+    model::{
+        names::PodName,
+        repair::{FileOperation, Repair, Usage, Volume},
+    },
     ports::{
         BaoNodes, Clock, PortError,
         repair::{Deletion, RepairKube, RepairNodes},
@@ -91,7 +94,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             repair
                 .volumes
                 .iter()
-                .filter(|it| !repair.steps.iter().any(|step| step.renews(&it.pod)))
+                .filter(|it| !repair.ignores_files_of(&it.pod))
         };
         let usages = join_all(volumes().map(|it| self.usage_in_server(it, view))).await;
         for (volume, usage) in volumes().zip(usages) {
@@ -106,6 +109,27 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     .push(format!("the free disk space of claim {}", volume.claim)),
             }
         }
+    }
+
+    pub(super) async fn blank_servers(&self, view: &View) -> Vec<PodName> {
+        let probes = self
+            .settings
+            .request
+            .goal
+            .replaced()
+            .iter()
+            .map(async |pod| {
+                let volume = view.empty_volume(pod)?;
+                let output = self
+                    .api(
+                        self.kube
+                            .run_in_server(&volume, "unused", &FileOperation::ProbeLog),
+                    )
+                    .await
+                    .ok()?;
+                (output == "blank").then_some(volume.pod)
+            });
+        join_all(probes).await.into_iter().flatten().collect()
     }
 
     async fn usage_in_server(&self, volume: &Volume, view: &View) -> Option<Usage> {

@@ -63,13 +63,18 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         self.stored.replace(recorded.repair.clone());
         let stored = recorded.repair.as_ref();
         // After `helm upgrade`, only a server's container has the configuration that it runs.
-        let (view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
+        let (mut view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
+        if stored.is_none() {
+            view.blank = self.blank_servers(&view).await;
+        }
         let mut plan = propose(self.settings.request, stored, id, &view);
         if let (Ok(plan), None) = (&mut plan, stored) {
-            let Repair { volumes, steps, .. } = plan.repair();
-            for volume in volumes
+            let planned = plan.repair().clone();
+            for volume in plan
+                .repair()
+                .volumes
                 .iter_mut()
-                .filter(|it| !steps.iter().any(|step| step.renews(&it.pod)))
+                .filter(|it| !planned.ignores_files_of(&it.pod))
             {
                 let claim = self.api(self.kube.claim(&volume.claim)).await?;
                 volume.claim_uid = claim

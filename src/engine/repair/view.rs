@@ -117,6 +117,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             own_claims: evidence.claims,
             nodes_off: self.settings.request.options.nodes_off.clone(),
             details: self.kube.details(),
+            blank: Vec::new(),
             removal: Box::pin(self.removal(repair, &observed)).await,
             observed,
             foreign,
@@ -213,7 +214,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             }
             return None;
         }
-        matches!(repair?.step()?, Step::Join { .. }).then_some(())?;
+        matches!(repair?.step()?, Step::Join { .. } | Step::Verify).then_some(())?;
         let lines = ports.kube.log_lines(&leader, NAMES_MEMBER).await;
         Some(newest(lines.iter().map(String::as_str), &names)?.members)
     }

@@ -56,6 +56,11 @@ probe-node)
 	report "$(cat /proc/self/attr/current 2>/dev/null | tr -d '\0' || true)"
 	exit
 	;;
+probe-log)
+	[ -f "$path/vault.db" ]
+	grep -q CurrentTerm "$path/raft/raft.db" || [ $? -ne 1 ] || report blank
+	exit
+	;;
 inspect)
 	used=0 id=
 	[ ! -f "$path/vault.db" ] || used=$(du -sk "$path/vault.db" | cut -f1)

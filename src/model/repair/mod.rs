@@ -341,6 +341,11 @@ impl Repair {
             .any(|it| it.changes_files_of() == Some(pod))
     }
 
+    /// Whether this server is replaced without a change to its files: it is blank, or gets a new volume.
+    pub(crate) fn ignores_files_of(&self, pod: &PodName) -> bool {
+        self.goal.replaced().contains(pod) && !self.changes_files_of(pod)
+    }
+
     /// Whether the replaced member stays in the Raft configuration.
     pub(crate) fn keeps_membership(&self) -> bool {
         self.steps

@@ -28,6 +28,8 @@ pub(crate) struct Volume {
 pub(crate) enum FileOperation {
     /// Reports whether the node uses SELinux, without mounting the volume.
     ProbeNode,
+    /// Reports `blank` if Raft has never stored a term. Otherwise, even an empty server cannot join.
+    ProbeLog,
     /// Reports the sizes and the node ID, and changes nothing.
     Inspect,
     /// Moves the files into a subdirectory, and blocks the server from starting.

@@ -73,13 +73,11 @@ impl Pass<'_> {
                 waiting.clone(),
             )
         };
-        let joins_itself = self
-            .view
-            .details(pod)
-            .is_some_and(|it| it.next.joins_itself);
         match self.memory.since_first_act {
             // `retry_join` may not name the leader, so do not rely on it.
-            None if joins_itself => self.after(Grace::RetryJoin, waiting.clone(), send),
+            None if self.view.joins_itself(pod) => {
+                self.after(Grace::RetryJoin, waiting.clone(), send)
+            }
             // The server may have begun to join the temporary cluster, and then rejects any other.
             Some(age) if age > SETTLE && self.repair.was_never_blocked(pod) => {
                 store(self.repair.preceded_by(steps::rejoin(pod)))
@@ -107,8 +105,8 @@ impl Pass<'_> {
     /// election, it would change the cluster's version.
     pub(super) fn correct_image(self) -> Option<Decision> {
         let (repair, view) = (self.repair, self.view);
-        let name = repair.completed().find_map(|step| match step {
-            Step::Unblock { pod } | Step::Renew { pod, .. } => {
+        let name = repair.reached().find_map(|step| match step {
+            Step::Unblock { pod } | Step::Renew { pod, .. } | Step::Join { pod, .. } => {
                 pins::has_other_image(view.observed.pod(pod)?, self.set, view).then_some(pod)
             }
             _ => None,
@@ -145,6 +143,16 @@ impl Pass<'_> {
             }
             _ => return self.wait_for(pod),
         }
+        // The final check waits for the votes, so that autopilot can promote the servers together.
+        if self.is_healthy(pod) && self.repair.remaining().any(|it| *it == Step::Verify) {
+            return Decision::Done;
+        }
+        self.membership(pod, is_voter)
+    }
+
+    /// Waits until a server that has joined is a healthy member with the planned role.
+    pub(super) fn membership(self, pod: &PodName, is_voter: bool) -> Decision {
+        let view = self.view;
         // A leader logs only the changes that it makes, and a member that stayed needs none.
         let is_current = view.other_list.is_none()
             || !self.repair.keeps_membership()

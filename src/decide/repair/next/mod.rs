@@ -427,7 +427,16 @@ impl<'a> Pass<'a> {
             .find(|pod| self.repair.marker.is_some() && !is_restored(pod))
         {
             Some(pod) => Decision::Wait(format!("{pod} does not serve the restored data")),
-            None => Decision::Done,
+            None => self
+                .repair
+                .completed()
+                .find_map(|step| match step {
+                    Step::Join { pod, is_voter } => {
+                        Some(self.membership(pod, *is_voter)).filter(|it| *it != Decision::Done)
+                    }
+                    _ => None,
+                })
+                .unwrap_or(Decision::Done),
         }
     }
 }

@@ -29,6 +29,7 @@ pub(super) fn name(server: &PodName) -> String {
 pub(super) fn arguments(operation: &FileOperation) -> (&'static str, &str) {
     match operation {
         FileOperation::ProbeNode => ("probe-node", ""),
+        FileOperation::ProbeLog => ("probe-log", ""),
         FileOperation::Inspect => ("inspect", ""),
         FileOperation::SetAside => ("set-aside", ""),
         FileOperation::Discard => ("discard", ""),
