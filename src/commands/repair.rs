@@ -1,6 +1,8 @@
 //! `baoctl repair` and `baoctl restore`.
 
-use std::{cell::RefCell, fs::File, io, path::Path};
+use std::{cell::RefCell, fs::File, io, path::Path, pin::pin, time::Duration};
+
+use futures::future::{Either, select};
 
 use super::{
     connect::{
@@ -46,6 +48,8 @@ use crate::{
         prompt::{self, Consent},
     },
 };
+
+const TICK: Duration = Duration::from_millis(250);
 
 type OpenSnapshot = (File, Snapshot);
 type Engine<'a, T, C> = Repairer<'a, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C>;
@@ -119,22 +123,36 @@ pub(super) async fn run(
         return Err(error.repeated());
     }
     session.announce_credentials(screen);
-    let progress = ui::repair::Progress::new(screen);
+    let clock = &session.kubernetes.clock;
+    let progress = ui::repair_progress::Progress::new(screen, clock.wall());
     let process = Process {
         screen,
         nonce: &run_id::nonce(),
         listen: &|| signals::listen(None),
         // Ignore a failed write: a repair continues even if its output is closed.
-        on_event: &|event| drop(progress.show(event)),
+        on_event: &|event| drop(progress.show(event, clock.wall())),
+    };
+    let mut work = Box::pin(execute(input, &session, process));
+    let outcome = loop {
+        if let Either::Left((outcome, _)) = select(&mut work, pin!(clock.sleep(TICK))).await {
+            break outcome;
+        }
+        drop(progress.tick(clock.wall()));
     };
     let Outcome {
         document,
         report,
         shows_plan,
-    } = Box::pin(execute(input, &session, process)).await?;
-    drop(progress);
+    } = match outcome {
+        Err(error) if progress.has_streamed() => Outcome {
+            document: Document::UpgradeResult(Box::new(failed(&error))),
+            report: Report::default(),
+            shows_plan: false,
+        },
+        outcome => outcome?,
+    };
     shown(
-        ui::repair::present(screen, &document, &report, shows_plan),
+        ui::repair::present(&progress, &document, &report, shows_plan),
         document.exit_code(),
     )
 }

@@ -26,6 +26,7 @@ pub mod rehearsal_table;
 #[doc(hidden)]
 mod released;
 pub(crate) mod repair;
+pub(crate) mod repair_progress;
 pub mod report;
 pub(crate) mod run_text;
 #[cfg(test)]

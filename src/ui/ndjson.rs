@@ -45,6 +45,7 @@ pub(super) enum Line {
     Opening(Opening),
     Event(Box<Event>),
     Closing(Closing<'static>),
+    Repair(super::repair_progress::RepairEvent),
 }
 
 /// One line of the NDJSON event stream of a fleet command: the header, an event or the final

@@ -1,23 +1,17 @@
-//! Shows the plan, the progress and the result of a repair.
+//! Shows the plan and the result of a repair.
 
-use std::{
-    cell::RefCell,
-    io::{self, Write},
-};
+use std::io::{self, Write};
 
 use super::{
-    Format, Screen,
-    bar::Transfer,
+    Format,
     document::{Document, SupplementedDocument, UpgradeResult},
     next_steps::Steps,
     outcome,
+    repair_progress::Progress,
     style::{Look, Tone},
     table, wording,
 };
-use crate::model::{
-    record::SnapshotRecord,
-    repair::{Event, Report},
-};
+use crate::model::{record::SnapshotRecord, repair::Report};
 
 /// Writes a table of the servers' states, then the planned steps and the warnings.
 pub(crate) fn plan(
@@ -55,7 +49,7 @@ pub(crate) fn plan(
         .try_for_each(|text| warning(out, look, text))
 }
 
-fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result<()> {
+pub(super) fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result<()> {
     writeln!(
         out,
         "{}",
@@ -63,77 +57,15 @@ fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result<()> {
     )
 }
 
-/// Prints a repair's progress events on stderr.
-pub(crate) struct Progress {
-    screen: Screen,
-    bar: RefCell<Option<Transfer>>,
-    /// The wait reasons already printed for the current step, so that each is printed once.
-    shown: RefCell<Vec<String>>,
-}
-
-impl Progress {
-    pub(crate) fn new(screen: Screen) -> Self {
-        Self {
-            screen,
-            bar: RefCell::default(),
-            shown: RefCell::default(),
-        }
-    }
-
-    pub(crate) fn show(&self, event: &Event) -> io::Result<()> {
-        let (out, look) = (&mut io::stderr(), self.screen.err);
-        if let Event::Transfer { bytes, total } = event {
-            let mut bar = self.bar.borrow_mut();
-            bar.get_or_insert_with(|| Transfer::new(self.screen.is_live(), *total))
-                .reached(*bytes);
-            return Ok(());
-        }
-        self.bar.take();
-        let mut shown = self.shown.borrow_mut();
-        match event {
-            Event::Warning(text) => warning(out, look, text),
-            Event::Step { number, of, step } => {
-                shown.clear();
-                if !self.screen.shows_progress() {
-                    return Ok(());
-                }
-                writeln!(
-                    out,
-                    "{}",
-                    look.line(
-                        &format!("[{number}/{of}] "),
-                        Tone::Normal,
-                        &step.to_string()
-                    )
-                )
-            }
-            // Show a wait that has advice even if progress is off, because it does not end until
-            // the user acts.
-            Event::Waiting { why, advice }
-                if self.screen.shows_progress() || !advice.is_empty() =>
-            {
-                // Compare reasons without their Raft indexes, which change on every poll.
-                let gist = why.split(" index ").next().unwrap_or(why).to_owned();
-                if shown.contains(&gist) {
-                    return Ok(());
-                }
-                shown.push(gist);
-                writeln!(out, "{}", look.line("    waiting: ", Tone::Faint, why))?;
-                Steps::of(advice, []).write(out, look, "    ", "      ")
-            }
-            _ => Ok(()),
-        }
-    }
-}
-
 /// Shows the result of a repair. Set `has_plan` if the plan has not been shown yet, so that
 /// human-readable output includes it.
 pub(crate) fn present(
-    screen: Screen,
+    progress: &Progress,
     document: &Document,
     report: &Report,
     has_plan: bool,
 ) -> io::Result<()> {
+    let screen = progress.end();
     let Document::UpgradeResult(result) = document else {
         return screen.present(document);
     };
@@ -157,7 +89,7 @@ pub(crate) fn present(
     if is_human || (screen.format == Format::Name && result.error.is_some()) {
         return Ok(());
     }
-    screen.present_supplemented(&SupplementedDocument {
+    progress.close(&SupplementedDocument {
         repair: Some(report),
         ..SupplementedDocument::of(document)
     })

@@ -19,6 +19,8 @@ const LONGEST_QUOTE: usize = 200;
 
 enum Line {
     Header,
+    /// Only the result of a repair is replayed.
+    RepairProgress,
     Event(Box<Event>),
     Result(Document),
 }
@@ -60,7 +62,7 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
     for (number, line) in &lines {
         let line = value(line).and_then(|line| parse(&migrated(&line, &lines)));
         match line.map_err(|error| error.at(file, *number))? {
-            Line::Header => {}
+            Line::Header | Line::RepairProgress => {}
             Line::Event(event) => {
                 // A resumed run appends to the same file, so an event after a result makes that
                 // result obsolete.
@@ -120,7 +122,12 @@ fn invalid_json(error: &serde_json::Error) -> LineError {
 }
 
 fn parse(line: &Value) -> Result<Line, LineError> {
-    if line["event"].is_object() && line["seq"].is_number() {
+    if line["event"]["type"]
+        .as_str()
+        .is_some_and(|it| it.starts_with("repair"))
+    {
+        Ok(Line::RepairProgress)
+    } else if line["event"].is_object() && line["seq"].is_number() {
         Ok(Line::Event(Box::deserialize(line)?))
     } else if let Some(result) = line.get("result") {
         check_format(&result["apiVersion"], API_VERSION)?;
