@@ -60,7 +60,13 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
         ))
     } else if lock.is_some_and(|lock| !lock.may_be_taken_over()) {
         Err(Refusal::new("the operator is restoring a snapshot")
-            .hint("Wait for that restore, or delete its OpenBaoRestore"))
+            .run("Wait for that restore. To see its state and UID", Command::kubectl(&name.namespace, "get openbaorestores -o yaml"))
+.hint("If its outcome is unknown, annotate it with openbao.org/restore-acknowledge=UID/Abandon. Operators without that annotation let you delete it"))
+    } else if let Some(origin) = &cluster.ownership_marks.restore_origin {
+        Err(Refusal::new(format!(
+            "{name} was created by a restore ({origin}), so admission denies pausing its operator"
+        ))
+        .hint("Restore a snapshot into a new cluster"))
     } else if let Fact::Unknown(why) = &view.observed.read_replicas {
         Err(Refusal::new(format!(
             "the read replicas are unknown: {why}"
@@ -78,14 +84,33 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
 /// Refuses a cluster with read replicas, because they would keep serving the old data after the
 /// voters' data is replaced.
 pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
-    match view.observed.read_replicas.known().and_then(Option::as_ref) {
-        Some(set) if set.replicas > 0 => Err(Refusal::new(format!(
-            "the read replicas in {} would keep serving the old data",
-            set.name
-        ))
-        .hint("Scale them to 0 first, and give them new volumes when you scale them up again")),
-        _ => Ok(()),
-    }
+    let set = view
+        .observed
+        .read_replicas
+        .known()
+        .and_then(Option::as_ref)
+        .filter(|it| it.replicas > 0);
+    let Some((set, cluster)) = set.zip(view.observed.cluster.known()) else {
+        return Ok(());
+    };
+    let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
+    Err(Refusal::new(format!(
+        "the read replicas in {} would keep serving the old data",
+        set.name
+    ))
+    .run(
+        "The operator cannot remove them without a leader. Pause it",
+        kubectl("patch openbaocluster")
+            .arg(&cluster.reference.name)
+            .merge_patch(&serde_json::json!({ "spec": { "paused": true } })),
+    )
+    .run(
+        "Then stop them",
+        kubectl("scale statefulset")
+            .arg(&set.name)
+            .arg("--replicas=0"),
+    )
+    .hint("After the repair, give them new volumes before you unpause the operator"))
 }
 
 fn server<'a>(pod: &PodName, view: &'a View) -> Result<&'a Server, Refusal> {

@@ -140,7 +140,12 @@ impl<C: Clock + 'static> Kube<C> {
 
 fn text<'a>(map: &'a ConfigMap, key: &str) -> Option<&'a String> {
     let text = map.data.as_ref()?.get(key);
-    text.filter(|it| !it.trim().is_empty())
+    // Newer operators leave only a comment once the cluster is initialized.
+    text.filter(|it| {
+        it.lines()
+            .map(str::trim)
+            .any(|line| !line.is_empty() && !line.starts_with('#'))
+    })
 }
 
 impl<C: Clock + 'static> RepairKube for Kube<C> {

@@ -237,14 +237,20 @@ struct Pass<'a> {
 impl<'a> Pass<'a> {
     fn step(self, step: &Step) -> Decision {
         // A helper on a lost node would not start, and would hold the claim.
-        if let Some(node) = step
-            .changes_files_of()
-            .and_then(|pod| self.view.lost_node(pod))
+        // Nor would a deleted pod there ever stop.
+        let deleted = match step {
+            Step::Replace { pods } => &pods[..],
+            _ => &[],
+        };
+        if let Some(node) = deleted
+            .iter()
+            .chain(step.changes_files_of())
+            .find_map(|pod| self.view.lost_node(pod))
         {
             let cancel = Goal::Cancel
                 .command(self.cluster, "")
                 .arg("--skip-unreachable");
-            return self.halt_if_lasting(Refusal::new(format!("node {node} is not Ready, so baoctl cannot change the volume there")).run("If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume", cancel));
+            return self.halt_if_lasting(Refusal::new(format!("node {node} is not Ready, so baoctl cannot change the server there")).run("If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume", cancel));
         }
         match step {
             Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),
