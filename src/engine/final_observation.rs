@@ -1,4 +1,4 @@
-//! Observes the state of the cluster after a run has ended.
+//! Observes and assesses the cluster after a run has ended.
 
 use std::time::Duration;
 
@@ -11,8 +11,15 @@ use super::{
     stop::unless,
 };
 use crate::{
-    decide::{facts::versions::is_one_way, safety::cluster_health::last_known_health},
-    model::{cluster_health::ClusterHealth, halt::HaltReason, observation::Observation},
+    decide::{
+        assessment::assess, facts::versions::is_one_way, safety::cluster_health::last_known_health,
+    },
+    model::{
+        assessment::{Assessment, Evidence},
+        cluster_health::ClusterHealth,
+        halt::HaltReason,
+        observation::Observation,
+    },
     ports::{BaoNodes, Clock, Freshness, within_or},
 };
 
@@ -31,33 +38,22 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         end: &End,
         run_state: &mut RunState,
-    ) -> (ClusterHealth, Observation) {
+    ) -> (Assessment, Observation) {
         let clock = self.ports.clock;
         let began = clock.monotonic();
         loop {
             let last = self.last_observation(end, run_state).await;
-            let mut health = last_known_health(
-                &last,
-                run_state.history.members.as_ref(),
-                run_state.last_seen.as_ref(),
-            );
-            for pod in last.workloads().flat_map(|set| &set.pods) {
-                let leads = health.leader.as_ref() == Some(&pod.pod.name);
-                if run_state.history.could_not_lead.contains(&pod.pod.uid) && !leads {
-                    let away = health.away.entry(pod.pod.name.clone());
-                    away.or_insert_with(|| "cannot become leader".to_owned());
-                }
-            }
+            let assessment = final_assessment(&last, run_state);
             let waited = clock.monotonic().saturating_sub(began);
-            if !may_be_electing(end, &health) || waited > ELECTION {
-                return (health, last);
+            if !may_be_electing(end, &assessment.health) || waited > ELECTION {
+                return (assessment, last);
             }
             // A stop request ends the wait.
             if unless(clock.sleep(PAUSE), self.stop.asked())
                 .await
                 .is_none()
             {
-                return (health, last);
+                return (assessment, last);
             }
         }
     }
@@ -83,17 +79,38 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 }
 
 /// The last known health, for a run that exits without waiting for a final observation.
-pub(super) fn not_looked<C: Clock>(
-    clock: &C,
-    run_state: &RunState,
-) -> (ClusterHealth, Observation) {
+pub(super) fn not_looked<C: Clock>(clock: &C, run_state: &RunState) -> (Assessment, Observation) {
     let last = blind(
         clock,
         "baoctl exited without a final observation".to_owned(),
     );
-    let members = run_state.history.members.as_ref();
-    let health = last_known_health(&last, members, run_state.last_seen.as_ref());
-    (health, last)
+    (final_assessment(&last, run_state), last)
+}
+
+/// Assesses the last observation with what the run already knows, so that no request delays the exit.
+fn final_assessment(last: &Observation, run_state: &RunState) -> Assessment {
+    let gathered = run_state.halted_on.as_ref().map(|it| it.gathered.clone());
+    let evidence = Evidence {
+        last_members: run_state.history.members.clone(),
+        ..gathered.unwrap_or_default()
+    };
+    let mut assessment = assess(last, &evidence);
+    let health = &mut assessment.health;
+    if health.unseen.is_some() {
+        *health = last_known_health(
+            last,
+            evidence.last_members.as_ref(),
+            run_state.last_seen.as_ref(),
+        );
+    }
+    for pod in last.workloads().flat_map(|set| &set.pods) {
+        let leads = health.leader.as_ref() == Some(&pod.pod.name);
+        if run_state.history.could_not_lead.contains(&pod.pod.uid) && !leads {
+            let away = health.away.entry(pod.pod.name.clone());
+            away.or_insert_with(|| "cannot become leader".to_owned());
+        }
+    }
+    assessment
 }
 
 /// Whether the run halted for a reason other than `NoLeader`, and the cluster now has a quorum but
@@ -101,4 +118,40 @@ pub(super) fn not_looked<C: Clock>(
 fn may_be_electing(end: &End, health: &ClusterHealth) -> bool {
     let waits = matches!(end, End::Halted(halt) if halt.reason != HaltReason::NoLeader);
     waits && health.unseen.is_none() && health.leader.is_none() && health.serving >= health.quorum
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::Example,
+        model::{fact::Fact, names::PodName},
+    };
+
+    #[test]
+    fn a_second_cluster_is_a_risk_although_the_first_has_a_quorum() {
+        let mut last = Example::three("2.6.2").observed;
+        assert!(!final_assessment(&last, &RunState::default()).is_at_risk());
+        let node = last
+            .nodes
+            .get_mut(&PodName::of("prod", 2))
+            .expect("a server");
+        if let (Fact::Known(health), Fact::Known(raft)) = (&mut node.health, &mut node.leader) {
+            health.cluster_id = Some("new".to_owned());
+            raft.applied_index = Some(1);
+        }
+        let assessment = final_assessment(&last, &RunState::default());
+        assert!(assessment.is_at_risk() && !assessment.health.at_risk());
+    }
+
+    #[test]
+    fn the_last_known_members_determine_the_quorum() {
+        let mut last = Example::three("2.6.2").observed;
+        let mut members = last.membership.known().expect("a list").clone();
+        members.peers[2].voter = false;
+        last.membership = Fact::Unknown("no leader".to_owned());
+        let mut run_state = RunState::default();
+        run_state.history.members = Some(members);
+        assert_eq!(final_assessment(&last, &run_state).health.voters, 2);
+    }
 }

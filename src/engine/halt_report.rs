@@ -12,7 +12,7 @@ use crate::{
         safety::cluster_health::is_seen,
     },
     model::{
-        assessment::{Problem, ProblemId},
+        assessment::{Evidence, Problem, ProblemId},
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,
         names::PodName,
@@ -42,6 +42,8 @@ pub(super) struct HaltedOn {
     /// The diagnosed cluster problem that explains the halt, if there is one.
     problem: Option<Problem>,
     pub(super) cause: Option<HaltCause>,
+    /// What was gathered to explain the halt. The final assessment reuses it.
+    pub(super) gathered: Evidence,
 }
 
 impl HaltedOn {
@@ -52,6 +54,7 @@ impl HaltedOn {
             image_in_question: true,
             problem: None,
             cause,
+            gathered: Evidence::default(),
         }
     }
 }
@@ -69,9 +72,10 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         return (halt, HaltedOn::new(observed, cause));
     }
     let kube = ports.kube;
+    let mut gathered = Evidence::default();
     if advice::may_be_explained(halt.reason) {
-        let evidence = Box::pin(gather_evidence(ports, observed)).await;
-        let assessment = assess(observed, &evidence);
+        gathered = Box::pin(gather_evidence(ports, observed)).await;
+        let assessment = assess(observed, &gathered);
         if let Some(stall) = assessment
             .problems
             .iter()
@@ -86,6 +90,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             halt.evidence.extend(cause.evidence.iter().cloned());
             let halted_on = HaltedOn {
                 problem: Some(cause),
+                gathered,
                 ..HaltedOn::new(observed, None)
             };
             return (halt, halted_on);
@@ -151,6 +156,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         image_in_question,
         problem: None,
         cause: origin,
+        gathered,
     };
     (halt, halted_on)
 }

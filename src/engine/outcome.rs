@@ -5,8 +5,8 @@ use std::time::Duration;
 use crate::{
     event::PodTimings,
     model::{
-        cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt, names::PodName,
-        record::RunRecord,
+        cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt, halt_cause::HaltCause,
+        names::PodName, record::RunRecord,
     },
 };
 
@@ -33,6 +33,14 @@ pub struct Outcome {
     pub warnings: Vec<String>,
 }
 
+/// The results of a run that the public [`Outcome`] has no field for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OutcomeSupplement {
+    pub(crate) cause: Option<HaltCause>,
+    /// The exit code, according to the final assessment of the cluster.
+    pub(crate) exit_code: ExitCode,
+}
+
 /// The ways in which a run can end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
@@ -50,6 +58,17 @@ pub enum End {
 }
 
 impl End {
+    pub(super) const fn exit_code(&self, is_at_risk: bool) -> ExitCode {
+        match self {
+            Self::Finished => ExitCode::Ok,
+            Self::Stopped { why, .. } => why.exit_code(),
+            Self::Halted(halt) => match halt.reason.exit_code() {
+                ExitCode::Halted if is_at_risk => ExitCode::HaltedAtRisk,
+                code => code,
+            },
+        }
+    }
+
     /// The timeout for releasing the Lease and for each final observation. It is short if the run
     /// did not stop at a safe point, or if `quickly` is set.
     pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
@@ -65,16 +84,10 @@ impl End {
 }
 
 impl Outcome {
-    /// The process's exit code.
+    /// The exit code according to [`Self::health`]. The `baoctl` command also reports a halted
+    /// cluster as at risk if it has another critical problem, such as differing cluster IDs.
     #[must_use]
     pub fn exit_code(&self) -> ExitCode {
-        match &self.end {
-            End::Finished => ExitCode::Ok,
-            End::Stopped { why, .. } => why.exit_code(),
-            End::Halted(halt) => match halt.reason.exit_code() {
-                ExitCode::Halted if self.health.at_risk() => ExitCode::HaltedAtRisk,
-                code => code,
-            },
-        }
+        self.end.exit_code(self.health.at_risk())
     }
 }

@@ -12,7 +12,7 @@ use super::{
     final_observation::not_looked,
     halt_report::advise,
     lease::Ownership,
-    outcome::{End, Outcome},
+    outcome::{End, Outcome, OutcomeSupplement},
     run_state::RunState,
     stop::{Stop, unless},
     verification::Verifier,
@@ -23,7 +23,6 @@ use crate::{
     model::{
         dead_servers::Cleanup,
         fact::Fact,
-        halt_cause::HaltCause,
         intent::{DriverChange, StepDownVia},
         pause::PauseRequest,
         record::RunRecord,
@@ -78,7 +77,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
-    ) -> (Outcome, Option<HaltCause>) {
+    ) -> (Outcome, OutcomeSupplement) {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit(EventKind::RunStarted {
@@ -140,7 +139,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         };
         let final_observation = Box::pin(self.final_observation(&end, &mut run_state));
-        let (health, last) = match unless(final_observation, stop.other_than(asked)).await {
+        let (assessment, last) = match unless(final_observation, stop.other_than(asked)).await {
             Some(seen) => seen,
             None => not_looked(clock, &run_state),
         };
@@ -150,9 +149,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
             advise(halt, on, last, &run, self.start_timeout);
         }
+        let exit_code = end.exit_code(assessment.is_at_risk());
         let outcome = Outcome {
             end,
-            health,
+            health: assessment.health,
             begun: self.resumed || run_state.wrote,
             leader_moves: run_state.history.leader_moves,
             seconds: clock.monotonic().saturating_sub(began).as_secs(),
@@ -178,7 +178,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             End::Stopped { .. } => {}
         }
-        (outcome, cause)
+        (outcome, OutcomeSupplement { cause, exit_code })
     }
 
     async fn passes(

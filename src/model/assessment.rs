@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::{
     backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, names::PodName,
-    next_step::NextStep, repair::Claim, version::Version,
+    next_step::NextStep, raft::Membership, repair::Claim, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -216,6 +216,12 @@ problems! {
     StaleAddress "stale-address" Error false,
         "Raft lists a pod IP that the pod no longer has.",
         "Use DNS names as cluster addresses, then [replace the member](#replace-a-member).";
+    LoopbackAddress "loopback-address" Error false,
+        "Raft lists a server at a loopback address, which no other server can reach.",
+        "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
+    DataDiffers "data-differs" Error false,
+        "A server's data differs from the leader's, for example after a failed restore.",
+        "[Replace the member](#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod.";
@@ -286,6 +292,9 @@ pub(crate) struct Evidence {
     pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
+    /// The last Raft configuration that a run read. It determines the quorum if no leader reports
+    /// the current one.
+    pub(crate) last_members: Option<Membership>,
     pub(crate) namespaces: NamespaceSeals,
     /// The type of an external seal. It is read only if the elected leader does not respond.
     pub(crate) external_seal: Option<String>,

@@ -11,9 +11,7 @@ use crate::{
     commands::{connect::lease_holder::Silence, output::carried_flags::CarriedFlags, shown},
     engine::Stop,
     error::Error,
-    model::{
-        assessment::Assessment, cluster_health::ClusterHealth, exit_code::ExitCode, fact::Fact,
-    },
+    model::{assessment::Assessment, exit_code::ExitCode, fact::Fact},
     ports::Clock,
     ui::{
         Screen,
@@ -69,7 +67,7 @@ where
         }
         let silent = silence.is_certain(last.silent_driver.as_ref(), clock.monotonic());
         let idle = silent && report.holder == Fact::Known(None);
-        if let Some(code) = ended(&last, idle).filter(|_| arguments.wait) {
+        if let Some(code) = ended(&last, idle, assessment.is_at_risk()).filter(|_| arguments.wait) {
             break code;
         }
         let document = told(&last);
@@ -91,7 +89,7 @@ where
 
 /// Returns the exit code for `--wait`, or `None` to keep waiting. Also returns `None` if the
 /// cluster could not be read. `idle` means that no baoctl process can still be running.
-fn ended(status: &UpgradeStatus, idle: bool) -> Option<ExitCode> {
+fn ended(status: &UpgradeStatus, idle: bool, is_at_risk: bool) -> Option<ExitCode> {
     status.cluster.as_ref()?;
     let ours = status.run.is_some() || status.run_unreadable.is_some();
     if !ours && status.operator_upgrade.is_none() {
@@ -110,7 +108,7 @@ fn ended(status: &UpgradeStatus, idle: bool) -> Option<ExitCode> {
     let at_gate = run
         .and_then(|run| run.blue_green.as_ref())
         .is_some_and(|colours| colours.may_have_arrived(phase));
-    if status.health.as_ref().is_some_and(ClusterHealth::at_risk) {
+    if is_at_risk {
         Some(ExitCode::HaltedAtRisk)
     } else if status.pause_requested.is_some() || at_gate || !ours {
         Some(ExitCode::Paused)
@@ -129,26 +127,31 @@ mod tests {
     fn a_wait_ends_when_nothing_is_unfinished_or_nobody_finishes_it() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
         let (nobody, jane) = (true, false);
-        assert_eq!(ended(&status, nobody), None, "nothing was seen");
+        assert_eq!(ended(&status, nobody, false), None, "nothing was seen");
         status.cluster = Some(ClusterRef {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
         });
-        assert_eq!(ended(&status, nobody), Some(ExitCode::Ok));
+        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Ok));
         status.operator_upgrade = Some("2.7.2".to_owned());
-        assert_eq!(ended(&status, nobody), None, "the operator is at work");
+        assert_eq!(
+            ended(&status, nobody, false),
+            None,
+            "the operator is at work"
+        );
         status.paused = Some(true);
-        assert_eq!(ended(&status, nobody), Some(ExitCode::Paused));
+        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Paused));
         status.operator_upgrade = None;
         status.run_unreadable = Some("no JSON".to_owned());
-        assert_eq!(ended(&status, jane), None);
-        assert_eq!(ended(&status, nobody), Some(ExitCode::Halted));
+        assert_eq!(ended(&status, jane, false), None);
+        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Halted));
+        assert_eq!(ended(&status, nobody, true), Some(ExitCode::HaltedAtRisk));
         status.pause_requested = Some(PauseRequest {
             by: "jane".to_owned(),
             at: "2026-11-28T12:00:00Z".parse().expect("a time"),
             reason: None,
             paused_before: None,
         });
-        assert_eq!(ended(&status, nobody), Some(ExitCode::Paused));
+        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Paused));
     }
 }

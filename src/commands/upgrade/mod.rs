@@ -211,8 +211,8 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         step_down_timeout,
         supplement,
     );
-    let (outcome, cause) = show.during(Box::pin(run)).await;
-    if let Some(cause) = cause {
+    let (outcome, supplement) = show.during(Box::pin(run)).await;
+    if let Some(cause) = supplement.cause {
         show.cause.get_or_init(|| cause);
     }
     if outcome.end == End::Finished && session.nodes.may_have_namespaces() {
@@ -224,7 +224,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             .warnings
             .extend(sealed.map(|problem| problem.message));
     }
-    ended(show, session, outcome)
+    ended(show, session, outcome, supplement.exit_code)
 }
 
 /// Presents how a run ended.
@@ -232,8 +232,8 @@ fn ended<T: Transport, C: Clock + 'static>(
     mut show: Show,
     session: &Session<T, C>,
     outcome: Outcome,
+    code: ExitCode,
 ) -> Result<Document, Error> {
-    let code = outcome.exit_code();
     let cluster = session.kubernetes.kube.reference();
     if let End::Stopped { why, safe } = outcome.end {
         if outcome.begun {

@@ -42,7 +42,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         observed: own,
         evidence,
     };
-    let mut health = cluster_health(own, None);
+    let mut health = cluster_health(own, evidence.last_members.as_ref());
     let (mut servers, mut problems) = (Vec::new(), Vec::new());
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);

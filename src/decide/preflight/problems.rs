@@ -27,8 +27,10 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::AuditFailing => check_id::BAO_STANDBY_FORWARDS,
         ProblemId::CannotLead => check_id::BAO_STANDBY_READS,
         ProblemId::Removed | ProblemId::NonVoter => check_id::RAFT_VOTERS_ARE_PODS,
-        ProblemId::StaleAddress => check_id::RAFT_ADDRESSES,
-        ProblemId::VolumeFull | ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
+        ProblemId::StaleAddress | ProblemId::LoopbackAddress => check_id::RAFT_ADDRESSES,
+        ProblemId::VolumeFull | ProblemId::DataDiffers | ProblemId::NotReplicating => {
+            check_id::RAFT_IN_SYNC
+        }
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
         // The existing findings already describe these problems, so there is nothing to add.
         ProblemId::Unavailable | ProblemId::TemplateCannotStart | ProblemId::NamespaceSealed => {
