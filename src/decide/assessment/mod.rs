@@ -76,7 +76,11 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
     if storage_type::other_than_raft(own).is_none() {
-        problems.extend(no_leader(&health).into_iter().chain(strangers(own)));
+        problems.extend(
+            no_leader(&health)
+                .into_iter()
+                .chain(repair::loopback(own).or_else(|| strangers(own))),
+        );
     }
     problems.extend(sealed_namespaces(&evidence.namespaces.found));
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);

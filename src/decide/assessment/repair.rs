@@ -3,7 +3,7 @@
 use crate::{
     decide::facts::{held_back, members, unreached},
     model::{
-        assessment::{Assessment, ProblemId, Role, Server},
+        assessment::{Assessment, Problem, ProblemId, Role, Server},
         command::Command,
         names::PodName,
         next_step::NextStep,
@@ -109,6 +109,22 @@ pub(super) fn add_steps(
             }
         }
     }
+}
+
+pub(super) fn loopback(observed: &Observation) -> Option<Problem> {
+    let (survivor, address) = members::sole_loopback(observed)?;
+    let message = format!("Raft lists {survivor} at {address}, where no other server can reach it");
+    let command = Goal::Quorum {
+        survivor,
+        lost: Vec::new(),
+    }
+    .command(&observed.cluster.known()?.reference, "");
+    Some(
+        Problem::new(ProblemId::LoopbackAddress, message).steps([NextStep::run(
+            "To store its configured cluster address, which restarts the server",
+            command,
+        )]),
+    )
 }
 
 /// Whether a pod with a claim waits for one that cannot become Ready without a repair.

@@ -108,3 +108,19 @@ pub(crate) fn removal(id: &str) -> Command {
 pub(crate) fn is_generated_id(id: &str) -> bool {
     id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
 }
+
+/// Whether a Raft address, with its port, can be reached only from the server itself.
+pub(crate) fn is_loopback(address: &str) -> bool {
+    ["127.", "localhost:", "[::1]"]
+        .iter()
+        .any(|it| address.starts_with(it))
+}
+
+/// The only server and its address, if Raft lists it at a loopback address.
+pub(crate) fn sole_loopback(observed: &Observation) -> Option<(PodName, &str)> {
+    let set = observed.voters.known().filter(|it| it.replicas == 1)?;
+    match &observed.membership.known()?.peers[..] {
+        [peer] if is_loopback(&peer.address) => Some((PodName::of(&set.name, 0), &peer.address)),
+        _ => None,
+    }
+}

@@ -231,6 +231,9 @@ pub(crate) fn after_success(
     let message = match &repair.goal {
         Goal::Member { pod } => format!("{pod} has rejoined {cluster} with the leader's data"),
         Goal::Restore { .. } => format!("every server of {cluster} serves the snapshot"),
+        Goal::Quorum { survivor, lost } if lost.is_empty() => {
+            format!("{survivor} leads {cluster} with a new Raft configuration")
+        }
         Goal::Quorum { survivor, .. } => {
             format!("{cluster} has a quorum again, with the data of {survivor}")
         }

@@ -22,6 +22,7 @@ use crate::{
         observation::Observation,
         raft::{Membership, quorum},
         repair::{Goal, Method, Repair, Request, Restart, SealKey, Step, Volume},
+        server_config::ServerConfig,
         workload::{Pod, UpdateStrategy, Workload},
     },
 };
@@ -158,7 +159,7 @@ pub(crate) fn propose(
         pins: Some(pins::current(&request.id, set, view)),
         temporary_shares: None,
         survivor_index: match &request.goal {
-            Goal::Quorum { survivor, .. } => view.last_index(survivor),
+            Goal::Quorum { survivor, lost } if !lost.is_empty() => view.last_index(survivor),
             _ => None,
         },
         volumes: draft.volumes,
@@ -556,6 +557,12 @@ impl<'a> Draft<'a> {
             );
             return Err(Refusal::usage(why));
         }
+        if let Some(leader) = view
+            .leader()
+            .filter(|_| members::sole_loopback(&view.observed).is_some())
+        {
+            return self.readdress(leader);
+        }
         let survivor = self.survivor(name)?;
         self.check(checks::no_read_replicas(view));
         self.check(new_volume::check_nodes_off(&self.request.goal, view));
@@ -598,6 +605,34 @@ impl<'a> Draft<'a> {
             restart: Restart::Undecided,
         });
         steps.extend(self.rebuilds(&others, &blocked));
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+
+    /// Changes the address of the only server, for which Raft has no other way than a recovery.
+    fn readdress(&mut self, leader: &Pod) -> Result<Vec<Step>, Refusal> {
+        let (view, pod) = (self.view, &leader.pod.name);
+        self.volumes.push(checks::volume(pod, view)?);
+        self.check(checks::keeps_seal(pod, view));
+        self.check(checks::keeps_address(pod, view));
+        let server = view.server(pod);
+        let address = server.and_then(|it| configured_address(&it.next)).filter(|it| !members::is_loopback(it)).ok_or_else(|| {
+Refusal::new(format!("{pod} has no cluster address that other servers can reach")).run("Set cluster_addr to the pod's DNS name. In the Helm chart, remove server.ha.clusterAddr. Then run", self.request.command(&self.cluster.reference)) })?;
+        let mut steps = vec![
+            Step::TrySave { pod: pod.clone() },
+            Step::Recover {
+                pod: pod.clone(),
+                address: address.to_owned(),
+            },
+            Step::Lead {
+                pod: pod.clone(),
+                restart: Restart::Undecided,
+            },
+        ];
+        if server.and_then(|it| configured_address(it.running.as_ref()?)) != Some(address) {
+            self.check(checks::keeps_image(pod, leader, self.set));
+            steps.push(Step::replace(pod));
+        }
         steps.push(Step::Verify);
         Ok(steps)
     }
@@ -656,20 +691,23 @@ impl<'a> Draft<'a> {
     }
 }
 
+fn configured_address(config: &ServerConfig) -> Option<&str> {
+    let url = config.cluster_address.as_deref()?;
+    let address = url
+        .split_once("://")
+        .map_or(url, |(_, rest)| rest)
+        .trim_end_matches('/');
+    Some(address).filter(|it| it.contains(':') && !it.contains(['$', '{']))
+}
+
 /// The Raft address that a server advertises now. Prefers the configuration, because the member
 /// list can hold an outdated address.
 fn raft_address(pod: &Pod, view: &View) -> Option<String> {
     let config = view
         .server(&pod.pod.name)
         .and_then(|it| it.running.as_ref());
-    let configured = config.and_then(|it| it.cluster_address.as_deref());
-    let configured = configured.map(|it| {
-        it.split_once("://")
-            .map_or(it, |(_, rest)| rest)
-            .trim_end_matches('/')
-    });
     let listed = view.peer(&pod.pod.name).map(|peer| peer.address.as_str());
-    match configured.filter(|it| it.contains(':') && !it.contains(['$', '{'])) {
+    match config.and_then(configured_address) {
         Some(address) if address.starts_with("POD_IP:") => {
             Some(address.replacen("POD_IP", pod.ip.as_ref()?, 1))
         }
