@@ -15,7 +15,7 @@ use super::{
     auth::Jwt,
     call::{Call, accepted, refusal, whole},
     client::BaoClient,
-    transport::RepairTransport,
+    transport::{RepairTransport, Transport},
     wire::Errors,
 };
 use crate::{
@@ -38,6 +38,25 @@ const MARKER_TTL: &str = "24h";
 const THRESHOLD: usize = 2;
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
+
+impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
+    pub(crate) async fn look_up_marker(
+        &self,
+        pod: &Pod,
+        marker: &Marker,
+    ) -> Result<bool, PortError> {
+        let body = json!({ "token": marker.token });
+        let call = Call::post("sys/wrapping/lookup", Some(&body))?;
+        let response = self.caller.send(pod, call, None).await?;
+        let errors = serde_json::from_slice::<Errors>(response.body());
+        let is_gone = errors.is_ok_and(|it| it.mentions(&["wrapping token is not valid"]));
+        match response.status() {
+            StatusCode::OK => Ok(true),
+            StatusCode::BAD_REQUEST if is_gone => Ok(false),
+            status => Err(refusal(status, response.body())),
+        }
+    }
+}
 
 impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     async fn join(
@@ -168,16 +187,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     }
 
     async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError> {
-        let body = json!({ "token": marker.token });
-        let call = Call::post("sys/wrapping/lookup", Some(&body))?;
-        let response = self.caller.send(pod, call, None).await?;
-        let errors = serde_json::from_slice::<Errors>(response.body());
-        let is_gone = errors.is_ok_and(|it| it.mentions(&["wrapping token is not valid"]));
-        match response.status() {
-            StatusCode::OK => Ok(true),
-            StatusCode::BAD_REQUEST if is_gone => Ok(false),
-            status => Err(refusal(status, response.body())),
-        }
+        self.look_up_marker(pod, marker).await
     }
 
     async fn upload(

@@ -1,23 +1,26 @@
 //! Gathers the evidence for a health assessment, including the parts that need an OpenBao token.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
+
+use futures::future::join_all;
 
 use super::connect::session::Session;
 use crate::{
     bao::Transport,
-    decide::facts::cluster_ids,
+    decide::{assessment::lagging, facts::cluster_ids},
     engine,
     model::{
         assessment::Evidence,
         backends::{Backends, NamespaceSeals},
         dead_servers::Cleanup,
         fact::Fact,
+        names::PodName,
         node::NodeView,
         observation::Observation,
         seal_service::SealTest,
         survey::Survey,
     },
-    ports::{BaoNodes as _, Clock, PortError, Probes as _, within},
+    ports::{BaoNodes as _, Clock, PortError, Probes as _, repair::RepairKube as _, within},
 };
 
 /// The time limit for reading all OpenBao namespaces. Each costs two requests, and a cluster can
@@ -38,8 +41,41 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
             |_| false,
         ))
         .await,
+        markers: Box::pin(markers(session, observed))
+            .await
+            .unwrap_or_default(),
         ..evidence
     }
+}
+
+async fn markers<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<BTreeMap<PodName, bool>> {
+    observed
+        .cluster
+        .known()
+        .filter(|it| it.has_unfinished_repair())?;
+    let kubernetes = &session.kubernetes;
+    let (clock, timeout) = (&kubernetes.clock, kubernetes.request_timeout);
+    let recorded = within(clock, timeout, kubernetes.kube.recorded())
+        .await
+        .ok()?;
+    let marker = recorded.repair.filter(|it| !it.reinitializes())?.marker?;
+    let lookups = observed
+        .workloads()
+        .flat_map(|set| &set.pods)
+        .map(async |pod| {
+            let name = &pod.pod.name;
+            observed.node(name).filter(|it| it.is_unsealed())?;
+            let is_comparable =
+                marker.pod.as_ref() == Some(name) || lagging(observed).all(|it| it != pod);
+            let has_marker = within(clock, timeout, session.nodes.look_up_marker(pod, &marker))
+                .await
+                .ok()?;
+            is_comparable.then(|| (name.clone(), has_marker))
+        });
+    Some(join_all(lookups).await.into_iter().flatten().collect())
 }
 
 /// Reads the seals of OpenBao namespaces from the leader. The result is empty unless baoctl has a

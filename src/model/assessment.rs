@@ -221,7 +221,7 @@ problems! {
         "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
     DataDiffers "data-differs" Error false,
         "A server's data differs from the leader's, for example after a failed restore.",
-        "[Replace the member](#replace-a-member).";
+        "Cancel the restore, then [replace the member](#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod.";
@@ -300,6 +300,9 @@ pub(crate) struct Evidence {
     pub(crate) external_seal: Option<String>,
     /// Whether the node of each unavailable pod is Ready. Empty if baoctl may not read nodes.
     pub(crate) ready_nodes: BTreeMap<String, bool>,
+    /// Whether each server has the marker of an unfinished restore. A server that may lack it only
+    /// because it is behind is omitted.
+    pub(crate) markers: BTreeMap<PodName, bool>,
     /// The claims that the StatefulSet has created for a pod. They are read for missing pods, and for
     /// those that a repair may give new volumes.
     pub(crate) claims: BTreeMap<PodName, Fact<Vec<Claim>>>,

@@ -37,7 +37,7 @@ use crate::{
     engine,
     error::Error,
     model::{
-        assessment::Assessment,
+        assessment::{Assessment, ProblemId},
         cluster::{Cluster, Condition},
         command::Command,
         exit_code::ExitCode,
@@ -214,16 +214,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
-        let Recovery { problems, mut next } = recovery::of(cluster, &observed, &assessment);
-        let writes_pods = !next.is_empty() && kind != Some(RunKind::CrOnly);
-        if writes_pods
-            && Conventions::of(cluster).has_admission_lock
-            && Box::pin(engine::is_locked_by_admission(session.ports(), &observed)).await
-        {
-            for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
-                command.args.push("--as-operator".to_owned());
-            }
-        }
+        let Recovery { problems, next } = recovery::of(cluster, &observed, &assessment);
         // If an API group migration is in the way, show only the advice about that migration. The
         // other suggested commands would be refused.
         let (problems, next) = migration::obstacle(cluster)
@@ -246,6 +237,14 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             live,
         ))
         .await;
+        // Such a restore cannot be finished, so only its cancellation remains.
+        if let Some(problem) = assessment
+            .problems
+            .iter()
+            .find(|it| it.id == ProblemId::DataDiffers && !live)
+        {
+            status.advise(problem.next_steps.clone());
+        }
     } else if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
@@ -261,19 +260,13 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
     report_login(&mut status, session, &observed);
     status.unknown.extend(evidence.namespaces.unchecked());
-    if observed
-        .cluster
-        .known()
-        .is_some_and(|it| it.spec.plain_http)
-    {
-        let mut steps = std::mem::take(&mut status.next_steps);
-        let commands = steps.iter_mut().filter_map(|step| step.command.as_mut());
-        for command in commands.filter(|it| runs_upgrade(it)) {
-            command.args.push("--allow-plain-http".to_owned());
-        }
-        status.advise(steps);
-    }
-    Box::pin(complete_repairs(&mut assessment, session, &observed)).await;
+    Box::pin(complete_commands(
+        &mut status,
+        &mut assessment,
+        session,
+        &observed,
+    ))
+    .await;
     let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
     let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {
@@ -351,8 +344,9 @@ async fn last_halt<C: Clock + Clone + 'static>(
     })
 }
 
-/// Adds the flags without which this cluster would refuse the suggested repairs.
-async fn complete_repairs<T: Transport, C: Clock + Clone + 'static>(
+/// Adds the flags without which this cluster would refuse the suggested commands.
+async fn complete_commands<T: Transport, C: Clock + Clone + 'static>(
+    status: &mut UpgradeStatus,
     assessment: &mut Assessment,
     session: &Session<T, C>,
     observed: &Observation,
@@ -361,6 +355,7 @@ async fn complete_repairs<T: Transport, C: Clock + Clone + 'static>(
         .problems
         .iter_mut()
         .flat_map(|it| &mut it.next_steps);
+    let steps = steps.chain(&mut status.next_steps);
     let commands: Vec<&mut Command> = steps
         .filter_map(|it| it.command.as_mut())
         .filter(|it| runs_upgrade(it))
@@ -368,17 +363,23 @@ async fn complete_repairs<T: Transport, C: Clock + Clone + 'static>(
     let Some(cluster) = observed.cluster.known().filter(|_| !commands.is_empty()) else {
         return;
     };
-    let is_locked = Conventions::of(cluster).has_admission_lock
+    let is_locked = status.run.as_ref().map(RunRecord::kind) != Some(RunKind::CrOnly)
+        && Conventions::of(cluster).has_admission_lock
         && engine::is_locked_by_admission(session.ports(), observed).await;
-    let lacks_plain_http = session.missing_flags.contains(&"--allow-plain-http");
+
     for command in commands {
-        command
-            .args
-            .extend(is_locked.then(|| "--as-operator".to_owned()));
-        command
-            .args
-            .extend(lacks_plain_http.then(|| "--allow-plain-http".to_owned()));
+        let flags = [
+            is_locked.then_some("--as-operator"),
+            cluster.spec.plain_http.then_some("--allow-plain-http"),
+        ];
+        for flag in flags.into_iter().flatten() {
+            if command.args.iter().all(|it| it != flag) {
+                command.args.push(flag.to_owned());
+            }
+        }
     }
+    let steps = std::mem::take(&mut status.next_steps);
+    status.advise(steps);
 }
 
 fn runs_upgrade(command: &Command) -> bool {

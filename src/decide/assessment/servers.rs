@@ -20,6 +20,7 @@ use crate::{
         next_step::NextStep,
         node::{Health, NodeView},
         observation::Observation,
+        repair::Goal,
         workload::{ContainerState, Pod},
     },
 };
@@ -75,9 +76,16 @@ pub(super) struct Context<'a> {
 impl<'a> Context<'a> {
     pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
         self.infrastructure(name)
+            .or_else(|| self.differs(name))
             .or_else(|| self.stalled(name))
             .or_else(|| self.full(name))
             .or_else(|| self.by_health(name))
+    }
+
+    fn differs(self, name: &PodName) -> Option<Problem> {
+        let (markers, leader) = (&self.evidence.markers, leadership::followed(self.observed)?);
+        let cancel = Goal::Cancel.command(&self.observed.cluster.known()?.reference, "");
+        (*markers.get(&leader)? && !*markers.get(name)?).then(|| Problem::new(ProblemId::DataDiffers, format!("{name} serves the snapshot of a failed restore, but the leader {leader} has the old data")).steps([NextStep::run("To keep the old data, and block that server", cancel)]))
     }
 
     fn full(self, name: &PodName) -> Option<Problem> {
