@@ -186,7 +186,8 @@ impl Example {
     /// A node that is down: its pod is not Ready, it does not answer.
     pub(super) fn down(&mut self, ordinal: u32) {
         self.silent(ordinal);
-        self.voters_mut().pods[ordinal as usize].ready = false;
+        let pod = &mut self.voters_mut().pods[ordinal as usize];
+        (pod.ready, pod.container_ready) = (false, false);
     }
 
     /// What a command that is typed now begins from.

@@ -496,6 +496,15 @@ fn no_quorum_recovery_is_suggested_while_the_seal_fails() {
 }
 
 #[test]
+fn a_server_differs_only_if_the_leader_still_has_the_marker() {
+    let mut case = Case::healthy();
+    case.evidence.markers = [(pod(0), false), (pod(2), true)].into();
+    case.expect(&[], &[], &[]);
+    case.evidence.markers = [(pod(0), true), (pod(1), true), (pod(2), false)].into();
+    case.expect(&["data-differs"], &["prod-2 serves", "repair cancel"], &[]);
+}
+
+#[test]
 fn a_full_volume_is_reported_only_while_the_server_fails() {
     let line = "2026-12-27T19:00:00.000Z [ERROR] storage.raft: failed to append to logs: error=\"write /openbao/data/raft/raft.db: no space left on device\"";
     let mut case = Case::healthy();
@@ -503,7 +512,11 @@ fn a_full_volume_is_reported_only_while_the_server_fails() {
     case.expect(&[], &[], &[]);
     case.raft(2).applied_index = Some(90);
     case.evidence.applied_later.insert(pod(2), 90);
-    case.expect(&["volume-full"], &["raft.db", "Expand"], &["repair"]);
+    case.expect(
+        &["volume-full"],
+        &["raft.db", "Expand", "repair member"],
+        &[],
+    );
     case.crashes(1, vec![line.to_owned()]);
     case.expect(
         &["no-leader", "volume-full", "volume-full"],
