@@ -1,6 +1,6 @@
 //! Checks of autopilot's state and configuration.
 
-use super::{Preflight, Supplement, deferred};
+use super::{Preflight, Supplement, without_login};
 use crate::{
     decide::{
         facts::{members::promotion, unseal},
@@ -82,7 +82,7 @@ fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
 
 fn health(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_AUTOPILOT;
-    if let Some(finding) = deferred(preflight, ID) {
+    if let Some(finding) = without_login(preflight, ID) {
         return finding;
     }
     match &preflight.survey.autopilot {
@@ -122,7 +122,7 @@ fn health(preflight: &Preflight<'_>) -> Finding {
 /// (`docs/facts/openbao.md` O24).
 fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NON_VOTER_LIST;
-    if let Some(finding) = deferred(preflight, ID) {
+    if let Some(finding) = without_login(preflight, ID) {
         return finding;
     }
     let survey = preflight.survey;

@@ -1,9 +1,10 @@
 //! Links each check that could not be evaluated to the check that reports the cause.
 
-use super::{Preflight, nodes};
+use super::{Preflight, Problems, nodes};
 use crate::{
     decide::facts::leadership,
     model::{
+        assessment::ProblemId,
         check_id,
         finding::{Finding, Verdict},
         survey::Login,
@@ -71,7 +72,10 @@ const NEED_LOGIN: &[&str] = &[
 /// Sets `blocked_by` on each check that could not be evaluated. Call this before waivers change any
 /// verdict. The most fundamental cause comes first, and a finding keeps the first cause that
 /// applies to it.
-pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
+pub(super) fn link(preflight: &Preflight<'_>, problems: &Problems, findings: &mut [Finding]) {
+    if problems.has(ProblemId::SeveralClusters) {
+        link_to_several_clusters(findings);
+    }
     let survey = preflight.survey;
     let observed = &survey.observed;
     let servers = unreachable_servers(preflight, findings);
@@ -113,6 +117,18 @@ pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     }
     if let Some(cause) = servers {
         block(cause, &|id: &str| id == check_id::RAFT_IN_SYNC);
+    }
+}
+
+/// Links the failed Raft and token checks to the differing cluster IDs, and withholds their remedies.
+/// Those assume one cluster, and could destroy the only copy of the data.
+fn link_to_several_clusters(findings: &mut [Finding]) {
+    for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
+        let id = finding.id.as_str();
+        if check_id::OF_RAFT.contains(&id) || check_id::OF_TOKEN.contains(&id) {
+            (finding.remedy, finding.next_steps) = (None, Vec::new());
+            finding.blocked_by = Some(check_id::BAO_ONE_CLUSTER_ID.to_owned());
+        }
     }
 }
 

@@ -39,6 +39,7 @@ pub use catalog::CHECKS;
 
 use std::time::Duration;
 
+use self::problems::Problems;
 use super::{assessment::assess, safety::irreversible};
 use crate::model::{
     assessment::Evidence,
@@ -114,6 +115,8 @@ pub(crate) struct Supplement {
 
 /// Evaluates every check.
 pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
+    let assessment = assess(&preflight.survey.observed, &supplement.evidence);
+    let problems = Problems::new(preflight, assessment);
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
     token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
@@ -121,25 +124,22 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
     version::check(preflight, supplement, &mut findings);
-    workload::check(preflight, &mut findings);
+    workload::check(preflight, &problems, &mut findings);
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
     findings.push(seal::unchanged(preflight, &supplement.servers));
     findings.push(plugin_stanzas::check(preflight, supplement));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
-    nodes::check(preflight, &mut findings);
+    nodes::check(preflight, &problems, &mut findings);
     findings.push(seal::service(preflight, supplement.seal_test.as_ref()));
     findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
-    raft::check(preflight, &supplement.servers, &mut findings);
+    raft::check(preflight, &problems, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight));
     autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, &mut findings);
-    no_token::check(preflight, &mut findings);
-    let assessment = assess(&preflight.survey.observed, &supplement.evidence);
-    problems::explain(preflight, &assessment, &mut findings);
-    blocked::link(preflight, &mut findings);
+    blocked::link(preflight, &problems, &mut findings);
     for finding in &mut findings {
         if (preflight.resuming || preflight.intent.take_over) && is_waited_for(finding) {
             finding.verdict = Verdict::Warn;
@@ -203,9 +203,12 @@ fn is_waited_for(finding: &Finding) -> bool {
     }
 }
 
-/// Returns a skipped finding if baoctl cannot log in until it has created the login's
-/// ServiceAccount. The check runs again after the run has begun, before its first change.
-fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
+/// The finding of a check that needs a login, if the run has no token, or if baoctl must first create
+/// the login's ServiceAccount.
+fn without_login(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
+    if let Some(finding) = no_token::finding(preflight, id) {
+        return Some(finding);
+    }
     preflight.survey.login_deferred.then(|| {
         Finding::skipped(
             id,

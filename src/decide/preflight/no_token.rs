@@ -1,4 +1,4 @@
-//! Adjusts the findings for a run without a token, reporting each limitation once.
+//! The findings of a run without a token, which report each limitation once.
 
 use super::Preflight;
 use crate::{
@@ -18,35 +18,32 @@ const NEEDS_ONE: [&str; 8] = [
     check_id::RAFT_NON_VOTER_LIST,
 ];
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
+pub(super) fn finding(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
     let run = preflight.run;
     // A run that started without a token may be resumed with one.
     if !run.waivers.contains(&Waiver::NoToken) || preflight.survey.login.known().is_some() {
-        return;
+        return None;
     }
     let wants_snapshot = run.pending_snapshot().is_some();
-    for finding in findings {
-        let id = finding.id.clone();
-        *finding = match id.as_str() {
-            check_id::AUTH_LOGIN => Finding::warn(
-                &id,
-                "without a token, baoctl assumes that every pod is a voter and does not ask the \
+    Some(match id {
+        check_id::AUTH_LOGIN => Finding::warn(
+            id,
+            "without a token, baoctl assumes that every pod is a voter and does not ask the \
                  leader to step down",
-            ),
-            check_id::AUTH_IDLE_ENTRY => Finding::warn(
-                &id,
-                "only client writes show that a restarted server replicates; on an idle cluster, \
+        ),
+        check_id::AUTH_IDLE_ENTRY => Finding::warn(
+            id,
+            "only client writes show that a restarted server replicates; on an idle cluster, \
                  the run waits at each pod",
-            )
-            .steps([idle::remedy()]),
-            check_id::AUTH_CAPABILITIES if wants_snapshot => {
-                Finding::fail(&id, "the requested snapshot requires a token")
-                    .remedy("Pass a token with --token-file, or omit --snapshot")
-            }
-            id if NEEDS_ONE.contains(&id) => Finding::skipped(id, "this check requires a token"),
-            _ => continue,
-        };
-    }
+        )
+        .steps([idle::remedy()]),
+        check_id::AUTH_CAPABILITIES if wants_snapshot => {
+            Finding::fail(id, "the requested snapshot requires a token")
+                .remedy("Pass a token with --token-file, or omit --snapshot")
+        }
+        id if NEEDS_ONE.contains(&id) => Finding::skipped(id, "this check requires a token"),
+        _ => return None,
+    })
 }
 
 #[cfg(test)]

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, deferred, per_pod};
+use super::{Preflight, Problems, per_pod, without_login};
 use crate::{
     decide::{facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK},
     model::{
         check_id,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         names::{PodName, Pool},
         node::NodeView,
         run_kind::TargetSource,
@@ -17,14 +17,14 @@ use crate::{
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    findings.push(unsealed(preflight));
+pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
+    findings.push(unsealed(preflight, problems));
     findings.push(auto_unseal(preflight));
     findings.push(tls(preflight));
     findings.push(versions_uniform(preflight));
-    findings.push(one_cluster_id(preflight));
-    findings.push(standby_reads(preflight));
-    findings.push(standby_forwards(preflight));
+    findings.push(one_cluster_id(preflight, problems));
+    findings.push(standby_reads(preflight, problems));
+    findings.push(standby_forwards(preflight, problems));
 }
 
 /// Every pod that the cluster should have, with its server's responses.
@@ -70,7 +70,7 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
     }
 }
 
-fn unsealed(preflight: &Preflight<'_>) -> Finding {
+fn unsealed(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::BAO_UNSEALED;
     let all = nodes(preflight);
     let is_sealed = |node: Option<&NodeView>| {
@@ -79,10 +79,13 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
     let sealed = all.iter().filter(|(_, node)| is_sealed(*node));
     let sealed: Vec<&str> = sealed.map(|(name, _)| name.as_str()).collect();
     if !sealed.is_empty() {
-        return Finding::fail(
-            ID,
-            format!("these servers are sealed or empty: {}", sealed.join(", ")),
-        );
+        let names = sealed.join(", ");
+        return problems.fail_or(ID, || {
+            Finding::fail(ID, format!("these servers are sealed or empty: {names}"))
+        });
+    }
+    if let Some(finding) = problems.permanent(ID) {
+        return finding;
     }
     match silent(preflight) {
         Some(why) => no_response(preflight, ID, &why),
@@ -236,40 +239,46 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
+fn one_cluster_id(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::BAO_ONE_CLUSTER_ID;
     let ids: BTreeSet<&str> = nodes(preflight)
         .into_iter()
         .filter_map(|(_, node)| node?.health.known()?.cluster_id.as_deref())
         .collect();
-    match (silent(preflight), ids.len()) {
+    let silent = silent(preflight);
+    let several = match (&silent, ids.len()) {
+        (Some(_), _) if preflight.resuming || preflight.intent.take_over => None,
+        (None, 2..) => problems.finding(ID, Verdict::Fail),
+        _ => problems.stop_new_run(ID),
+    };
+    several.unwrap_or_else(|| match (silent, ids.first()) {
         (Some(why), _) => Finding::unknown(ID, why),
-        (None, 1) => Finding::pass(ID, ids.iter().copied().collect::<String>()),
-        (None, 0) => Finding::unknown(ID, "no server reports its cluster ID"),
-        (None, count) => Finding::fail(
-            ID,
-            format!("the servers belong to {count} different clusters"),
-        ),
-    }
+        (None, Some(id)) => Finding::pass(ID, *id),
+        (None, None) => Finding::unknown(ID, "no server reports its cluster ID"),
+    })
 }
 
 /// Checks that standby reads are enabled. A standby proves that it can lead by serving a read
 /// itself, so with reads disabled, every standby appears unable to lead (O20).
-fn standby_reads(preflight: &Preflight<'_>) -> Finding {
+fn standby_reads(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
-    if run.target.replicas == 1 && run.kind().replaces_pods() {
+    let has_standby = run.target.replicas != 1 || !run.kind().replaces_pods();
+    let servers = preflight.survey.servers.known();
+    let next = servers.and_then(|all| Some(&all.first()?.next));
+    let is_off = has_standby && next.is_some_and(|it| it.standby_reads_disabled);
+    // Only warn about a server that cannot lead, because replacing its pod may fix it.
+    if (preflight.resuming || !is_off)
+        && let Some(finding) = problems.finding(ID, Verdict::Warn)
+    {
+        return finding;
+    }
+    if !has_standby {
         return Finding::pass(ID, "there is no standby");
     }
-    let Some(next) = preflight
-        .survey
-        .servers
-        .known()
-        .and_then(|all| Some(&all.first()?.next))
-    else {
+    let Some(next) = next else {
         return Finding::skipped(ID, "the configuration is unknown; see bao.auto-unseal");
     };
-    let is_off = next.standby_reads_disabled;
     if let Some(gap) = next.gap.as_ref().filter(|_| !is_off) {
         return Finding::skipped(ID, format!("disable_standby_reads is unknown: {gap}"));
     }
@@ -290,9 +299,12 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
 
 /// Checks that each standby forwarded a test write. A standby that cannot reach its leader reports
 /// a healthy status, but client writes through it fail (openbao#3676, openbao#3899).
-fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
+fn standby_forwards(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::BAO_STANDBY_FORWARDS;
-    if let Some(finding) = deferred(preflight, ID) {
+    if let Some(finding) = problems
+        .stop_new_run(ID)
+        .or_else(|| without_login(preflight, ID))
+    {
         return finding;
     }
     let survey = preflight.survey;

@@ -1,5 +1,4 @@
-//! Adds the causes and remedies that `baoctl status` would report to the findings of the health
-//! checks.
+//! Builds the findings of the health checks from the problems that `baoctl status` reports.
 
 use super::Preflight;
 use crate::model::{
@@ -32,64 +31,71 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
             check_id::RAFT_IN_SYNC
         }
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
-        // The existing findings already describe these problems, so there is nothing to add.
+        // Several checks report these conditions, each with the details that matter to a run.
         ProblemId::Unavailable | ProblemId::TemplateCannotStart | ProblemId::NamespaceSealed => {
             return None;
         }
     })
 }
 
-pub(super) fn explain(
-    preflight: &Preflight<'_>,
-    assessment: &Assessment,
-    findings: &mut [Finding],
-) {
-    for finding in &mut *findings {
-        let problems = assessment.problems.iter();
-        let own: Vec<&Problem> = problems
-            .filter(|it| check_of(it.id) == Some(&finding.id))
-            .collect();
-        if let Some(verdict) = own.first().and_then(|it| verdict(preflight, finding, it)) {
-            let messages: Vec<&str> = own.iter().map(|it| it.message.as_str()).collect();
-            let evidence = own.iter().flat_map(|it| &it.evidence).map(NextStep::note);
-            let steps = evidence.chain(own.iter().flat_map(|it| it.next_steps.clone()));
-            *finding = Finding::new(&finding.id, verdict, messages.join("; ")).steps(steps);
-        }
-    }
-    // If the servers form several clusters, remove the remedies of the Raft and token checks. They
-    // assume one cluster, and could destroy the only copy of the data.
-    if assessment
-        .problems
-        .iter()
-        .any(|it| it.id == ProblemId::SeveralClusters)
-    {
-        let symptoms = findings.iter_mut().filter(|it| {
-            let id = it.id.as_str();
-            it.verdict.stops()
-                && (check_id::OF_RAFT.contains(&id) || check_id::OF_TOKEN.contains(&id))
-        });
-        for finding in symptoms {
-            (finding.remedy, finding.next_steps) = (None, Vec::new());
-            finding.blocked_by = Some(check_id::BAO_ONE_CLUSTER_ID.to_owned());
-        }
-    }
+/// The assessed problems, by the check that reports them. A check describes a symptom itself only
+/// if it has no problem to report, for example because another check reports the cause.
+pub(super) struct Problems {
+    all: Vec<Problem>,
+    is_unfinished: bool,
 }
 
-/// The new verdict for a finding that `problem` explains. `None` leaves the finding unchanged.
-fn verdict(preflight: &Preflight<'_>, finding: &Finding, problem: &Problem) -> Option<Verdict> {
-    let is_unfinished = preflight.resuming || preflight.intent.take_over;
-    match (finding.verdict, problem.id) {
-        (Verdict::Fail, _) => Some(Verdict::Fail),
-        (verdict, _) if problem.may_clear && problem.id != ProblemId::NotReplicating => {
-            (verdict == Verdict::Warn).then_some(verdict)
+impl Problems {
+    pub(super) fn new(preflight: &Preflight<'_>, assessment: Assessment) -> Self {
+        Self {
+            all: assessment.problems,
+            is_unfinished: preflight.resuming || preflight.intent.take_over,
         }
-        (Verdict::Unknown, ProblemId::SeveralClusters) if is_unfinished => None,
-        // Only warn: replacing the pod may fix it, and an unfinished run must be able to roll back.
-        (Verdict::Pass | Verdict::Warn | Verdict::Skipped, ProblemId::CannotLead) => {
-            Some(Verdict::Warn)
-        }
-        (Verdict::Unknown, ProblemId::NotReplicating | ProblemId::CannotLead) => None,
-        _ if is_unfinished => Some(Verdict::Warn),
-        _ => Some(Verdict::Fail),
+    }
+
+    pub(super) fn has(&self, id: ProblemId) -> bool {
+        self.all.iter().any(|it| it.id == id)
+    }
+
+    fn of(&self, check: &str) -> impl Iterator<Item = &Problem> {
+        self.all
+            .iter()
+            .filter(move |it| check_of(it.id) == Some(check))
+    }
+
+    /// The finding that reports the problems of a check, if it has any.
+    pub(super) fn finding(&self, check: &str, verdict: Verdict) -> Option<Finding> {
+        let messages: Vec<&str> = self.of(check).map(|it| it.message.as_str()).collect();
+        let evidence = self
+            .of(check)
+            .flat_map(|it| &it.evidence)
+            .map(NextStep::note);
+        let steps = evidence.chain(self.of(check).flat_map(|it| it.next_steps.clone()));
+        (!messages.is_empty())
+            .then(|| Finding::new(check, verdict, messages.join("; ")).steps(steps))
+    }
+
+    /// Fails a check with its problems, or with `symptom` if it has none.
+    pub(super) fn fail_or(&self, check: &str, symptom: impl FnOnce() -> Finding) -> Finding {
+        self.finding(check, Verdict::Fail).unwrap_or_else(symptom)
+    }
+
+    /// Like `finding`, but stops only a new run. An unfinished run must be able to roll back.
+    pub(super) fn stop_new_run(&self, check: &str) -> Option<Finding> {
+        self.finding(
+            check,
+            if self.is_unfinished {
+                Verdict::Warn
+            } else {
+                Verdict::Fail
+            },
+        )
+    }
+
+    /// Like `stop_new_run`, but only for a problem that waiting cannot clear. Use it for servers that
+    /// may still be starting, such as green ones.
+    pub(super) fn permanent(&self, check: &str) -> Option<Finding> {
+        self.of(check).find(|it| !it.may_clear)?;
+        self.stop_new_run(check)
     }
 }

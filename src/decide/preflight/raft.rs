@@ -1,6 +1,6 @@
 //! Checks of the Raft cluster.
 
-use super::{Preflight, deferred, judge, per_pod};
+use super::{Preflight, Problems, judge, per_pod, without_login};
 use crate::{
     decide::{
         facts::{downtime, leadership, members},
@@ -10,7 +10,7 @@ use crate::{
         blocker::Blocker,
         check_id,
         command::Command,
-        finding::Finding,
+        finding::{Finding, Verdict},
         names::PodName,
         next_step::NextStep,
         node::NodeView,
@@ -27,18 +27,19 @@ const LAG: u64 = 1000;
 
 pub(super) fn check(
     preflight: &Preflight<'_>,
+    problems: &Problems,
     details: &[ServerDetails],
     findings: &mut Vec<Finding>,
 ) {
-    findings.push(one_leader(preflight));
-    findings.push(addresses(preflight, details));
-    findings.push(voters_are_pods(preflight));
-    findings.push(no_strangers(preflight));
+    findings.push(one_leader(preflight, problems));
+    findings.push(addresses(preflight, problems, details));
+    findings.push(voters_are_pods(preflight, problems));
+    findings.push(no_strangers(preflight, problems));
     findings.push(quorum_margin(preflight));
-    findings.push(in_sync(preflight));
+    findings.push(in_sync(preflight, problems));
 }
 
-fn one_leader(preflight: &Preflight<'_>) -> Finding {
+fn one_leader(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_ONE_LEADER;
     match leadership::leader(&preflight.survey.observed) {
         Ok(leader) => Finding::pass(ID, leader.pod.pod.name.to_string()),
@@ -47,8 +48,10 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
             let unheard = no_response(&preflight.survey.observed);
             Finding::unknown(ID, format!("{}, and {unheard}", Blocker::NoLeader))
         }
-        Err(blocker) => Finding::fail(ID, blocker.to_string())
-            .remedy("An election may be in progress, so try again"),
+        Err(blocker) => problems.fail_or(ID, || {
+            Finding::fail(ID, blocker.to_string())
+                .remedy("An election may be in progress, so try again")
+        }),
     }
 }
 
@@ -69,7 +72,7 @@ fn no_response(observed: &Observation) -> String {
     format!("baoctl cannot reach {errors}")
 }
 
-fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
+fn addresses(preflight: &Preflight<'_>, problems: &Problems, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::RAFT_ADDRESSES;
     let observed = &preflight.survey.observed;
     judge(ID, "the StatefulSet", &observed.voters, |workload| {
@@ -95,14 +98,13 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
             );
         }
         if !foreign.is_empty() {
-            return Finding::fail(
-                ID,
-                format!(
-                    "the leader is advertised as {}, which does not match any pod of the cluster",
-                    foreign.join(", ")
-                ),
-            )
-            .remedy("Set cluster_addr to each pod's own DNS name");
+            let foreign = foreign.join(", ");
+            let message = format!(
+                "the leader is advertised as {foreign}, which does not match any pod of the cluster"
+            );
+            return problems.fail_or(ID, || {
+                Finding::fail(ID, message).remedy("Set cluster_addr to each pod's own DNS name")
+            });
         }
         let loopback: Vec<&str> = observed
             .membership
@@ -117,16 +119,19 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
             })
             .collect();
         if loopback.is_empty() {
-            short_lived(preflight, workload, details)
+            short_lived(preflight, problems, workload, details)
+                .or_else(|| problems.stop_new_run(ID))
                 .unwrap_or_else(|| Finding::pass(ID, "each address matches its pod"))
         } else {
-            Finding::fail(
-                ID,
-                format!(
-                    "these Raft addresses are loopback addresses: {}",
-                    loopback.join(", ")
-                ),
-            )
+            problems.fail_or(ID, || {
+                Finding::fail(
+                    ID,
+                    format!(
+                        "these Raft addresses are loopback addresses: {}",
+                        loopback.join(", ")
+                    ),
+                )
+            })
         }
     })
 }
@@ -136,6 +141,7 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
 /// single server needs no address.
 fn short_lived(
     preflight: &Preflight<'_>,
+    problems: &Problems,
     workload: &Workload,
     details: &[ServerDetails],
 ) -> Option<Finding> {
@@ -165,7 +171,12 @@ fn short_lived(
     );
     if details.iter().any(|it| it.uses_host_network) {
         let message = format!("{message}; a pod that moves to another node is cut off");
-        return Some(Finding::warn(ID, message));
+        return problems
+            .stop_new_run(ID)
+            .or_else(|| Some(Finding::warn(ID, message)));
+    }
+    if let Some(finding) = problems.finding(ID, Verdict::Fail) {
+        return Some(finding);
     }
     let finding = Finding::fail(
         ID,
@@ -178,16 +189,16 @@ fn short_lived(
     ]))
 }
 
-fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
+fn voters_are_pods(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
-    if let Some(finding) = deferred(preflight, ID) {
+    if let Some(finding) = without_login(preflight, ID) {
         return finding;
     }
     if preflight.resuming && preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the run manages the voters during a blue/green upgrade");
     }
     listed(preflight, ID, |membership, workload| {
-        compare(preflight, membership, workload)
+        compare(preflight, problems, membership, workload)
     })
 }
 
@@ -210,7 +221,12 @@ fn listed(
     )
 }
 
-fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Workload) -> Finding {
+fn compare(
+    preflight: &Preflight<'_>,
+    problems: &Problems,
+    membership: &Membership,
+    workload: &Workload,
+) -> Finding {
     const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
     let is_spare = |name: &PodName| {
         preflight.run.kind().replaces_pods() && members::is_spare(name, &preflight.survey.observed)
@@ -220,6 +236,9 @@ fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Worklo
         .filter(|name| !membership.peer(name).is_some_and(|peer| peer.voter))
         .partition(is_spare);
     if missing.is_empty() {
+        if let Some(finding) = problems.permanent(ID) {
+            return finding;
+        }
         let voters = format!("{} voters", membership.voters().count());
         let spare: Vec<&str> = spare.iter().map(PodName::as_str).collect();
         return Finding::pass(
@@ -232,6 +251,9 @@ fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Worklo
                 ),
             },
         );
+    }
+    if let Some(finding) = problems.finding(ID, Verdict::Fail) {
+        return finding;
     }
     let names: Vec<&str> = missing.iter().map(PodName::as_str).collect();
     Finding::fail(
@@ -246,24 +268,15 @@ fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Worklo
 
 /// Fails if a Raft voter has no pod. Such a voter counts towards quorum but never responds, so
 /// waiting cannot help.
-fn no_strangers(preflight: &Preflight<'_>) -> Finding {
+fn no_strangers(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_NO_STRANGERS;
-    if let Some(finding) = deferred(preflight, ID) {
+    if let Some(finding) = without_login(preflight, ID) {
         return finding;
     }
-    let observed = &preflight.survey.observed;
-    listed(preflight, ID, |membership, _| {
-        let strangers = quorum::strangers(membership, observed);
-        if strangers.is_empty() {
-            return Finding::pass(ID, "every Raft voter has a matching pod");
-        }
-        Finding::fail(
-            ID,
-            format!(
-                "these Raft voters have no matching pod: {}",
-                strangers.join(", ")
-            ),
-        )
+    listed(preflight, ID, |_, _| {
+        problems
+            .finding(ID, Verdict::Fail)
+            .unwrap_or_else(|| Finding::pass(ID, "every Raft voter has a matching pod"))
     })
 }
 
@@ -331,8 +344,11 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-fn in_sync(preflight: &Preflight<'_>) -> Finding {
+fn in_sync(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_IN_SYNC;
+    if let Some(finding) = problems.stop_new_run(ID) {
+        return finding;
+    }
     let observed = &preflight.survey.observed;
     let Ok(leader) = leadership::leader(observed) else {
         return Finding::unknown(ID, "there is no agreed leader to compare with");

@@ -1,6 +1,6 @@
 //! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, deferred, judge};
+use super::{Preflight, judge, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
@@ -33,14 +33,14 @@ pub(super) fn check(
     failure: Option<&LoginFailure>,
     findings: &mut Vec<Finding>,
 ) {
-    let checks = [
-        login(preflight, failure),
-        not_root(preflight),
-        lifetime(preflight),
-        capabilities(preflight),
-        idle_entry(preflight),
-    ];
-    findings.extend(checks.map(|finding| deferred(preflight, &finding.id).unwrap_or(finding)));
+    let mut add = |id: &str, evaluate: &dyn Fn(&Preflight<'_>) -> Finding| {
+        findings.push(without_login(preflight, id).unwrap_or_else(|| evaluate(preflight)));
+    };
+    add(check_id::AUTH_LOGIN, &|it| login(it, failure));
+    add(check_id::AUTH_NOT_ROOT, &not_root);
+    add(check_id::AUTH_LIFETIME, &lifetime);
+    add(check_id::AUTH_CAPABILITIES, &capabilities);
+    add(check_id::AUTH_IDLE_ENTRY, &idle_entry);
 }
 
 fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {

@@ -1,13 +1,13 @@
 //! Checks of the StatefulSets.
 
-use super::{Preflight, disruption_budget, if_applicable, judge, print_role};
+use super::{Preflight, Problems, disruption_budget, if_applicable, judge, print_role};
 use crate::{
     decide::safety::gates,
     model::{
         check_id,
         command::Command,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         kube_node::KubeNode,
         names::Pool,
         survey::Permission,
@@ -16,19 +16,21 @@ use crate::{
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
     let observed = &preflight.survey.observed;
     let voters = &observed.voters;
-    let mut ask = |id: &str, question: fn(&Preflight<'_>, &Workload) -> Finding| {
+    let mut ask = |id: &str, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
         findings.push(if_applicable(preflight, id, || {
             judge(id, "the StatefulSet", voters, |it| question(preflight, it))
         }));
     };
-    ask(check_id::WORKLOAD_STATEFULSET, shape);
-    ask(check_id::WORKLOAD_REPLICAS_READY, replicas_ready);
-    ask(check_id::WORKLOAD_REVISIONS_CLEAN, revisions_clean);
-    ask(check_id::WORKLOAD_TERMINATION_GRACE, grace);
-    ask(check_id::WORKLOAD_DOWNTIME, |preflight, workload| {
+    ask(check_id::WORKLOAD_STATEFULSET, &shape);
+    ask(check_id::WORKLOAD_REPLICAS_READY, &|preflight, workload| {
+        replicas_ready(preflight, problems, workload)
+    });
+    ask(check_id::WORKLOAD_REVISIONS_CLEAN, &revisions_clean);
+    ask(check_id::WORKLOAD_TERMINATION_GRACE, &grace);
+    ask(check_id::WORKLOAD_DOWNTIME, &|preflight, workload| {
         let allowed = preflight.intent.waives(&Waiver::AllowDowntime)
             || preflight.run.waivers.contains(&Waiver::AllowDowntime);
         match (workload.replicas, allowed) {
@@ -152,7 +154,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
 }
 
-fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Workload) -> Finding {
     const ID: &str = check_id::WORKLOAD_REPLICAS_READY;
     let read = preflight.survey.observed.workload(Pool::ReadReplicas);
     let mut waiting = Vec::new();
@@ -173,8 +175,17 @@ fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             }
         }
     }
+    let verdict = if preflight.resuming {
+        Verdict::Warn
+    } else {
+        Verdict::Fail
+    };
     if waiting.is_empty() {
-        Finding::pass(ID, format!("{total} of {total}"))
+        problems
+            .permanent(ID)
+            .unwrap_or_else(|| Finding::pass(ID, format!("{total} of {total}")))
+    } else if let Some(finding) = problems.finding(ID, verdict) {
+        finding
     } else if preflight.resuming {
         Finding::warn(
             ID,

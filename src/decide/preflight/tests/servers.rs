@@ -318,3 +318,27 @@ fn standbys_that_answer_no_reads_stop_the_upgrade_before_it_begins() {
         ],
     );
 }
+
+#[test]
+fn a_stuck_standby_stops_only_a_new_run() {
+    for (resuming, verdict) in [(false, Verdict::Fail), (true, Verdict::Warn)] {
+        let finding = Fine::new().finding("raft.in-sync", |f| {
+            f.resuming = resuming;
+            committed(f, Some(101));
+            f.supplement.evidence.applied_later = [(PodName::of("prod", 2), 100)].into();
+        });
+        assert_eq!(finding.verdict, verdict);
+        assert!(finding.message.starts_with("prod-2 does not replicate"));
+    }
+}
+
+#[test]
+fn a_sealed_server_fails_its_check_if_another_check_reports_the_cause() {
+    let verdict = Fine::new().verdict("bao.unsealed", |f| {
+        f.world.voters_mut().pods[1].terminating = true;
+        if let Fact::Known(health) = &mut f.world.node(1).health {
+            health.sealed = true;
+        }
+    });
+    assert_eq!(verdict, Verdict::Fail);
+}
