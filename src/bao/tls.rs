@@ -608,6 +608,10 @@ fn no_tls(error: &io::Error) -> PortError {
     match refused(error) {
         Some(rustls::Error::InvalidCertificate(why)) => {
             let way = match why {
+                CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
+                    let failure = ConnectionFailure::ExpiredCertificate;
+                    return PortError::Other(clean(&format!("{failure}: {error}")));
+                }
                 CertificateError::NotValidForName
                 | CertificateError::NotValidForNameContext { .. } => {
                     "; if all servers share one certificate, pass its name with --tls-server-name NAME"
@@ -699,6 +703,22 @@ mod tests {
             .expect_err("P-521");
         let message = no_tls(&io::Error::other(error)).to_string();
         assert!(message.contains("not P-521"), "{message}");
+    }
+
+    #[test]
+    fn an_expired_certificate_is_named_as_the_cause() {
+        let at = |seconds| UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+        let dated = CertificateError::ExpiredContext {
+            time: at(2),
+            not_after: at(1),
+        };
+        for why in [CertificateError::Expired, dated] {
+            let message = no_tls(&io::Error::other(rustls::Error::from(why))).to_string();
+            assert_eq!(
+                ConnectionFailure::in_error(&message),
+                Some(ConnectionFailure::ExpiredCertificate)
+            );
+        }
     }
 
     #[test]

@@ -210,6 +210,9 @@ problems! {
     AuditFailing "audit-failing" Error false,
         "No audit device can write, so the server rejects requests.",
         "Free space on the audit volume, or repair the device that the log names.";
+    CertificateExpired "certificate-expired" Error false,
+        "A server presents an expired TLS certificate.",
+        "Renew the certificate, then [reload it](#reload-a-certificate).";
     Removed "removed" Error false,
         "A server has data, but the leader does not list it. It serves outdated reads.",
         "[Replace the member](#replace-a-member). Check autopilot's cleanup of dead servers.";

@@ -4,7 +4,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{names::ClusterRef, shell::quoted};
+use super::{
+    names::{ClusterRef, PodName},
+    shell::quoted,
+};
+
+/// A script that runs its arguments once for each word of `$0`, and continues after a failure.
+const FOR_EACH_POD: &str = r#"for pod in $0; do echo "$pod"; done | xargs -I{} "$@""#;
 
 /// A command for the user to run, as a program and its arguments. They are quoted only when the
 /// command is displayed, so text from a cluster stays one argument.
@@ -41,6 +47,38 @@ impl Command {
     /// `kubectl -n NAMESPACE WORDS`.
     pub(crate) fn kubectl(namespace: &str, words: &'static str) -> Self {
         Self::new(Self::KUBECTL, "-n").arg(namespace).words(words)
+    }
+
+    /// One command line that runs `command` for each pod. The pod names are an argument of the
+    /// shell, and never part of its script.
+    pub(crate) fn for_each_pod(pods: &[PodName], command: impl FnOnce(&str) -> Self) -> Self {
+        if let [pod] = pods {
+            return command(pod.as_str());
+        }
+        let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+        Self::new("sh", "-c")
+            .arg(FOR_EACH_POD)
+            .arg(names.join(" "))
+            .wrapping(command("{}"))
+    }
+
+    /// Splits a result of [`Self::for_each_pod`] into the loop and the command that it repeats.
+    pub(crate) fn split_loop(&self) -> Option<(Self, Self)> {
+        let [flag, script, pods, program, args @ ..] = self.args.as_slice() else {
+            return None;
+        };
+        (script == FOR_EACH_POD).then(|| {
+            (
+                Self::new(&self.program, "").args([flag, script, pods]),
+                Self::new(program, "").args(args),
+            )
+        })
+    }
+
+    /// Appends another command, for this one to run.
+    #[must_use]
+    pub(crate) fn wrapping(self, inner: Self) -> Self {
+        self.arg(inner.program).args(inner.args)
     }
 
     /// Appends fixed words, separated by spaces.

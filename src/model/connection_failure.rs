@@ -15,6 +15,7 @@ pub(crate) enum ConnectionFailure {
     /// loaded earlier may be outdated.
     CaUnreadable,
     InvalidCertificate,
+    ExpiredCertificate,
     UnsupportedAlgorithm,
     /// The server has no key exchange, signature algorithm or cipher suite in common with baoctl.
     HandshakeRefused,
@@ -25,11 +26,12 @@ pub(crate) enum ConnectionFailure {
 
 impl ConnectionFailure {
     /// All causes, in the order that they are matched. `CaUnreadable` must precede
-    /// `InvalidCertificate`, because its errors contain both texts.
+    /// the certificate failures, because its errors contain both texts.
     const ALL: &[Self] = &[
         Self::PortClosed,
         Self::CaUnreadable,
         Self::InvalidCertificate,
+        Self::ExpiredCertificate,
         Self::UnsupportedAlgorithm,
         Self::HandshakeRefused,
         Self::NoTls,
@@ -39,7 +41,11 @@ impl ConnectionFailure {
 
     pub(crate) fn in_error(error: &str) -> Option<Self> {
         let mut all = Self::ALL.iter().copied();
-        all.find(|failure| error.contains(failure.text()))
+        all.find(|failure| failure.is_in(error))
+    }
+
+    pub(crate) fn is_in(self, error: &str) -> bool {
+        error.contains(self.text())
     }
 
     /// Returns true if the failure persists until the server's configuration or baoctl's flags
@@ -53,6 +59,7 @@ impl ConnectionFailure {
             Self::PortClosed => "connection refused on the pod's port",
             Self::CaUnreadable => "baoctl could not read the CA again",
             Self::InvalidCertificate => "the server's certificate failed verification",
+            Self::ExpiredCertificate => "the server's certificate has expired",
             Self::UnsupportedAlgorithm => {
                 "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521 or ML-DSA"
             }

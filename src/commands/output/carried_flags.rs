@@ -193,6 +193,9 @@ impl CarriedFlags {
     /// Adds the user's flags to a suggested command. Only the flags that its program and subcommand
     /// accept are added.
     pub(crate) fn command(&self, mut command: Command) -> Command {
+        if let Some((outer, inner)) = command.split_loop() {
+            return outer.wrapping(self.command(inner));
+        }
         // Add the API group to `openbaocluster`. The bare name is ambiguous if the API server
         // serves both of the operator's API groups.
         if let (Command::KUBECTL, Some(Platform::Operator(profile))) =

@@ -237,7 +237,7 @@ pub(crate) fn ways_to_keep(observed: &Observation) -> Vec<NextStep> {
     steps
 }
 
-fn joined(pods: &[impl ToString]) -> String {
+pub(super) fn joined(pods: &[impl ToString]) -> String {
     let names: Vec<String> = pods.iter().map(ToString::to_string).collect();
     names.join(", ")
 }

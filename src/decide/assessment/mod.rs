@@ -1,5 +1,6 @@
 //! Assesses a cluster from what its servers report. `docs/problems.md` describes the result.
 
+mod certificate;
 mod clusters;
 mod infrastructure;
 mod repair;
@@ -47,16 +48,19 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);
         // If no server can be reached, the fault is in the connection, so do not assess the servers
-        // individually.
+        // individually. An expired certificate is the exception: the handshake shows it.
         let is_assessed = !is_foreign && health.unseen.is_none();
-        let problem = is_assessed.then(|| context.problem(&pod)).flatten();
+        let problem = context
+            .expired_certificate(&pod)
+            .or_else(|| is_assessed.then(|| context.problem(&pod)).flatten());
         let node = observed.node(&pod);
         let (role, condition) = if is_foreign {
             (Role::Foreign, Some(ProblemId::SeveralClusters))
         } else if is_assessed {
             (role(&pod, own), problem.as_ref().map(|it| it.id))
         } else {
-            (Role::Unknown, Some(ProblemId::Unavailable))
+            let id = problem.as_ref().map_or(ProblemId::Unavailable, |it| it.id);
+            (Role::Unknown, Some(id))
         };
         servers.push(Server {
             role,
@@ -65,10 +69,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             condition,
             pod: pod.clone(),
         });
-        problems.extend(problem.map(|problem| Problem {
-            pods: vec![pod],
-            ..problem
-        }));
+        if let Some(problem) = problem {
+            add(&mut problems, problem, pod);
+        }
     }
     if let Some(recovered) = after_recovery(&servers, own, evidence) {
         health = recovered;
@@ -96,7 +99,12 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     let may_return = |it: &&Server| {
         matches!(
             it.condition,
-            Some(ProblemId::SealStalled | ProblemId::VolumeFull | ProblemId::CannotLead)
+            Some(
+                ProblemId::SealStalled
+                    | ProblemId::CertificateExpired
+                    | ProblemId::VolumeFull
+                    | ProblemId::CannotLead
+            )
         ) || context.origin(&it.pod).is_some()
     };
     let returning = assessment
@@ -112,6 +120,18 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
     assessment
+}
+
+/// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.
+fn add(problems: &mut Vec<Problem>, problem: Problem, pod: PodName) {
+    let is_same = |it: &&mut Problem| it.id == problem.id && it.message == problem.message;
+    match problems.iter_mut().find(is_same) {
+        Some(shared) => shared.pods.push(pod),
+        None => problems.push(Problem {
+            pods: vec![pod],
+            ..problem
+        }),
+    }
 }
 
 /// The health of a cluster whose unfinished repair has left it with fewer voters than pods. The

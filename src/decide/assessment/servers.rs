@@ -172,7 +172,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    fn kubectl(self, words: &'static str) -> Command {
+    pub(super) fn kubectl(self, words: &'static str) -> Command {
         let cluster = self.observed.cluster.known();
         Command::kubectl(cluster.map_or("", |it| &it.reference.namespace), words)
     }

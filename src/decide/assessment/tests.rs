@@ -6,6 +6,7 @@ use super::*;
 use crate::{
     decide::{Decision, example::Example, fleet},
     model::{
+        connection_failure::ConnectionFailure,
         exit_code::ExitCode,
         fact::Fact,
         halt::HaltReason,
@@ -595,4 +596,27 @@ fn both_clusters_get_the_same_treatment_if_the_original_is_unknown() {
     ] {
         assert!(ways.contains(command), "{ways}");
     }
+}
+
+#[test]
+fn one_command_reloads_every_expired_certificate() {
+    let why = ConnectionFailure::ExpiredCertificate.to_string();
+    let mut case = Case::healthy();
+    for (ordinal, ids, pods) in [
+        (2, &["certificate-expired"][..], "exec prod-2 -c openbao"),
+        (
+            1,
+            &["no-leader", "certificate-expired"],
+            "'prod-1 prod-2' kubectl",
+        ),
+        (
+            0,
+            &["certificate-expired"],
+            "'prod-0 prod-1 prod-2' kubectl",
+        ),
+    ] {
+        *case.world.node(ordinal) = NodeView::unknown(&why);
+        case.expect(ids, &["First renew", pods, "kill -HUP"], &["repair"]);
+    }
+    assert_eq!(case.assessed().problems[0].pods, [0, 1, 2].map(pod));
 }

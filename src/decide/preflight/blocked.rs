@@ -138,6 +138,11 @@ fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Optio
         return Some(check_id::BAO_TLS);
     }
     nodes::silent(preflight)?;
+    let rejects_certificate =
+        |it: &Finding| it.id == check_id::BAO_TLS && it.verdict == Verdict::Fail;
+    if findings.iter().any(rejects_certificate) {
+        return Some(check_id::BAO_TLS);
+    }
     // `bao.unsealed` normally reports the unreachable servers. If another server is sealed, it
     // reports only the sealed one, so use `bao.tls` as the cause instead.
     let reports_it =

@@ -20,7 +20,7 @@ use crate::{
 pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
     findings.push(unsealed(preflight, problems));
     findings.push(auto_unseal(preflight));
-    findings.push(tls(preflight));
+    findings.push(tls(preflight, problems));
     findings.push(versions_uniform(preflight));
     findings.push(one_cluster_id(preflight, problems));
     findings.push(standby_reads(preflight, problems));
@@ -157,7 +157,7 @@ fn by_people(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn tls(preflight: &Preflight<'_>) -> Finding {
+fn tls(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::BAO_TLS;
     if let Some(why) = &preflight.survey.no_trust {
         return Finding::fail(
@@ -167,6 +167,9 @@ fn tls(preflight: &Preflight<'_>) -> Finding {
             ),
         )
         .remedy("Pass the servers' CA certificate with --ca-cert FILE");
+    }
+    if let Some(finding) = problems.stop_new_run(ID) {
+        return finding;
     }
     let spec = preflight.survey.observed.cluster.known().map(|it| &it.spec);
     if let Some(why) = silent(preflight) {

@@ -23,6 +23,7 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         | ProblemId::UnsealFailing
         | ProblemId::Sealed
         | ProblemId::Empty => check_id::BAO_UNSEALED,
+        ProblemId::CertificateExpired => check_id::BAO_TLS,
         ProblemId::AuditFailing => check_id::BAO_STANDBY_FORWARDS,
         ProblemId::CannotLead => check_id::BAO_STANDBY_READS,
         ProblemId::Removed | ProblemId::NonVoter => check_id::RAFT_VOTERS_ARE_PODS,

@@ -255,3 +255,21 @@ fn the_version_data_file_reaches_the_commands_that_read_it() {
     }
     assert_eq!(flags.text("baoctl pause prod"), "baoctl pause prod");
 }
+
+#[test]
+fn a_loop_passes_the_flags_to_the_command_for_each_pod() {
+    let pods = ["prod-0", "$(false)"].map(|it| PodName(it.to_owned()));
+    let command = Command::for_each_pod(&pods, |pod| Command::kubectl("vault", "exec").arg(pod));
+    let line = typed("baoctl --context eu status")
+        .command(command)
+        .to_string()
+        .replace("kubectl -n", "echo");
+    let output = std::process::Command::new("sh")
+        .args(["-c", &line])
+        .output()
+        .expect("a shell");
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        "vault --context eu exec prod-0\nvault --context eu exec $(false)\n"
+    );
+}

@@ -2,6 +2,7 @@
 
 use super::Fine;
 use crate::model::{
+    connection_failure::ConnectionFailure,
     fact::Fact,
     finding::{Finding, Verdict, reported},
     node::NodeView,
@@ -126,4 +127,16 @@ fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out()
     assert_eq!(findings[0].verdict, Verdict::Unknown);
     assert_eq!(findings[0].blocked_by.as_deref(), Some("bao.unsealed"));
     assert_eq!(causes(&findings), [("raft.in-sync", 0)]);
+}
+
+#[test]
+fn an_expired_certificate_is_reported_once() {
+    let why = ConnectionFailure::ExpiredCertificate.to_string();
+    let findings = Fine::new().findings(|f| {
+        for ordinal in 0..3 {
+            *f.world.node(ordinal) = NodeView::unknown(&why);
+        }
+        no_leader(f);
+    });
+    assert_eq!(causes(&findings), [("bao.tls", 16)]);
 }
