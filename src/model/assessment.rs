@@ -227,7 +227,7 @@ problems! {
         "Cancel the restore, then [replace the member](#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
-        "Fix the error in its log, then restart the pod.";
+        "Fix the error in its log, then restart the pod. If a newer version has led, return to that version.";
     TemplateCannotStart "template-cannot-start" Error false,
         "On a chart cluster, a server would exit if its pod were recreated from the current template.",
         "Correct or revert the Helm values. Restart no pod until then.";

@@ -8,6 +8,7 @@ mod servers;
 mod template;
 #[cfg(test)]
 mod tests;
+mod too_old;
 
 use self::servers::Context;
 pub(crate) use self::{

@@ -103,37 +103,6 @@ impl<'a> Context<'a> {
         )
     }
 
-    /// Diagnoses a server that wins elections in vain, because a newer version has led.
-    fn too_old(self, name: &PodName) -> Option<Problem> {
-        let cause =
-            server_log::causes(self.log(name)).find(|it| it.what == server_log::TOO_OLD_TO_LEAD)?;
-        let cluster = self
-            .observed
-            .cluster
-            .known()
-            .filter(|_| !leadership::is_claimed(self.observed))?;
-        let fix = if cluster.chart.is_some() {
-            NextStep::note(
-                "Set the image of the newest version that has led. Then delete the pods of the older version",
-            )
-        } else {
-            NextStep::run(
-                "To return to the newest version that has led",
-                Command::baoctl("upgrade rolling", &cluster.reference).words("--to VERSION"),
-            )
-        };
-        let problem = Problem::new(
-            ProblemId::CannotLead,
-            format!("{name} cannot become leader: {}", cause.what),
-        );
-        // An unfinished run has its own advice.
-        Some(
-            problem
-                .evidence(self.quoted(name, Some(cause)))
-                .steps(self.observed.recorded_run().is_none().then_some(fix)),
-        )
-    }
-
     fn stalled(self, name: &PodName) -> Option<Problem> {
         let seal = self.evidence.external_seal.as_ref()?;
         let pod = leadership::stalled(self.observed).filter(|it| it.pod.name == *name)?;
@@ -195,13 +164,13 @@ impl<'a> Context<'a> {
         NextStep::run("Then restart the pod", self.kubectl("delete pod").arg(name))
     }
 
-    fn log(self, name: &PodName) -> &'a [String] {
+    pub(super) fn log(self, name: &PodName) -> &'a [String] {
         self.evidence.logs.get(name).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the log lines to show as evidence. If the cause is known, that is the line that
     /// names it. Otherwise, returns the lines most likely to explain the problem.
-    fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
+    pub(super) fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
         let lines = server_log::quotable(self.log(name), cause);
         lines
             .into_iter()

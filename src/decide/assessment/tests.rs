@@ -4,8 +4,13 @@ use std::time::Duration;
 
 use super::*;
 use crate::{
-    decide::{Decision, example::Example, fleet},
+    decide::{
+        Decision,
+        example::{Example, image},
+        fleet,
+    },
     model::{
+        chart::Chart,
         connection_failure::ConnectionFailure,
         exit_code::ExitCode,
         fact::Fact,
@@ -14,6 +19,7 @@ use crate::{
         next_step,
         node::{Health, LeaderAnswer, UnsealKeys},
         raft::Peer,
+        version::Version,
         workload::ContainerState,
     },
 };
@@ -619,4 +625,28 @@ fn one_command_reloads_every_expired_certificate() {
         case.expect(ids, &["First renew", pods, "kill -HUP"], &["repair"]);
     }
     assert_eq!(case.assessed().problems[0].pods, [0, 1, 2].map(pod));
+}
+
+#[test]
+fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
+    let line = "[ERROR] core: post-unseal setup failed: failed to load response wrapping policy: check-and-set";
+    let mut case = Case::healthy();
+    case.world.cluster().chart = Some(Chart {
+        selector: String::new(),
+        headless_service: String::new(),
+        owner: None,
+        mixed_tls: false,
+    });
+    case.world.claims(0, false);
+    case.evidence.logs = [0, 1].map(|it| (pod(it), vec![line.to_owned()])).into();
+    let ids = ["no-leader", "cannot-lead"];
+    let (set, delete) = (
+        "set image statefulset/prod openbao=",
+        "delete pod prod-0 prod-1 prod-2",
+    );
+    case.expect(&ids, &[set, delete], &[]);
+    case.world.voters_mut().image = Some(image("2.7.2"));
+    case.expect(&ids, &[delete], &[set]);
+    case.health(2).version = Some(Version::new(2, 7, 2));
+    case.expect(&ids, &["delete pod prod-0 prod-1"], &[delete]);
 }
