@@ -6,8 +6,8 @@ use clap::{ArgMatches, Args, ValueEnum, parser::ValueSource};
 
 /// The defaults of `--auth-mount` and `--jwt-audience`: the operator's auth mount, and the audience
 /// that it requires.
-const MOUNT: &str = "jwt-operator";
-const AUDIENCE: &str = "openbao-internal";
+pub(crate) const MOUNT: &str = "jwt-operator";
+pub(crate) const AUDIENCE: &str = "openbao-internal";
 
 /// Flags of the commands that talk to OpenBao.
 #[derive(Debug, Clone, Args)]

@@ -101,6 +101,8 @@ pub(crate) struct CliSupplement {
     pub(crate) manifests: Option<PathBuf>,
     /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
+    /// Whether `rbac --self-init` was given.
+    pub(crate) self_init: bool,
 }
 
 /// A parsed command line. The recovery commands (`snapshot`, `restore` and `repair`) have their own
@@ -161,6 +163,7 @@ impl Cli {
             version_data: VersionDataArgs::of(&matches),
             manifests: preflight::manifests(&matches),
             recovery_purpose: rbac::recovery_purpose(&matches),
+            self_init: rbac::is_self_init(&matches),
         };
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
@@ -283,7 +286,7 @@ pub enum Command {
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
-    #[command(after_help = help::RBAC_EXAMPLES)]
+    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::self_init_flag())]
     Rbac(RbacArgs),
     /// Print a shell completion script
     #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]

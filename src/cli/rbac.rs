@@ -1,8 +1,9 @@
 //! `baoctl rbac`.
 
 use clap::{
-    ArgMatches, Args, ValueEnum,
+    Arg, ArgAction, ArgMatches, Args, ValueEnum,
     builder::{PossibleValue, PossibleValuesParser, TypedValueParser},
+    parser::ValueSource,
 };
 
 use crate::model::rights::{Purpose, RecoveryPurpose, Subject};
@@ -89,13 +90,39 @@ fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
         .map(|name| PurposeArg::from_str(&name, false).unwrap_or(PurposeArg::Status))
 }
 
+pub(super) fn self_init_flag() -> Arg {
+    let help = "Print a repair login for the operator's spec.selfInit.requests";
+    let details = "The requests create an OpenBao policy and a JWT role for `baoctl repair` and \
+                   `baoctl restore`. Use --service-account to choose the role's ServiceAccount.";
+    Arg::new("self_init")
+        .long("self-init")
+        .action(ArgAction::SetTrue)
+        .conflicts_with_all([
+            "openbao_policy",
+            "subject",
+            "as_operator",
+            "maintenance_override",
+            "set_image",
+        ])
+        .help(help)
+        .long_help(format!("{help}\n\n{details}"))
+}
+
+/// Whether the whole command line has `rbac --self-init`.
+pub(super) fn is_self_init(matches: &ArgMatches) -> bool {
+    matches
+        .subcommand_matches("rbac")
+        .is_some_and(|it| it.get_flag("self_init"))
+}
+
 /// Returns the recovery purpose that `rbac --for` names, if any. `matches` is the whole command
-/// line.
+/// line. With `--self-init`, the default is `repair`.
 pub(super) fn recovery_purpose(matches: &ArgMatches) -> Option<RecoveryPurpose> {
-    let given = matches
-        .subcommand_matches("rbac")?
-        .get_raw("purpose")?
-        .next()?;
+    let rbac = matches.subcommand_matches("rbac")?;
+    if is_self_init(matches) && rbac.value_source("purpose") == Some(ValueSource::DefaultValue) {
+        return Some(RecoveryPurpose::Repair);
+    }
+    let given = rbac.get_raw("purpose")?.next()?;
     RECOVERY
         .iter()
         .find(|(name, ..)| given == *name)

@@ -154,6 +154,12 @@ fn dispatch(
         Command::Version => version::run(screen),
         Command::Replay(arguments) => recordings::replay(screen, arguments),
         Command::Report(arguments) => recordings::report(screen, arguments),
+        Command::Rbac(arguments) if supplement.self_init => wait_for(rbac::self_init(
+            target,
+            screen,
+            arguments,
+            supplement.recovery_purpose,
+        )),
         Command::Rbac(arguments) => wait_for(rbac::run(
             target,
             screen,

@@ -2,21 +2,26 @@
 
 use std::io::{self, Write};
 
-use super::{connect::session::KubeSession, platform::Conventions, shown};
+use super::{
+    connect::session::KubeSession, output::carried_flags::CarriedFlags, platform::Conventions,
+    shown,
+};
 use crate::{
-    cli::{change::OperatorAccount, rbac::RbacArgs, target::TargetArgs},
+    cli::{access, change::OperatorAccount, kind::KindArg, rbac::RbacArgs, target::TargetArgs},
     error::Error,
     model::{
         cluster::Cluster,
+        command::Command,
         exit_code::ExitCode,
         names::{ClusterRef, is_name},
+        next_step::NextStep,
         platform::ApiGroup,
         rights::{
             ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind, Subject,
             policy_json, policy_needs,
         },
     },
-    ui::{Format, Screen, manifests, policy},
+    ui::{Format, Screen, manifests, policy, self_init},
 };
 
 pub(super) async fn run(
@@ -71,16 +76,11 @@ pub(super) async fn run(
             .as_ref()
             .map_or(declared, |it| Conventions::of(it).kind);
         check_flags(kind, &reference, arguments)?;
-        if let Some(name) = arguments.service_account.as_ref().filter(|it| !is_name(it)) {
-            return Err(usage(&format!(
-                "--service-account: {name:?} is not a valid name"
-            )));
-        }
         let account = Account {
             operator,
             maintenance: arguments.maintenance_override,
             sets_image: arguments.set_image,
-            logs_in_as: arguments.service_account.clone(),
+            logs_in_as: service_account(arguments)?,
             recovery,
         };
         let grants = if let Some(live) = &live {
@@ -106,8 +106,76 @@ pub(super) async fn run(
             );
         }
     }
+    print(&text)
+}
+
+/// `rbac --self-init`.
+pub(super) async fn self_init(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &RbacArgs,
+    recovery: Option<RecoveryPurpose>,
+) -> Result<ExitCode, Error> {
+    if recovery.is_none_or(|it| it == RecoveryPurpose::Snapshot) {
+        return Err(usage("--self-init prints only the login for repairs").hint("Omit --for"));
+    }
+    if target.kind == Some(KindArg::StatefulSet) {
+        return Err(usage("--self-init applies only to an OpenBaoCluster")
+            .hint("For the Helm chart, pass --for repair --openbao-policy instead"));
+    }
+    let cluster = reference(target, arguments).await?;
+    let account =
+        service_account(arguments)?.unwrap_or_else(|| format!("baoctl-{}-repair", cluster.name));
+    let login = self_init::Login {
+        mount: access::MOUNT,
+        audience: access::AUDIENCE,
+        subject: format!("system:serviceaccount:{}:{account}", cluster.namespace),
+    };
+    let steps = CarriedFlags::of(target, None, None).steps(&login_steps(&cluster, &account));
+    let mut text = Vec::new();
+    match screen.format {
+        Format::Human | Format::Yaml => self_init::yaml(&mut text, &login, &steps)?,
+        Format::Json => self_init::json(&mut text, &login)?,
+        _ => {
+            return Err(usage("the requests can be printed only as YAML or JSON")
+                .hint("Pass -o yaml or -o json"));
+        }
+    }
+    print(&text)
+}
+
+fn login_steps(cluster: &ClusterRef, account: &str) -> [NextStep; 5] {
+    let baoctl = |words| Command::baoctl(words, cluster).flag("--service-account", account);
+    [
+        NextStep::note("Add these entries to spec.selfInit.requests before you create the cluster"),
+        NextStep::note("They run only at initialization, and require spec.selfInit.oidc.enabled"),
+        NextStep::run(
+            "Create the ServiceAccount",
+            Command::kubectl(&cluster.namespace, "create serviceaccount").arg(account),
+        ),
+        NextStep::run(
+            "To print a Role that may log in as that account",
+            baoctl("rbac").words("--for repair"),
+        ),
+        NextStep::run(
+            "To test the login, which repair and restore accept with the same flags",
+            baoctl("status").flag("--auth-role", self_init::ROLE),
+        ),
+    ]
+}
+
+fn service_account(arguments: &RbacArgs) -> Result<Option<String>, Error> {
+    match &arguments.service_account {
+        Some(name) if !is_name(name) => Err(usage(&format!(
+            "--service-account: {name:?} is not a valid name"
+        ))),
+        name => Ok(name.clone()),
+    }
+}
+
+fn print(text: &[u8]) -> Result<ExitCode, Error> {
     let mut out = io::stdout().lock();
-    let written = out.write_all(&text).and_then(|()| out.flush());
+    let written = out.write_all(text).and_then(|()| out.flush());
     shown(written, ExitCode::Ok)
 }
 

@@ -31,6 +31,7 @@ pub mod report;
 pub(crate) mod run_text;
 #[cfg(test)]
 pub(crate) mod schema;
+pub(crate) mod self_init;
 pub mod status_line;
 pub mod status_table;
 pub mod style;

@@ -140,3 +140,41 @@ fn each_command_asks_for_no_more_than_its_role() {
         assert_eq!(refused, nodes, "{name}: preflight");
     }
 }
+
+#[test]
+fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
+    let line = format!("rbac prod -n vault --self-init {OFFLINE}");
+    let text = printed(&line);
+    assert!(text.contains("--service-account baoctl-prod-repair --auth-role baoctl-repair"));
+    let requests: Value = serde_yaml::from_str(&text).expect("YAML");
+    assert_eq!(
+        requests[0]["policy"]["policy"],
+        printed("rbac --for repair --openbao-policy")
+    );
+    assert_eq!(requests[1]["path"], "auth/jwt-operator/role/baoctl-repair");
+    assert_eq!(
+        requests[1]["data"]["bound_audiences"][0],
+        "openbao-internal"
+    );
+
+    let text = printed(&format!(
+        "{line} --for repair --service-account sre -o json"
+    ));
+    let requests: Value = serde_json::from_str(&text).expect("JSON");
+    assert_eq!(
+        requests[1]["data"]["bound_subject"],
+        "system:serviceaccount:vault:sre"
+    );
+    for flags in [
+        "--for rolling",
+        "--kind statefulset",
+        "--openbao-policy",
+        "--service-account a:b",
+    ] {
+        assert_eq!(
+            baoctl(&format!("{line} {flags}")).status.code(),
+            Some(2),
+            "{flags}"
+        );
+    }
+}
