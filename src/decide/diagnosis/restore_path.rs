@@ -65,8 +65,9 @@ pub(crate) fn next_steps(
         ];
     }
     let key = format!(
-        ". With the operator's default seal, first create the Secret NEW-unseal-key with only the \
-         data of {}-unseal-key",
+        ". With the operator's default seal, first copy the data of {}-unseal-key to a new \
+         Secret, and name it in spec.unseal.credentialsSecretRef. If an older operator ignores \
+         that field, name the copy NEW-unseal-key",
         cluster.name
     );
     let lock = ". If the admission lock denies that, use --as with the operator's ServiceAccount";
@@ -142,6 +143,7 @@ mod tests {
             assert_eq!(text.contains("revokes leases"), has_operator);
             assert_eq!(text.contains("--reinitialize"), !has_operator);
             assert_eq!(text.contains("prod-unseal-key"), has_operator);
+            assert_eq!(text.contains("credentialsSecretRef"), has_operator);
             assert_eq!(text.contains("bound_subject"), has_operator);
         }
     }

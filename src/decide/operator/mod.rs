@@ -7,5 +7,6 @@ pub mod operation_lock;
 pub(crate) mod pinned_target;
 pub mod published_progress;
 pub(crate) mod rendering;
+pub(crate) mod restore_lock;
 pub mod rollout_hold;
 pub mod safe_to_unpause;

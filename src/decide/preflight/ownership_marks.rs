@@ -1,7 +1,10 @@
 //! Checks for operator features that can conflict with a run: a restore, management of the cluster
 //! by a claim resource, and reconciliation of OpenBao policies.
 
-use crate::model::{check_id, cluster::Cluster, command::Command, finding::Finding};
+use crate::{
+    decide::operator::restore_lock,
+    model::{check_id, cluster::Cluster, finding::Finding},
+};
 
 use super::{Preflight, of_cluster};
 
@@ -17,11 +20,7 @@ fn restore(cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_RESTORE;
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
         let message = format!("the cluster is locked by a restore: {hold}");
-        return Finding::fail(ID, message).run(
-            "Wait for the restore to finish. If its outcome is unknown, an administrator must \
-             acknowledge it. To list the restores",
-            Command::kubectl(&cluster.reference.namespace, "get openbaorestores"),
-        );
+        return Finding::fail(ID, message).steps(restore_lock::release_steps(cluster));
     }
     match &cluster.ownership_marks.restore_origin {
         Some(origin) => Finding::fail(

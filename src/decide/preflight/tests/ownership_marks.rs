@@ -66,3 +66,15 @@ fn policies_are_told_of_only_where_the_operator_takes_edits_back() {
         ],
     );
 }
+
+#[test]
+fn a_restore_lock_is_released_by_an_acknowledgement() {
+    let finding = Fine::new().finding("cluster.restore", |f| {
+        f.world.cluster().ownership_marks.restore_hold = Some("vault/r1".to_owned());
+    });
+    let remedy = finding.remedy.expect("a remedy");
+    assert!(
+        remedy.ends_with("openbao.org/restore-acknowledge=UID/Abandon"),
+        "{remedy}"
+    );
+}
