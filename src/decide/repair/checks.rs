@@ -4,7 +4,7 @@ use super::View;
 use crate::{
     decide::{
         facts::{image_version, members, storage_type, versions},
-        operator::migration,
+        operator::{migration, restore_lock},
         run_choice::Refusal,
     },
     model::{
@@ -60,8 +60,7 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
         ))
     } else if lock.is_some_and(|lock| !lock.may_be_taken_over()) {
         Err(Refusal::new("the operator is restoring a snapshot")
-            .run("Wait for that restore. To see its state and UID", Command::kubectl(&name.namespace, "get openbaorestores -o yaml"))
-.hint("If its outcome is unknown, annotate it with openbao.org/restore-acknowledge=UID/Abandon. Operators without that annotation let you delete it"))
+            .steps(restore_lock::release_steps(cluster)))
     } else if let Some(origin) = &cluster.ownership_marks.restore_origin {
         Err(Refusal::new(format!(
             "{name} was created by a restore ({origin}), so admission denies pausing its operator"
