@@ -140,8 +140,13 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
+    // If only the new version can lead, the run itself brings the leader back.
+    let ends_outage = preflight.run.kind().replaces_pods()
+        && irreversible::needs_new_leader(preflight.run, &preflight.survey.observed);
     for finding in &mut findings {
-        if (preflight.resuming || preflight.intent.take_over) && is_waited_for(finding) {
+        if (preflight.resuming || preflight.intent.take_over || ends_outage)
+            && is_waited_for(finding)
+        {
             finding.verdict = Verdict::Warn;
             finding
                 .message
