@@ -107,6 +107,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
                     | ProblemId::CannotLead
             )
         ) || context.origin(&it.pod).is_some()
+            || context.is_starting(&it.pod)
     };
     let returning = assessment
         .servers

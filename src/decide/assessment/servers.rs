@@ -82,6 +82,22 @@ impl<'a> Context<'a> {
             .or_else(|| self.by_health(name))
     }
 
+    /// Whether a server's first container runs, but has not opened its listener.
+    pub(super) fn is_starting(self, name: &PodName) -> bool {
+        let is_running = |pod: &Pod| {
+            matches!(pod.container, ContainerState::Running { .. })
+                && pod.restarts == 0
+                && !pod.container_ready
+                && !pod.terminating
+        };
+        self.observed.pod(name).is_some_and(is_running)
+            && self.infrastructure(name).is_none()
+            && self
+                .observed
+                .node(name)
+                .is_none_or(|it| it.health.known().is_none())
+    }
+
     fn differs(self, name: &PodName) -> Option<Problem> {
         let (markers, leader) = (&self.evidence.markers, leadership::followed(self.observed)?);
         let cancel = Goal::Cancel.command(&self.observed.cluster.known()?.reference, "");
@@ -136,7 +152,8 @@ impl<'a> Context<'a> {
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
-                Some(problem.steps([self.details(name)]))
+                let seal = (self.is_starting(name) && !leadership::is_claimed(self.observed)).then(|| NextStep::note("If this lasts, check the seal's key service. A server does not listen until that has responded"));
+                Some(problem.steps(seal).steps([self.details(name)]))
             }
         }
     }
