@@ -1,0 +1,319 @@
+//! Whether a repair may start, and its steps.
+
+mod member;
+mod quorum;
+mod restore;
+
+pub(super) use self::{member::may_remove, restore::may_upload};
+use crate::{
+    decide::{
+        facts::{cluster_ids, image_version, members},
+        repair::steps::consequences,
+        repair::{View, checks, joined, new_volume, pins, resume},
+        run_choice::Refusal,
+    },
+    model::{
+        assessment::Assessment,
+        cluster::Cluster,
+        command::Command,
+        names::PodName,
+        observation::Observation,
+        repair::{Goal, Method, Repair, Request, Step, Volume},
+        workload::Workload,
+    },
+};
+
+const ACCEPT: &str =
+    "If the other data is the right one, pass --accept-data-loss. The files are still set aside";
+
+/// A repair that may start or continue.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Plan {
+    pub(crate) repair: Repair,
+    /// What the user should know before confirming.
+    pub(crate) warnings: Vec<String>,
+}
+
+/// A plan, and the reasons why it may not start. They are collected, so that the user can remove
+/// all of them before the next attempt.
+pub(crate) struct Proposal {
+    plan: Plan,
+    obstacles: Vec<Refusal>,
+}
+
+impl Proposal {
+    pub(crate) const fn repair(&mut self) -> &mut Repair {
+        &mut self.plan.repair
+    }
+
+    pub(crate) fn accepted(self) -> Result<Plan, Refusal> {
+        self.obstacles
+            .into_iter()
+            .reduce(Refusal::and)
+            .map_or(Ok(self.plan), Err)
+    }
+}
+
+/// Returns the ID of the OpenBao cluster whose data a new repair keeps. This matters when the
+/// servers report different cluster IDs. Returns `None` for a restore or a cancellation, or if the
+/// ID cannot be determined.
+pub(crate) fn kept_cluster(
+    request: &Request,
+    observed: &Observation,
+    whole: &Assessment,
+) -> Option<String> {
+    match &request.goal {
+        Goal::Member { pod } => whole.original_id.clone().or_else(|| {
+            let groups = cluster_ids::groups(observed).into_iter();
+            let largest =
+                groups.max_by_key(|(_, pods)| pods.iter().filter(|it| **it != pod).count());
+            Some(largest?.0.to_owned()).filter(|_| request.options.accepts_data_loss)
+        }),
+        Goal::Quorum { survivor, .. } => {
+            cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
+        }
+        Goal::Restore { .. } | Goal::Start | Goal::Cancel => None,
+    }
+}
+
+/// Plans a new repair, or continues or cancels the `stored` one. `cluster_id` is the result of
+/// [`kept_cluster`].
+pub(crate) fn propose(
+    request: &Request,
+    stored: Option<&Repair>,
+    cluster_id: Option<String>,
+    view: &View,
+) -> Result<Proposal, Refusal> {
+    let observed = &view.observed;
+    let unknown = |why: Option<&str>| {
+        Refusal::new(format!(
+            "cannot read the cluster: {}",
+            why.unwrap_or_default()
+        ))
+    };
+    let cluster = observed
+        .cluster
+        .known()
+        .ok_or_else(|| unknown(observed.cluster.unknown()))?;
+    let set = observed
+        .voters
+        .known()
+        .ok_or_else(|| unknown(observed.voters.unknown()))?;
+    match stored {
+        Some(stored)
+            if request.goal == Goal::Cancel || resume::continues(stored, &request.goal) =>
+        {
+            let plan = resume::resumption(request, stored, cluster, set, view)?;
+            return Ok(Proposal {
+                plan,
+                obstacles: Vec::new(),
+            });
+        }
+        Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
+        None => checks::cluster(cluster, view)?,
+    }
+    let mut draft = Draft {
+        request,
+        view,
+        cluster,
+        set,
+        volumes: Vec::new(),
+        warnings: Vec::new(),
+        obstacles: Vec::new(),
+    };
+    let steps = draft.steps(cluster_id.is_some());
+    let mut steps = steps.map_err(|last| {
+        draft
+            .obstacles
+            .drain(..)
+            .rfold(last, |rest, it| it.and(rest))
+    })?;
+    let first = PodName::of(&set.name, 0);
+    let empties_first = steps
+        .iter()
+        .any(|it| matches!(it, Step::Unblock { pod } | Step::Join { pod, .. } if *pod == first));
+    if view.has_self_init.known() == Some(&true) && empties_first {
+        steps.insert(0, Step::HideSelfInit);
+        steps.push(Step::ShowSelfInit);
+    }
+    let newest = || {
+        set.pods
+            .iter()
+            .max_by_key(|it| image_version::of_pod(it, observed))
+    };
+    let repair = Repair {
+        id: request.id.clone(),
+        user: request.user.clone(),
+        started_at: request.at,
+        goal: request.goal.clone(),
+        file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
+        paused_before: cluster.spec.paused,
+        cluster_id,
+        image: (view.leader().or_else(newest)).and_then(|it| it.image.clone()),
+        seal: pins::working_seal(&request.id, view),
+        cancelled: None,
+        pins: Some(pins::current(&request.id, set, view)),
+        temporary_shares: None,
+        survivor_index: match &request.goal {
+            Goal::Quorum { survivor, lost } if !lost.is_empty() => view.last_index(survivor),
+            _ => None,
+        },
+        volumes: draft.volumes,
+        steps,
+        done: 0,
+        replacing: None,
+        marker: None,
+        backup_name: request.options.backup.clone(),
+        backup: None,
+        later_backups: Vec::new(),
+        stale: Vec::new(),
+    };
+    draft.obstacles.extend(pins::node_ids(&repair, view).err());
+    draft.warnings.extend(consequences(&repair, view));
+    Ok(Proposal {
+        plan: Plan {
+            repair,
+            warnings: draft.warnings,
+        },
+        obstacles: draft.obstacles,
+    })
+}
+
+struct Draft<'a> {
+    request: &'a Request,
+    view: &'a View,
+    cluster: &'a Cluster,
+    set: &'a Workload,
+    volumes: Vec<Volume>,
+    obstacles: Vec<Refusal>,
+    warnings: Vec<String>,
+}
+
+impl Draft<'_> {
+    fn steps(&mut self, is_original_known: bool) -> Result<Vec<Step>, Refusal> {
+        match &self.request.goal {
+            Goal::Member { pod } => self.member(pod, is_original_known),
+            Goal::Restore {
+                method: Method::Running,
+                ..
+            } => self.restore(),
+            Goal::Restore {
+                method: Method::Reinitialize,
+                ..
+            } => self.reinitialize(),
+            Goal::Quorum { survivor, lost } => self.quorum(survivor, lost),
+            Goal::Start => self.start(),
+            Goal::Cancel => Err(Refusal::new(
+                "this cluster has no unfinished repair or restore",
+            )),
+        }
+    }
+
+    /// Notes a failed check that the rest of the plan does not depend on.
+    fn check(&mut self, result: Result<(), Refusal>) {
+        self.obstacles.extend(result.err());
+    }
+
+    fn known(&self, pod: &PodName) -> Result<(), Refusal> {
+        let voters: Vec<PodName> = self.set.pod_names().collect();
+        if voters.contains(pod) {
+            return Ok(());
+        }
+        Err(Refusal::usage(format!(
+            "{pod} is not one of the voters' pods: {}",
+            joined(&voters)
+        )))
+    }
+
+    fn status(&self, why: String) -> Refusal {
+        Refusal::new(why).run(
+            "To see the problems",
+            Command::baoctl("status", &self.cluster.reference),
+        )
+    }
+
+    /// Refuses the repair because it risks losing data. With `--accept-data-loss`, only adds a
+    /// warning.
+    fn risk(&mut self, why: String, remedy: Option<String>) {
+        if self.request.options.accepts_data_loss {
+            self.warnings.push(why);
+            return;
+        }
+        let refusal = remedy.into_iter().fold(Refusal::new(why), Refusal::hint);
+        self.obstacles.push(refusal.hint(ACCEPT));
+    }
+
+    /// Adds this pod's volume to the plan, and checks that its server may safely start empty.
+    fn empties(&mut self, pod: &PodName) -> Result<(), Refusal> {
+        self.volumes.push(checks::volume(pod, self.view)?);
+        self.check(checks::starts_empty(pod, self.view, self.request));
+        Ok(())
+    }
+
+    /// Like `empties`, and returns the step that takes the old data from a replaced member.
+    fn clears(&mut self, pod: &PodName) -> Result<Step, Refusal> {
+        self.empties(pod)?;
+        let volume = checks::volume(pod, self.view)?;
+        let Some(why) = new_volume::reason(&volume, self.request, self.view) else {
+            return Ok(Step::SetAside { pod: pod.clone() });
+        };
+        let (step, warning) = new_volume::step(&volume, why, self.view)?;
+        self.warnings.push(warning);
+        Ok(step)
+    }
+
+    /// The steps that join `pods` to the cluster. A `blocked` pod is replaced first, which ends its
+    /// restart backoff.
+    fn rebuilds(&self, pods: &[PodName], blocked: &[PodName]) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for pod in pods {
+            if blocked.contains(pod) {
+                steps.extend([Step::replace(pod), Step::Unblock { pod: pod.clone() }]);
+            }
+            steps.push(self.join(pod));
+        }
+        // Servers that need no request from baoctl can start together.
+        if !self.set.ordered_ready && pods.iter().all(|it| self.view.joins_itself(it)) {
+            steps.sort_by_key(|it| matches!(it, Step::Join { .. }));
+        }
+        steps
+    }
+
+    fn join(&self, pod: &PodName) -> Step {
+        let view = self.view;
+        // Keep a former non-voter as a non-voter if the cluster has at least three voters. Without
+        // a leader, only the survivor's member list shows which servers those were.
+        let had_no_vote = view.other_list.as_ref().is_some_and(|list| {
+            list.voters().count() >= 3 && list.peer(pod).is_some_and(|it| !it.voter)
+        });
+        let is_voter = !had_no_vote && !members::is_spare(pod, &view.observed);
+        Step::Join {
+            pod: pod.clone(),
+            is_voter,
+        }
+    }
+
+    fn start(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, set) = (self.view, self.set);
+        let pods: Vec<PodName> = set
+            .pod_names()
+            .filter(|pod| view.is_withheld(pod))
+            .collect();
+        if pods.is_empty() {
+            return Err(self.status("the StatefulSet withholds no pod that has a claim".to_owned()));
+        }
+        for pod in &pods {
+            self.check(checks::gets_template(pod, set));
+            for other in set
+                .pods
+                .iter()
+                .filter(|it| view.is_unsealed(&it.pod.name) || view.is_sealed(&it.pod.name))
+            {
+                self.check(checks::rejoins(pod, other, set, view));
+            }
+        }
+        let image = set.image.as_deref().unwrap_or_default();
+        self.warnings.push(format!("The servers start with {image}. If an older version wrote their data, that can upgrade it irreversibly"));
+        Ok(vec![Step::Start { pods }])
+    }
+}

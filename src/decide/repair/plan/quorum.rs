@@ -1,0 +1,214 @@
+//! The plan of `repair quorum`.
+
+use super::Draft;
+use crate::{
+    decide::{
+        facts::{held_back, image_version, members, versions},
+        repair::loss::Loss,
+        repair::{View, checks, joined, loss, new_volume, survivor},
+        run_choice::Refusal,
+        safety::irreversible,
+    },
+    model::{
+        names::PodName,
+        repair::{Restart, Step},
+        server_config::ServerConfig,
+        workload::Pod,
+    },
+};
+
+impl<'a> Draft<'a> {
+    /// The survivor's pod. Refuses if the cluster may have a leader, or if the survivor is
+    /// missing or not unsealed.
+    fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
+        let view = self.view;
+        survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
+        let Some(pod) = view.observed.pod(name) else {
+            return Err(match held_back::reason(name, &view.observed) {
+                Some(why) => self
+                    .status(why)
+                    .steps([held_back::remedy(&self.cluster.reference)]),
+                None => self.status(format!("pod {name} does not exist")),
+            });
+        };
+        if view.index(name).is_none() || !view.is_unsealed(name) {
+            let why = format!("{name} is not unsealed, so baoctl cannot tell what data it has");
+            return Err(self.status(why));
+        }
+        Ok(pod)
+    }
+
+    pub(super) fn quorum(
+        &mut self,
+        name: &PodName,
+        lost: &[PodName],
+    ) -> Result<Vec<Step>, Refusal> {
+        let view = self.view;
+        lost.iter()
+            .chain([name])
+            .try_for_each(|pod| self.known(pod))?;
+        let others: Vec<PodName> = self.set.pod_names().filter(|pod| pod != name).collect();
+        if lost.contains(name) || others.iter().any(|pod| !lost.contains(pod)) {
+            let why = format!(
+                "--lost must name every other voter, because each is rebuilt from {name}: {}",
+                joined(&others)
+            );
+            return Err(Refusal::usage(why));
+        }
+        if let Some(leader) = view
+            .leader()
+            .filter(|_| members::sole_loopback(&view.observed).is_some())
+        {
+            return self.readdress(leader);
+        }
+        let survivor = self.survivor(name)?;
+        self.check(checks::no_read_replicas(view));
+        self.check(new_volume::check_nodes_off(&self.request.goal, view));
+        self.compare(name, &others);
+        self.may_lead(survivor)?;
+        self.volumes.push(checks::volume(name, view)?);
+        self.check(checks::keeps_seal(name, view));
+        let (mut blocked, mut renewals) = (Vec::new(), Vec::new());
+        for pod in &others {
+            self.check(checks::rejoins(pod, survivor, self.set, view));
+            match self.clears(pod)? {
+                Step::SetAside { pod } if view.blank.contains(&pod) => {}
+                Step::SetAside { pod } => blocked.push(pod),
+                step => renewals.push(step),
+            }
+        }
+        let address = raft_address(survivor, view).ok_or_else(|| {
+            Refusal::new(format!("the Raft address of {name} is unknown")).hint(
+                "Pass a token from before the outage that can read sys/storage/raft/configuration",
+            )
+        })?;
+        let mut steps = vec![Step::TrySave { pod: name.clone() }];
+        // Stop the other servers first. If they returned, they could elect a leader with the old
+        // data and depose the survivor.
+        steps.extend(
+            blocked
+                .iter()
+                .map(|pod| Step::SetAside { pod: pod.clone() }),
+        );
+        steps.extend((!blocked.is_empty()).then(|| Step::Replace {
+            pods: blocked.clone(),
+        }));
+        steps.extend(renewals);
+        steps.push(Step::Recover {
+            pod: name.clone(),
+            address,
+        });
+        steps.push(Step::Lead {
+            pod: name.clone(),
+            restart: Restart::Undecided,
+        });
+        steps.extend(self.rebuilds(&others, &blocked));
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+
+    /// Changes the address of the only server, for which Raft has no other way than a recovery.
+    fn readdress(&mut self, leader: &Pod) -> Result<Vec<Step>, Refusal> {
+        let (view, pod) = (self.view, &leader.pod.name);
+        self.volumes.push(checks::volume(pod, view)?);
+        self.check(checks::keeps_seal(pod, view));
+        self.check(checks::keeps_address(pod, view));
+        let server = view.server(pod);
+        let address = server.and_then(|it| configured_address(&it.next)).filter(|it| !members::is_loopback(it)).ok_or_else(|| {
+Refusal::new(format!("{pod} has no cluster address that other servers can reach")).run("Set cluster_addr to the pod's DNS name. In the Helm chart, remove server.ha.clusterAddr. Then run", self.request.command(&self.cluster.reference)) })?;
+        let mut steps = vec![
+            Step::TrySave { pod: pod.clone() },
+            Step::Recover {
+                pod: pod.clone(),
+                address: address.to_owned(),
+            },
+            Step::Lead {
+                pod: pod.clone(),
+                restart: Restart::Undecided,
+            },
+        ];
+        if server.and_then(|it| configured_address(it.running.as_ref()?)) != Some(address) {
+            self.check(checks::keeps_image(pod, leader, self.set));
+            steps.push(Step::replace(pod));
+        }
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+
+    /// Refuses a survivor whose version can no longer become leader. Also refuses one that would
+    /// make an upgrade irreversible by becoming leader, unless `--accept-data-loss` is set.
+    fn may_lead(&mut self, survivor: &Pod) -> Result<(), Refusal> {
+        let (observed, name) = (&self.view.observed, &survivor.pod.name);
+        let Some(version) = image_version::of_pod(survivor, observed) else {
+            return Ok(());
+        };
+        let run = observed.recorded_run();
+        if let Some(newer) = run.and_then(|run| irreversible::shut_by(&version, run, observed)) {
+            let why = format!("{name} runs {version}, which cannot lead since {newer} has led");
+            return Err(Refusal::new(why).hint(format!(
+                "Name a survivor that runs {newer}, or recreate {name} with that version"
+            )));
+        }
+        let pods = self.set.pods.iter();
+        let oldest = pods
+            .filter_map(|it| image_version::of_pod(it, observed))
+            .chain(run.map(|it| it.from.clone()))
+            .min();
+        match oldest.filter(|it| versions::is_one_way(it, &version)) {
+            Some(oldest) if run.is_none_or(|run| irreversible::is_ahead(run, observed)) => self.risk(
+                format!("{name} runs {version}, and once it leads, the cluster cannot return to {oldest}"),
+                Some(format!("To keep that possibility, name a survivor that runs {oldest}")),
+            ),
+            _ => {} }
+        Ok(())
+    }
+
+    /// Refuses the recovery if the survivor may lack data that another server has, or if enough
+    /// voters are unsealed to elect a leader normally. With `--accept-data-loss`, only adds
+    /// warnings.
+    fn compare(&mut self, survivor: &PodName, lost: &[PodName]) {
+        let view = self.view;
+        let own = view.health(survivor).and_then(|it| it.cluster_id.as_ref());
+        let is_only_cluster = view.foreign.is_empty() && view.observed.recorded_run().is_none();
+        if !is_only_cluster && view.whole.original_id.as_ref() != own {
+            self.risk(
+                format!("{survivor} is not known to have the data of the original cluster"),
+                None,
+            );
+        }
+        for Loss { why, remedy, .. } in loss::by_choosing(survivor, lost, view) {
+            self.risk(why, remedy);
+        }
+        for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
+            self.warnings
+                .push(match held_back::reason(pod, &view.observed) {
+                    Some(why) => format!("{why}. Try `baoctl repair start` first"),
+                    None => format!("{pod} may hold writes that {survivor} lacks"),
+                });
+        }
+    }
+}
+
+fn configured_address(config: &ServerConfig) -> Option<&str> {
+    let url = config.cluster_address.as_deref()?;
+    let address = url
+        .split_once("://")
+        .map_or(url, |(_, rest)| rest)
+        .trim_end_matches('/');
+    Some(address).filter(|it| it.contains(':') && !it.contains(['$', '{']))
+}
+
+/// The Raft address that a server advertises now. Prefers the configuration, because the member
+/// list can hold an outdated address.
+fn raft_address(pod: &Pod, view: &View) -> Option<String> {
+    let config = view
+        .server(&pod.pod.name)
+        .and_then(|it| it.running.as_ref());
+    let listed = view.peer(&pod.pod.name).map(|peer| peer.address.as_str());
+    match config.and_then(configured_address) {
+        Some(address) if address.starts_with("POD_IP:") => {
+            Some(address.replacen("POD_IP", pod.ip.as_ref()?, 1))
+        }
+        address => listed.or(address).map(str::to_owned),
+    }
+}

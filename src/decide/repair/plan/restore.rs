@@ -1,0 +1,178 @@
+//! The plans of both methods of restoring.
+
+use super::Draft;
+use crate::{
+    decide::{
+        facts::{leadership, versions},
+        repair::steps::upload_steps,
+        repair::{View, checks, limits},
+        run_choice::Refusal,
+    },
+    model::{
+        assessment::ProblemId,
+        names::PodName,
+        repair::{Goal, SealKey, Step},
+        workload::{Pod, UpdateStrategy},
+    },
+};
+
+impl Draft<'_> {
+    /// The checks and the warning that both methods of restoring share.
+    fn restores(&mut self, pods: &[PodName]) -> Result<(), Refusal> {
+        let snapshot = self.request.snapshot.as_ref();
+        let snapshot = snapshot.ok_or_else(|| Refusal::usage("no snapshot was given"))?;
+        if let Some(lock) = &self.cluster.status.operation_lock {
+            return Err(self.status(format!(
+                "{} holds the operation lock for {}",
+                lock.holder, lock.operation
+            )));
+        }
+        if let Some(version) = self.cluster.operator_upgrade() {
+            return Err(self.status(format!("the operator's upgrade to {version} is unfinished")));
+        }
+        for pod in pods {
+            self.check(checks::snapshot_fits(
+                pod,
+                self.set,
+                &snapshot.contents,
+                self.view,
+            ));
+            self.check(checks::keeps_address(pod, self.view));
+            if matches!(
+                self.request.goal,
+                Goal::Restore {
+                    seal: SealKey::Same,
+                    ..
+                }
+            ) && self.view.is_unsealed(pod)
+            {
+                self.check(checks::keeps_seal(pod, self.view).map_err(|it| it.hint("To restore a snapshot that needs the new settings, pass --different-seal-key")));
+            }
+        }
+        let next = checks::next_version(self.set, self.view);
+        if let Some((stored, next)) = snapshot.contents.version.as_ref().zip(next)
+            && versions::is_one_way(stored, &next)
+        {
+            let why = format!(
+                "the snapshot is from {stored}, and the pod template has {next}, which upgrades its data irreversibly"
+            );
+            if self.view.observed.recorded_run().is_some() {
+                return Err(Refusal::new(why).hint(format!(
+                    "To undo the unfinished upgrade, set the template's image to {stored} first"
+                )));
+            }
+            // The operator rolls out a new image at once, and the old version cannot lead with the
+            // current data.
+            self.warnings.push(if self.cluster.chart.is_some() {
+                format!("{why}. To return to {stored}, set that image first, and pass --reinitialize")
+            } else {
+                format!("{why}. To return to {stored}, restore into a new cluster as docs/snapshots.md describes. Do not lower this cluster's version, because no server could lead")
+            });
+        }
+        match limits::check_liveness(self.request, self.view) {
+            Ok(warning) => self.warnings.extend(warning),
+            Err(refusal) => self.obstacles.push(refusal),
+        }
+        Ok(())
+    }
+
+    pub(super) fn restore(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, pods): (_, Vec<PodName>) = (self.view, self.set.pod_names().collect());
+        if view.observed.recorded_run().is_some() {
+            return Err(self.status("an upgrade is unfinished".to_owned()));
+        }
+        let leader = may_upload(view).map_err(|why| {
+            let hint = "Repair the servers first. To restore onto empty volumes instead, pass --reinitialize";
+            self.status(why).hint(hint)
+        })?;
+        for pod in &pods {
+            self.volumes.push(checks::volume(pod, view)?);
+            self.check(checks::keeps_image(pod, leader, self.set).map_err(|it| {
+                match self.cluster.chart {
+                    Some(_) => {
+                        it.hint("To return to an older version, pass --reinitialize instead")
+                    }
+                    None => it,
+                }
+            }));
+        }
+        self.restores(&pods)?;
+        Ok(upload_steps(&leader.pod.name, view))
+    }
+
+    pub(super) fn reinitialize(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, pods): (_, Vec<PodName>) = (self.view, self.set.pod_names().collect());
+        let Some((first, others)) = pods.split_first() else {
+            return Err(Refusal::new("the StatefulSet has no replicas"));
+        };
+        if matches!(
+            self.set.strategy,
+            UpdateStrategy::RollingUpdate { partition: 1.., .. }
+        ) {
+            return Err(self.status(
+                "the StatefulSet's partition keeps some pods on another template".to_owned(),
+            ));
+        }
+        if view.observed.recorded_run().is_some() {
+            if self.cluster.chart.is_none() {
+                return Err(self.status("an upgrade is unfinished".to_owned()));
+            }
+            self.warnings
+                .push("The unfinished upgrade is discarded".to_owned());
+        }
+        self.check(checks::no_read_replicas(view));
+        if let Some(node) = pods.iter().find_map(|pod| view.lost_node(pod)) {
+            return Err(self
+                .status(format!(
+                    "node {node} is not Ready, so baoctl cannot set the data there aside"
+                ))
+                .hint("Repair that member first, or restore into a new release"));
+        }
+        pods.iter().try_for_each(|pod| self.empties(pod))?;
+        self.restores(&pods)?;
+        let image = self.set.image.as_deref().unwrap_or_default();
+        self.warnings.push(format!(
+            "The cluster is down until {first} serves the snapshot with {image}"
+        ));
+        let name = || first.clone();
+        let save = view.leader().map(|it| Step::TrySave {
+            pod: it.pod.name.clone(),
+        });
+        let mut steps = Vec::from_iter(save);
+        // Stop all servers first, because an empty server would join any leader that still runs.
+        steps.extend(pods.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
+        steps.extend([
+            Step::Replace { pods: pods.clone() },
+            Step::Unblock { pod: name() },
+            Step::Bootstrap { pod: name() },
+            // Restart the server after the restore. Until it restarts, it uses the Raft TLS key of
+            // the temporary cluster that `Bootstrap` initialized.
+            Step::replace(first),
+            Step::Unseal { pod: name() },
+        ]);
+        steps.extend(self.rebuilds(others, others));
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+}
+
+/// Returns the leader if every server is healthy enough to receive the restored snapshot. Otherwise
+/// returns the reason. A server that missed the snapshot could come back with the old data, and
+/// with a Raft TLS key that the other servers no longer accept.
+pub(in crate::decide::repair) fn may_upload(view: &View) -> Result<&Pod, String> {
+    let mut problems = view.whole.problems.iter();
+    match problems.find(|it| !it.pods.is_empty() && it.id != ProblemId::NonVoter) {
+        Some(problem) => Err(problem.message.clone()),
+        None => match view
+            .whole
+            .servers
+            .iter()
+            .find(|it| !view.is_unsealed(&it.pod))
+        {
+            Some(server) => Err(format!("{} does not respond", server.pod)),
+            None => leadership::leader(&view.observed)
+                .map(|it| it.pod)
+                .map_err(|it| it.to_string()),
+        },
+    }
+}
