@@ -369,8 +369,7 @@ pub(crate) fn check_claim(
     let Volume { pod, claim, .. } = volume;
     match state {
         Some(ClaimState::Bound) => Ok(true),
-// The survivor is running, so its own container can change its files.
-Some(ClaimState::Exclusive) if repair.steps.iter().any(|it| matches!(it, Step::Recover { pod: survivor, .. } if survivor == pod)) => Ok(true),
+Some(ClaimState::Exclusive) if repair.recovers(pod) => Ok(true),
         None | Some(ClaimState::Pending) => Ok(false),
         Some(ClaimState::Deleting) => Err(Refusal::new(format!("claim {claim} is being deleted"))
             .hint(format!("To keep its data, set the reclaim policy of its PersistentVolume to Retain. Then delete pod {pod}"))),

@@ -30,7 +30,7 @@ pub(crate) use self::{
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,
-    survivor::{check_standstill, survivor_choice},
+    survivor::{check_standstill, may_have_unseen_leader, survivor_choice},
     temporary::containment,
 };
 use super::{

@@ -39,6 +39,24 @@ fn check_reached(view: &View) -> Result<(), Refusal> {
     }
 }
 
+/// Whether a leader could exist that baoctl does not see. It cannot if every other member that the
+/// survivor lists is known to have no usable data.
+pub(crate) fn may_have_unseen_leader(repair: &Repair, view: &View) -> bool {
+    let is_ruled_out = |pod: &PodName| {
+        repair.recovers(pod)
+            || matches!(
+                view.condition(pod),
+                Some(ProblemId::Empty | ProblemId::CorruptData)
+            )
+    };
+    repair.survivor_index.is_some()
+        && !view.list().is_some_and(|list| {
+            list.peers
+                .iter()
+                .all(|it| it.pod.as_ref().is_some_and(is_ruled_out))
+        })
+}
+
 /// Refuses a quorum recovery if the survivor has received entries since the plan was made.
 pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refusal> {
     let Goal::Quorum { survivor, .. } = &repair.goal else {

@@ -89,8 +89,16 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let Some(claim_uid) = claim_uid else {
             return Ok(None);
         };
-        if is_exclusive {
+        if is_exclusive || job.repair.recovers(server) && view.responds(server) {
             let directory = job.repair.directory();
+            if matches!(job.operation, FileOperation::Recover(_)) {
+                // A copy can take long and outlive baoctl, so it does not also publish peers.json.
+                kube.run_in_server(volume, &directory, &FileOperation::Copy)
+                    .await?;
+                if !is_wanted().await {
+                    return Err(outdated());
+                }
+            }
             let output = self
                 .guarded(lease, kube.run_in_server(volume, &directory, job.operation))
                 .await?;

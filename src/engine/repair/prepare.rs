@@ -8,7 +8,8 @@ use super::{Failure, Repairer, helper::Job, inspect::Findings};
 use crate::{
     decide::{
         repair::{
-            Plan, Proposal, View, check_claim, check_standstill, check_token, propose, token_paths,
+            Plan, Proposal, View, check_claim, check_standstill, check_token,
+            may_have_unseen_leader, propose, token_paths,
         },
         run_choice::Refusal,
     },
@@ -129,7 +130,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         findings
             .unchecked
             .push("the permission to take the Lease and store the record".to_owned());
-        if !is_resumed && repair.survivor_index.is_some() {
+        if !is_resumed && may_have_unseen_leader(repair, view) {
             self.clock
                 .sleep(STANDSTILL.saturating_sub(self.since(began)))
                 .await;

@@ -114,9 +114,14 @@ put-back)
 copy | recover)
 	# The server deletes peers.json when it reads it, and must never get it a second time.
 	if [ ! -e "$aside/.copied" ]; then
-		mkdir -p "$aside"
-		cp -R vault.db raft "$aside"
-		[ ! -e node-id ] || cp node-id "$aside"
+		if [ ! -e "$aside/.saved" ]; then
+			mkdir -p "$aside"
+			cp -R vault.db raft "$aside"
+			[ ! -e node-id ] || cp node-id "$aside"
+			flush
+			: >"$aside/.saved"
+		fi
+		[ "$operation" = recover ] || exit 0
 		printf '%s\n' "$4" >"$aside/.peers.json"
 		flush
 		: >"$aside/.copied"

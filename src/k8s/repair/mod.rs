@@ -206,23 +206,21 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         operation: &FileOperation,
     ) -> Result<String, PortError> {
         let (pod, (name, peers)) = (volume.pod.as_str(), helper_pod::arguments(operation));
-        let command = |name| {
-            [
-                "/bin/sh",
-                "-c",
-                helper_pod::SCRIPT,
-                "sh",
-                name,
-                &volume.path,
-                directory,
-                peers,
-            ]
+        let command = [
+            "/bin/sh",
+            "-c",
+            helper_pod::SCRIPT,
+            "sh",
+            name,
+            &volume.path,
+            directory,
+            peers,
+        ];
+        let output = match operation {
+            FileOperation::Copy => self.exec_within(TRANSFER, pod, &command).await?,
+            _ => self.exec(pod, &command).await?,
         };
-        // A copy can outlive baoctl, so it must not also publish peers.json.
-        if matches!(operation, FileOperation::Recover(_)) {
-            self.exec_within(TRANSFER, pod, &command("copy")).await?;
-        }
-        Ok(clean(self.exec(pod, &command(name)).await?.trim()))
+        Ok(clean(output.trim()))
     }
 
     async fn process_label(&self, server: &PodName) -> Result<String, PortError> {

@@ -346,6 +346,14 @@ impl Repair {
         self.goal.replaced().contains(pod) && !self.changes_files_of(pod)
     }
 
+    /// Whether this server is the survivor of a quorum recovery. While it runs, its own container changes
+    /// its files.
+    pub(crate) fn recovers(&self, server: &PodName) -> bool {
+        self.steps
+            .iter()
+            .any(|it| matches!(it, Step::Recover { pod, .. } if pod == server))
+    }
+
     /// Whether the replaced member stays in the Raft configuration.
     pub(crate) fn keeps_membership(&self) -> bool {
         self.steps

@@ -40,6 +40,8 @@ pub(crate) enum FileOperation {
     Unblock,
     /// Moves the files that were set aside back to their original place.
     PutBack,
+    /// The first part of `Recover`.
+    Copy,
     /// Keeps a copy of the Raft files, and writes this text to `peers.json`.
     Recover(String),
     /// Removes a `peers.json` that the server has not read, and reports whether it had.

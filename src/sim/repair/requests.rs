@@ -187,7 +187,7 @@ impl World {
         if let Some((pod, command)) = exec_of(request) {
             let output = self.try_exec(pod, &command)?;
             return (output.has_signalled || output.files != self.servers.files(pod))
-                .then(|| format!("exec-{pod}"));
+                .then(|| format!("{}-{pod}", command.get(4).map_or("exec", String::as_str)));
         }
         write_effect::is_write(request).then_some(())?;
         let (path, object) = (request.uri().path(), body(request));

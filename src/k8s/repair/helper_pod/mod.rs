@@ -30,6 +30,7 @@ pub(super) fn arguments(operation: &FileOperation) -> (&'static str, &str) {
     match operation {
         FileOperation::ProbeNode => ("probe-node", ""),
         FileOperation::ProbeLog => ("probe-log", ""),
+        FileOperation::Copy => ("copy", ""),
         FileOperation::Inspect => ("inspect", ""),
         FileOperation::SetAside => ("set-aside", ""),
         FileOperation::Discard => ("discard", ""),
