@@ -17,6 +17,10 @@ _API_REQUESTS = 200
 _CUTOVER_GAP_MS = 4000
 # The slowest measured election took 18.9 s.
 _ELECTION_GAP_MS = 20_000
+_FIRST_WRITE_RATIO = 4
+_RECOVERY_RATIO = 1.3
+_UPLOAD_GAP_RATIO = 1
+_SILENCE_SECONDS = 5
 
 
 @dataclass(frozen=True)
@@ -49,6 +53,8 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     cutovers = [_client_gap(entry) for entry in blue_green if not entry.get("leader_killed")]
     elections = [_client_gap(entry) for entry in blue_green if entry.get("leader_killed")]
     pinned = [entry["pinned"] for entry in passed if "pinned" in entry]
+    quorum = [entry["quorum"] for entry in passed if "quorum" in entry]
+    restore = [entry["restore"] for entry in passed if "restore" in entry]
     manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
     rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
         ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
@@ -65,6 +71,17 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("blue/green: read or write gap (ms)", max, cutovers, _CUTOVER_GAP_MS),
         ("blue/green: read or write gap, leader killed (ms)", max, elections, _ELECTION_GAP_MS),
         ("blue/green: write gap of a pinned client (ms)", max, _samples(pinned, "longest_gap_ms"), _CUTOVER_GAP_MS),
+        ("repair quorum: first write (s)", median, _samples(quorum, "first_write_s"), None),
+        ("repair quorum: first write of the bare steps (s)", median, _samples(quorum, "bare_first_write_s"), None),
+        ("repair quorum: first write / bare steps", median, _samples(quorum, "first_write_ratio"), _FIRST_WRITE_RATIO),
+        ("repair quorum: total time (s)", median, _samples(quorum, "total_s"), None),
+        ("repair quorum: total time of the bare steps (s)", median, _samples(quorum, "bare_total_s"), None),
+        ("repair quorum: total time / bare steps", median, _samples(quorum, "total_ratio"), _RECOVERY_RATIO),
+        ("repair quorum: longest silence (s)", max, _samples(quorum, "silence_s"), _SILENCE_SECONDS),
+        ("restore: write gap (ms)", median, _samples(restore, "gap_ms"), None),
+        ("restore: write gap of a bare upload (ms)", median, _samples(restore, "bare_gap_ms"), None),
+        ("restore: write gap / bare upload", median, _samples(restore, "gap_ratio"), _UPLOAD_GAP_RATIO),
+        ("restore: longest silence (s)", max, _samples(restore, "silence_s"), _SILENCE_SECONDS),
         ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
     ]
     return [
