@@ -1,0 +1,96 @@
+"""Drills on the operator's stand-in, with its admission lock and its default login."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+from fixture import OperatorStandIn, names, workload
+from fixture.cluster import OpenBaoCluster
+from fixture.outages import delete_all_pods
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, built, check
+from .chart_case import Entry
+from .drill_case import NEWER, TEXT, VERSION, Incident, diagnosed, healthy
+from .locked import locked, marks
+from .repair_case import Case
+
+_GROUP = 7
+
+
+def _without_token(ctx: Context, to: tuple[str, ...] = ()) -> Case:
+    case = Case(ctx, built(ctx, VERSION, to)[0])
+    case.store(TEXT)
+    case.token = ""
+    return case
+
+
+@contextlib.contextmanager
+def _operated(cluster: OpenBaoCluster) -> Iterator[None]:
+    """Install the lock and run the stand-in. Then check that the operator manages the cluster again."""
+    with locked(cluster, "before0.4"), OperatorStandIn(cluster) as operator:
+        yield
+    check(not (found := operator.conflicts + operator.hazards), f"the operator was disturbed: {found}")
+    check(not cluster.resource()["spec"].get("paused"), "the OpenBaoCluster is still paused")
+    check(not (left := marks(cluster)), f"annotations are left: {left}")
+
+
+def member(ctx: Context) -> Entry:
+    """The first pod, which would initialize a new cluster if it started empty, is corrupt."""
+    case = _without_token(ctx)
+    case.corrupt(0)
+    with _operated(case.cluster):
+        Incident(case).resolve(diagnosed(case, "corrupt-data"))
+    return healthy(case)
+
+
+def quorum(ctx: Context) -> Entry:
+    """Two volumes are corrupt."""
+    case = _without_token(ctx)
+    case.lose_quorum(0)
+    with _operated(case.cluster):
+        Incident(case).resolve(diagnosed(case, "no-leader", "corrupt-data"))
+    return healthy(case)
+
+
+def restore(ctx: Context) -> Entry:
+    """A secret was overwritten. `status` cannot detect that, so the user starts with a restore without flags."""
+    case = _without_token(ctx)
+    file = case.save("before.snap")
+    case.store("written by mistake")
+    with _operated(case.cluster):
+        diagnosed(case)
+        incident = Incident(case)
+        check(not incident.run(["baoctl", "restore", *case.on, str(file)]), "the restore needed no flag")
+        incident.resolve(incident.result).check_used("--reinitialize")
+    return healthy(case)
+
+
+def _restart_with(cluster: OpenBaoCluster, version: str) -> None:
+    path = cluster.shape.path("statefulsets", cluster.name)
+    applied = cluster.api.apply(path, workload.stateful_set(cluster.shape.of(version)), names.OBJECTS)
+    generation = applied["metadata"]["generation"]
+    until(lambda: cluster.api.get(path)["status"]["observedGeneration"] == generation, 30, "the template is current")
+    delete_all_pods(cluster)
+    until(lambda: set(cluster.versions().values()) == {version}, 90, f"every server runs {version}", every=0.5)
+
+
+def too_old(ctx: Context) -> Entry:
+    """Every pod returns to 2.6 after 2.7 has led."""
+    case = _without_token(ctx, to=(NEWER,))
+    _restart_with(case.cluster, NEWER)
+    case.cluster.wait(90)
+    _restart_with(case.cluster, VERSION)
+    with _operated(case.cluster):
+        Incident(case, placeholders={"VERSION": NEWER}).resolve(diagnosed(case, "no-leader", "cannot-lead"))
+    return healthy(case, NEWER)
+
+
+SCENARIOS = [
+    Scenario("drill-locked-member", _GROUP, "a corrupt member under the admission lock", member),
+    Scenario("drill-locked-quorum", _GROUP, "lost quorum under the admission lock", quorum),
+    Scenario("drill-locked-restore", _GROUP, "a restore under the admission lock", restore),
+    Scenario("drill-locked-too-old", _GROUP, "old servers cannot lead, under the admission lock", too_old),
+]

@@ -1,0 +1,195 @@
+"""Drills in which nodes or volumes fail."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+
+from fixture.key_holder import KeyHolder
+from fixture.node_faults import ResizableVolume
+from fixture.outages import VOLUMES, dead_node, delete_all_pods, pin_volume, volume_of
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import PLAIN_ADMIN, Audit, Scenario, check
+from .chart_case import GROUP, Entry, installed
+from .drill_case import TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies
+from .repair_case import Case, self_joining
+from .rest import pod_uids
+
+_HELPER = "baoctl.openbao.org/helper"
+
+
+@contextlib.contextmanager
+def _replacing_volumes(case: Case, *ordinals: int) -> Iterator[Incident]:
+    """Check that the incident gives these servers new volumes, and retains and names the old ones."""
+    cluster, incident = case.cluster, Incident(case)
+    old = {ordinal: volume_of(cluster, ordinal) for ordinal in ordinals}
+    yield incident
+    named = {it["pod"]: it["volume"] for it in incident.result["repair"].get("retained", ())}
+    check(named == {f"prod-{ordinal}": name for ordinal, name in old.items()}, f"the result names {named}, not {old}")
+    for ordinal, name in old.items():
+        check(volume_of(cluster, ordinal) != name, f"prod-{ordinal} still uses {name}")
+        volume = cluster.api.get(f"{VOLUMES}/{name}")
+        check(volume and volume["spec"]["persistentVolumeReclaimPolicy"] == "Retain", f"{name} is not retained")
+        check(Path(volume["spec"]["hostPath"]["path"], "vault.db").is_file(), f"{name} has lost its data")
+
+
+@contextlib.contextmanager
+def _no_helper_mounts(case: Case, *ordinals: int) -> Iterator[None]:
+    """Check that no new helper pod uses the claims of these servers, and that no helper pod is left."""
+    api, path = case.cluster.api, f"{case.cluster.shape.path('pods')}?labelSelector={_HELPER}"
+    version = api.get(path)["metadata"]["resourceVersion"]
+    created: list[Document] = []
+
+    def watch() -> None:
+        for kind, pod in case.ctx.stack.watch(path, timeout=900, version=version):
+            if kind == "ADDED":
+                created.append(pod)
+
+    watcher = threading.Thread(target=watch, daemon=True)
+    watcher.start()
+    yield
+    check(watcher.is_alive(), "the watch of helper pods ended early")
+    volumes = [volume for pod in created for volume in pod["spec"].get("volumes", ())]
+    claims = {it["persistentVolumeClaim"]["claimName"] for it in volumes if "persistentVolumeClaim" in it}
+    check(not claims & {f"data-prod-{ordinal}" for ordinal in ordinals}, f"helper pods used {claims}")
+    until(lambda: not api.get(path)["items"], 15, "every helper pod is deleted", every=0.5)
+
+
+def _check_needs_node_off(case: Case, command: list[str], *nodes: str) -> None:
+    """Check that the printed command names these nodes, and changes nothing with `--yes` alone."""
+    check("--node-off" in command, f"{command} does not state that a node is off")
+    flag = command.index("--node-off")
+    check(command[flag + 1] == ",".join(nodes), f"{command} does not name {nodes}")
+    pods, audit = pod_uids(case.cluster), Audit(case.ctx.stack, PLAIN_ADMIN)
+    case.start(*command[1:flag], *command[flag + 2 :], "--yes").finish(expect=3, seconds=60)
+    check(not (changes := audit.changes()), f"--yes alone wrote: {changes}")
+    check(pod_uids(case.cluster) == pods, "--yes alone deleted a pod")
+
+
+def _leave_helper(case: Case, pod: str, node: str) -> None:
+    """Leave a Terminating helper pod that holds a server's claim, as earlier releases do on a dead node."""
+    cluster, name = case.cluster, f"baoctl-{pod}"
+    spec = {
+        "nodeName": node,
+        "restartPolicy": "Never",
+        "containers": [{"name": "helper", "image": cluster.shape.image}],
+        "volumes": [{"name": "volume", "persistentVolumeClaim": {"claimName": f"data-{pod}"}}],
+    }
+    metadata = {"name": name, "labels": {_HELPER: cluster.name}}
+    cluster.api.create(cluster.shape.path("pods"), {"metadata": metadata, "spec": spec})
+    cluster.api.delete(cluster.shape.path("pods", name))
+
+
+def claims_without_pods(ctx: Context) -> Entry:
+    """The chart's defaults. All pods restart, and the empty first pod holds back the two that have the data."""
+    cluster = installed(ctx, VERSION, shamir=True)
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    case.shell(0, "rm -r ./*")
+    delete_all_pods(cluster)
+    status = diagnosed(case, "no-leader", "empty", "withheld")
+    for claim in ("data-prod-1", "data-prod-2"):
+        check(claim in str(problems(status)), f"status does not show {claim}: {problems(status)}")
+    check(all("start" in it["command"]["args"] for it in remedies(status)), f"status suggests {remedies(status)}")
+    with KeyHolder(cluster):
+        Incident(case).resolve(status)
+    return healthy(case)
+
+
+def one_dead_node(ctx: Context) -> Entry:
+    """The chart's defaults. The leader's node is off, and Kubernetes has not evicted the pod yet."""
+    cluster = installed(ctx, VERSION, shamir=True)
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    with dead_node(cluster, 0) as node, KeyHolder(cluster):
+        with _no_helper_mounts(case, 0), _replacing_volumes(case, 0) as incident:
+            status = diagnosed(case, "node-lost")
+            _check_needs_node_off(case, incident.chosen(status), node)
+            incident.resolve(status)
+        return healthy(case)
+
+
+def two_dead_nodes(ctx: Context) -> Entry:
+    """Two nodes are off, and their evicted pods stay Terminating."""
+    case, cluster = self_joining(ctx)
+    case.store(TEXT)
+    with dead_node(cluster, 1) as first, dead_node(cluster, 2) as second:
+        for ordinal in (1, 2):
+            cluster.delete_pod(ordinal)
+        _leave_helper(case, "prod-1", first)
+        with _no_helper_mounts(case, 1, 2), _replacing_volumes(case, 1, 2) as incident:
+            printed = diagnosed(case, "no-leader", "node-lost")
+            while "--survivor" not in (command := incident.chosen(printed)):
+                incident.run(command)
+                printed = incident.result
+            _check_needs_node_off(case, command, first, second)
+            incident.resolve(printed)
+        return healthy(case)
+
+
+def lost_volume(ctx: Context) -> Entry:
+    """A volume belongs to a node that no longer exists. Then a corrupt member has no space for a second copy."""
+    case, cluster = self_joining(ctx)
+    case.store(TEXT)
+    pin_volume(cluster, 2, "removed")
+    cluster.delete_pod(2)
+    with _no_helper_mounts(case, 2), _replacing_volumes(case, 2) as incident:
+        incident.resolve(diagnosed(case, "volume-unavailable"))
+    healthy(case)
+
+    with ResizableVolume(cluster, 1) as volume, _replacing_volumes(case, 1) as incident:
+        case.corrupt(1)
+        volume.leave_free(1)
+        incident.resolve(diagnosed(case, "corrupt-data")).check_used("--new-volume")
+    return healthy(case)
+
+
+def exclusive_claims(ctx: Context) -> Entry:
+    """One member is corrupt, and then two. Their claims are ReadWriteOncePod."""
+    case, _ = self_joining(ctx, access_mode="ReadWriteOncePod")
+    case.store(TEXT)
+    # The kubelet does not enforce this access mode for hostPath volumes, so the drill does.
+    with _no_helper_mounts(case, 0, 1, 2):
+        case.corrupt(2)
+        with _replacing_volumes(case, 2) as incident:
+            incident.resolve(diagnosed(case, "corrupt-data"))
+        healthy(case)
+
+        case.lose_quorum(0)
+        with _replacing_volumes(case, 1, 2) as incident:
+            incident.resolve(diagnosed(case, "no-leader", "corrupt-data"))
+    return healthy(case)
+
+
+def full_volume(ctx: Context) -> Entry:
+    """The volumes of both standbys fill up, and the user expands them."""
+    case, cluster = self_joining(ctx)
+    with ResizableVolume(cluster, 1) as first, ResizableVolume(cluster, 2) as second:
+        case.store(TEXT)
+        first.leave_free(0)
+        case.fill(2)
+        check(affected(diagnosed(case, "volume-full"), "volume-full") == ["prod-1"], "status names another server")
+        second.leave_free(0)
+        with contextlib.suppress(AssertionError):
+            case.fill(2)
+        status = diagnosed(case, "no-leader", "volume-full")
+        check(not remedies(status), f"status suggests a repair: {problems(status)}")
+        for volume in (first, second):
+            volume.leave_free(500)
+        cluster.wait(90)
+        diagnosed(case)
+        return healthy(case)
+
+
+SCENARIOS = [
+    Scenario("drill-claims", GROUP, "the claims with the data have no pods", claims_without_pods),
+    Scenario("drill-dead-node", GROUP, "the leader's node is off", one_dead_node),
+    Scenario("drill-dead-nodes", GROUP, "two nodes are off", two_dead_nodes),
+    Scenario("drill-lost-volume", GROUP, "a lost volume, and then one that is too small", lost_volume),
+    Scenario("drill-exclusive-claims", GROUP, "corrupt members on ReadWriteOncePod claims", exclusive_claims),
+    Scenario("drill-full-volume", GROUP, "one full volume, and then two", full_volume),
+]
