@@ -18,7 +18,16 @@ def seal_down(ctx: Context) -> Entry:
     with transit_seal(ctx.stack, image_of(VERSION)) as seal:
         case, cluster = self_joining(ctx, seal=seal, policy="OrderedReady")
         case.store(TEXT)
-        with key_service_down(ctx.stack):
+        with key_service_down(ctx.stack, has_endpoints=False):
+            delete_all_pods(cluster)
+            # The server may hang at startup without logging an error.
+            printed = diagnosed(case, "no-leader", "withheld", tolerated=("unavailable", "start-failing"))
+            incident = Incident(case)
+            while steps := remedies(printed):
+                check(all("restore" not in it["command"]["args"] for it in steps), f"a restore is suggested: {steps}")
+                incident.run(incident.chosen(printed))
+                printed = incident.result
+        with key_service_down(ctx.stack, has_endpoints=True):
             delete_all_pods(cluster)
             status = diagnosed(case, "no-leader", "start-failing", "withheld")
             (failing,) = (it for it in problems(status) if it["id"] == "start-failing")

@@ -74,7 +74,8 @@ def _restart_with(cluster: OpenBaoCluster, version: str) -> None:
     generation = applied["metadata"]["generation"]
     until(lambda: cluster.api.get(path)["status"]["observedGeneration"] == generation, 30, "the template is current")
     delete_all_pods(cluster)
-    until(lambda: set(cluster.versions().values()) == {version}, 90, f"every server runs {version}", every=0.5)
+    until(lambda: sum(node.ready for node in cluster.nodes()) == 3, 90, "every pod is Ready", every=0.5)
+    check(set(cluster.versions().values()) == {version}, f"the servers run {cluster.versions()}")
 
 
 def too_old(ctx: Context) -> Entry:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import threading
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -79,7 +81,7 @@ def _leave_helper(case: Case, pod: str, node: str) -> None:
         "containers": [{"name": "helper", "image": cluster.shape.image}],
         "volumes": [{"name": "volume", "persistentVolumeClaim": {"claimName": f"data-{pod}"}}],
     }
-    metadata = {"name": name, "labels": {_HELPER: cluster.name}}
+    metadata = {"name": name, "labels": {_HELPER: pod}}
     cluster.api.create(cluster.shape.path("pods"), {"metadata": metadata, "spec": spec})
     cluster.api.delete(cluster.shape.path("pods", name))
 
@@ -121,6 +123,7 @@ def two_dead_nodes(ctx: Context) -> Entry:
         for ordinal in (1, 2):
             cluster.delete_pod(ordinal)
         _leave_helper(case, "prod-1", first)
+        until(lambda: not cluster.node(0).leads(), 30, "the survivor steps down")
         with _no_helper_mounts(case, 1, 2), _replacing_volumes(case, 1, 2) as incident:
             printed = diagnosed(case, "no-leader", "node-lost")
             while "--survivor" not in (command := incident.chosen(printed)):
@@ -165,17 +168,31 @@ def exclusive_claims(ctx: Context) -> Entry:
     return healthy(case)
 
 
+def _fill_up(case: Case, volume: ResizableVolume, ordinal: int) -> None:
+    """Write until a standby stops replicating. Its database files have unused space even on a full volume."""
+    leader, standby = case.cluster.node(0), case.cluster.node(ordinal)
+    volume.leave_free(0)
+
+    def is_stuck() -> bool:
+        before = standby.raft_index("applied")
+        for _ in range(4):
+            with contextlib.suppress(OSError):
+                secret = {"data": {"text": os.urandom(250_000).hex()}}
+                leader.ask("POST", f"kv/data/filling/{os.urandom(8).hex()}", secret, case.cluster.token())
+        time.sleep(0.5)
+        return bool(standby.raft_index("applied") <= before)
+
+    until(is_stuck, 60, f"{standby.name} runs out of space")
+
+
 def full_volume(ctx: Context) -> Entry:
     """The volumes of both standbys fill up, and the user expands them."""
     case, cluster = self_joining(ctx)
     with ResizableVolume(cluster, 1) as first, ResizableVolume(cluster, 2) as second:
         case.store(TEXT)
-        first.leave_free(0)
-        case.fill(2)
+        _fill_up(case, first, 1)
         check(affected(diagnosed(case, "volume-full"), "volume-full") == ["prod-1"], "status names another server")
-        second.leave_free(0)
-        with contextlib.suppress(AssertionError):
-            case.fill(2)
+        _fill_up(case, second, 2)
         status = diagnosed(case, "no-leader", "volume-full")
         check(not remedies(status), f"status suggests a repair: {problems(status)}")
         for volume in (first, second):
