@@ -20,16 +20,16 @@ from .repair_case import Case
 _GROUP = 7
 
 
-def _without_token(ctx: Context, to: tuple[str, ...] = ()) -> Case:
+def _with_data(ctx: Context, to: tuple[str, ...] = ()) -> Case:
     case = Case(ctx, built(ctx, VERSION, to)[0])
     case.store(TEXT)
-    case.token = ""
     return case
 
 
 @contextlib.contextmanager
-def _operated(cluster: OpenBaoCluster) -> Iterator[None]:
-    """Install the lock and run the stand-in. Then check that the operator manages the cluster again."""
+def _operated(case: Case) -> Iterator[None]:
+    """Remove the token, install the lock and run the stand-in. Then check that the operator is in control again."""
+    cluster, case.token = case.cluster, ""
     with locked(cluster, "before0.4"), OperatorStandIn(cluster) as operator:
         yield
     check(not (found := operator.conflicts + operator.hazards), f"the operator was disturbed: {found}")
@@ -39,28 +39,28 @@ def _operated(cluster: OpenBaoCluster) -> Iterator[None]:
 
 def member(ctx: Context) -> Entry:
     """The first pod, which would initialize a new cluster if it started empty, is corrupt."""
-    case = _without_token(ctx)
+    case = _with_data(ctx)
     case.corrupt(0)
-    with _operated(case.cluster):
+    with _operated(case):
         Incident(case).resolve(diagnosed(case, "corrupt-data"))
     return healthy(case)
 
 
 def quorum(ctx: Context) -> Entry:
     """Two volumes are corrupt."""
-    case = _without_token(ctx)
+    case = _with_data(ctx)
     case.lose_quorum(0)
-    with _operated(case.cluster):
+    with _operated(case):
         Incident(case).resolve(diagnosed(case, "no-leader", "corrupt-data"))
     return healthy(case)
 
 
 def restore(ctx: Context) -> Entry:
     """A secret was overwritten. `status` cannot detect that, so the user starts with a restore without flags."""
-    case = _without_token(ctx)
+    case = _with_data(ctx)
     file = case.save("before.snap")
     case.store("written by mistake")
-    with _operated(case.cluster):
+    with _operated(case):
         diagnosed(case)
         incident = Incident(case)
         check(not incident.run(["baoctl", "restore", *case.on, str(file)]), "the restore needed no flag")
@@ -80,11 +80,11 @@ def _restart_with(cluster: OpenBaoCluster, version: str) -> None:
 
 def too_old(ctx: Context) -> Entry:
     """Every pod returns to 2.6 after 2.7 has led."""
-    case = _without_token(ctx, to=(NEWER,))
+    case = _with_data(ctx, to=(NEWER,))
     _restart_with(case.cluster, NEWER)
     case.cluster.wait(90)
     _restart_with(case.cluster, VERSION)
-    with _operated(case.cluster):
+    with _operated(case):
         Incident(case, placeholders={"VERSION": NEWER}).resolve(diagnosed(case, "no-leader", "cannot-lead"))
     return healthy(case, NEWER)
 
