@@ -81,6 +81,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("restore: write gap (ms)", median, _samples(restore, "gap_ms"), None),
         ("restore: write gap of a bare upload (ms)", median, _samples(restore, "bare_gap_ms"), None),
         ("restore: write gap / bare upload", median, _samples(restore, "gap_ratio"), _UPLOAD_GAP_RATIO),
+        ("restore: sum of write gaps over 500 ms (ms)", median, _samples(restore, "all_gaps_ms"), None),
         ("restore: longest silence (s)", max, _samples(restore, "silence_s"), _SILENCE_SECONDS),
         ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
     ]

@@ -15,7 +15,6 @@ from stack.scenarios_run import Context
 from .base import Baoctl, Scenario, built, check, entry
 from .chart_case import GROUP, Entry
 from .repair_case import Case, self_joining
-from .unhealthy import empty
 
 VERSION = "2.6.2"
 _TEXT, _LATER = "written first", "written later"
@@ -35,9 +34,24 @@ def _longest_silence(run: Baoctl) -> float:
     return float(round(max(late - early for early, late in zip(times, times[1:])), 1))
 
 
+def _empty(case: Case, ordinals: list[int]) -> None:
+    """Restart these servers without data, but only once there is no leader for them to join."""
+    cluster = case.cluster
+    cluster.cordon(True)
+    try:
+        for ordinal in ordinals:
+            case.shell(ordinal, "rm -r vault.db raft")
+        old = {cluster.delete_pod(ordinal) for ordinal in ordinals}
+        until(lambda: not old & {node.uid for node in cluster.nodes()}, 60, "the servers stop")
+        until(lambda: cluster.leader() is None, 30, "the survivor steps down")
+    finally:
+        cluster.cordon(False)
+    until(lambda: all(cluster.node(it).health() for it in ordinals), 60, "the empty servers start")
+
+
 def _recovery(case: Case, cluster: ChartCluster, survivor: int, recover: Callable[[], None]) -> tuple[float, float]:
     """Empty the other servers and recover. Return the seconds to the first write, and to three healthy voters."""
-    empty(case.ctx, cluster, *(it for it in range(3) if it != survivor))
+    _empty(case, [it for it in range(3) if it != survivor])
     check(cluster.leader() is None, "quorum is not lost")
 
     def first_write() -> float:
@@ -100,6 +114,8 @@ def restore(ctx: Context) -> Entry:
     case.check_whole(_TEXT)
     gap, bare_gap = writer.report["longest_gap_ms"], bare.report["longest_gap_ms"]
     figures = {"gap_ms": gap, "bare_gap_ms": bare_gap, "gap_ratio": round(gap / bare_gap, 3), "silence_s": silence}
+    # The longest gap alone would hide a second, shorter one.
+    figures["all_gaps_ms"] = sum(it["ms"] for it in writer.report["gaps"])
     return entry(VERSION, VERSION, case.runs, restore=figures)
 
 
