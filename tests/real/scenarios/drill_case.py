@@ -5,6 +5,8 @@ Once it has broken the cluster, a drill supplies only choices, unseal keys and f
 
 from __future__ import annotations
 
+import os
+import subprocess
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,7 +14,7 @@ from typing import Any
 
 from fixture.waiting import until
 
-from .base import check, entry
+from .base import PLAIN_ADMIN, check, entry
 from .chart_case import Entry
 from .repair_case import Case, advice
 
@@ -61,7 +63,7 @@ def remedies(result: Document) -> list[Document]:
     def is_remedy(program: str, words: list[str]) -> bool:
         if program == "baoctl":
             return words[0] in ("repair", "restore", "upgrade", "resume")
-        return program == "kubectl" and not {"describe", "get", "logs", "unseal"} & set(words)
+        return "kubectl" in (program, *words) and not {"describe", "get", "logs", "unseal"} & set(words)
 
     steps = [step for it in problems(result) for step in it.get("nextSteps", ())] if result.get("assessment") else []
     steps = [it for it in (*steps, *advice(result)) if "command" in it]
@@ -94,8 +96,9 @@ class Incident:
         self.commands.append(command)
         self.case.ctx.say(f"  $ {' '.join(command)}")
         program, *words = command
-        if program == "kubectl":
-            self.case.ctx.stack.kubectl(*words)
+        if program != "baoctl":
+            environment = {**os.environ, "KUBECONFIG": str(self.case.ctx.stack.kubeconfig_for(PLAIN_ADMIN, ()))}
+            subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, check=True, timeout=_COMMAND_SECONDS)
             return True
         consent = () if "--yes" in words else ("--yes",)
         self.result = self.case.start(*words, *consent).finish(_ANY_CODE, _COMMAND_SECONDS).result
