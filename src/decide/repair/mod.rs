@@ -210,6 +210,15 @@ impl View {
         checks::volume(name, self).ok()
     }
 
+    /// Whether a server may count towards the quorum of new writes.
+    fn may_store_writes(&self, pod: &PodName) -> bool {
+        (self.is_unsealed(pod) || self.is_unreached(pod))
+            && !matches!(
+                self.condition(pod),
+                Some(ProblemId::NodeLost | ProblemId::VolumeFull | ProblemId::NotReplicating)
+            )
+    }
+
     fn joins_itself(&self, pod: &PodName) -> bool {
         self.details(pod).is_some_and(|it| it.next.joins_itself)
     }

@@ -104,6 +104,17 @@ pub(super) fn check_nodes_off(goal: &Goal, view: &View) -> Result<(), Refusal> {
     )))
 }
 
+/// Refuses to take the volume of a server that stays a member and still acknowledges writes.
+pub(super) fn check_stopped(pod: &PodName, view: &View) -> Result<(), Refusal> {
+    if !view.may_store_writes(pod) {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "{pod} still stores writes, so it must leave Raft before it gets a new volume"
+    ))
+    .hint("Start the repair with a token that may remove Raft members"))
+}
+
 impl Refusal {
     /// Adds the command that avoids an unusable volume, if the repair does not need its data.
     pub(crate) fn or_new_volume(self, volume: &Volume, request: &Request, view: &View) -> Self {

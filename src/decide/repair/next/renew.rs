@@ -44,6 +44,12 @@ impl Pass<'_> {
         {
             return decision;
         }
+        if self.repair.keeps_membership()
+            && claims.iter().any(|it| it.state != ClaimState::Deleting)
+            && let Err(refusal) = new_volume::check_stopped(name, view)
+        {
+            return self.halt_if_lasting(refusal);
+        }
         let is_node_off = view.is_node_off(name);
         let pod = pod
             .filter(|it| is_node_off || !it.terminating)

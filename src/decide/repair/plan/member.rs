@@ -9,7 +9,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        assessment::{ProblemId, Server},
+        assessment::Server,
         names::PodName,
         raft::{Membership, quorum},
         repair::Step,
@@ -70,6 +70,9 @@ impl Draft<'_> {
         };
         // Nothing blocks a server on a new volume, so it must have left Raft before it starts.
         if let renew @ Step::Renew { .. } = self.clears(pod)? {
+            if view.removal != Removal::Required {
+                self.check(new_volume::check_stopped(pod, view));
+            }
             return Ok(vec![leave, renew, self.join(pod)]);
         }
         // A blank server with `retry_join` could be removed while it joins.
@@ -111,13 +114,8 @@ pub(in crate::decide::repair) fn may_remove<'a>(
             ));
         }
         // A leader that lasts without this server has a quorum of others, whoever the voters are.
-        let takes_no_part = !view.is_unsealed(pod) && !view.is_unreached(pod)
-            || matches!(
-                view.condition(pod),
-                Some(ProblemId::NodeLost | ProblemId::VolumeFull | ProblemId::NotReplicating)
-            );
         if view.observed.membership.unknown().is_some()
-            && takes_no_part
+            && !view.may_store_writes(pod)
             && leadership::followed(&view.observed).is_some()
         {
             return Ok(leader);
