@@ -5,7 +5,7 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId, Role, Server},
         command::Command,
-        names::PodName,
+        names::{ClusterRef, PodName},
         next_step::NextStep,
         observation::Observation,
         repair::Goal,
@@ -64,50 +64,70 @@ pub(super) fn add_steps(
         ) {
             continue;
         }
-        for pod in &problem.pods {
-            let is_safe = whole.original_id.is_some()
-                && observed.possible_voters().any(|voter| voter == *pod)
-                && has_quorum_without(pod, &whole, observed)
-                && (whole.health.leader.as_ref()).is_some_and(|it| {
-                    // Without a token, the members are unknown. The repair reads them before it acts.
-                    observed.membership.known().is_none()
-                        || has_data_of(it, pod, Some(id), observed)
-                });
-            let node = observed
-                .pod(pod)
-                .and_then(|it| it.node.as_ref())
-                .filter(|_| id == NodeLost);
-            let description = match id {
-                NodeLost => {
-                    format!("Only if that node is powered off for good, give {pod} a new volume")
-                }
-                VolumeFull | VolumeUnavailable => {
-                    format!("If you cannot fix the volume, retain it and give {pod} a new one")
-                }
-                SeveralClusters => format!(
-                    "Save any data that clients wrote to the cluster on {pod}, then replace it"
-                ),
-                Blocked | Empty => format!("To join {pod} to the cluster"),
-                _ => format!("To set the data of {pod} aside, and replace it with the leader's"),
-            };
-            match cluster.filter(|_| is_safe) {
-                Some(cluster) => {
-                    let command = Goal::Member { pod: pod.clone() }
-                        .command(cluster, "")
-                        .optional("--node-off", node);
-                    problem.next_steps.push(NextStep::run(description, command));
-                }
-                None if matches!(
-                    id,
-                    SeveralClusters | Empty | NodeLost | VolumeFull | VolumeUnavailable
-                ) => {}
-                None => problem.next_steps.push(NextStep::note(
-                    "Do not delete its volume: it may hold data that no other server has. baoctl \
+        let steps = problem
+            .pods
+            .iter()
+            .filter_map(|pod| replacement(pod, id, cluster, &whole, observed));
+        problem.next_steps.extend(steps);
+    }
+}
+
+/// The command that replaces a member, or the reason to keep its volume for now.
+fn replacement(
+    pod: &PodName,
+    id: ProblemId,
+    cluster: Option<&ClusterRef>,
+    whole: &Assessment,
+    observed: &Observation,
+) -> Option<NextStep> {
+    use ProblemId::{Blocked, Empty, NodeLost, SeveralClusters, VolumeFull, VolumeUnavailable};
+    let is_safe = whole.original_id.is_some()
+        && observed.possible_voters().any(|voter| voter == *pod)
+        && has_quorum_without(pod, whole, observed);
+    let is_compared = (whole.health.leader.as_ref()).is_some_and(|it| {
+        // Without a token, the members are unknown. The repair reads them before it acts.
+        observed.membership.known().is_none() || has_data_of(it, pod, Some(id), observed)
+    });
+    let node = observed
+        .pod(pod)
+        .and_then(|it| it.node.as_ref())
+        .filter(|_| id == NodeLost);
+    let description = match id {
+        NodeLost => {
+            format!("Only if that node is powered off for good, give {pod} a new volume")
+        }
+        VolumeFull | VolumeUnavailable => {
+            format!("If you cannot fix the volume, retain it and give {pod} a new one")
+        }
+        SeveralClusters => {
+            format!("Save any data that clients wrote to the cluster on {pod}, then replace it")
+        }
+        Blocked | Empty => format!("To join {pod} to the cluster"),
+        _ => format!("To set the data of {pod} aside, and replace it with the leader's"),
+    };
+    // Such a server will never report an index that baoctl could compare.
+    let needs_volume = matches!(id, NodeLost | VolumeFull | VolumeUnavailable);
+    let description = if is_compared {
+        description
+    } else {
+        format!(
+            "The leader does not list {pod}, so first make sure that the leader has your data. {description}"
+        )
+    };
+    match cluster.filter(|_| is_safe && (is_compared || needs_volume)) {
+        Some(cluster) => {
+            let command = Goal::Member { pod: pod.clone() }
+                .command(cluster, "")
+                .optional("--node-off", node)
+                .args((!is_compared).then_some("--accept-data-loss"));
+            Some(NextStep::run(description, command))
+        }
+        None if needs_volume || matches!(id, SeveralClusters | Empty) => None,
+        None => Some(NextStep::note(
+            "Do not delete its volume: it may hold data that no other server has. baoctl \
                      prints the repair once it can compare that data with the leader's, the other \
                      voters are healthy, and no blue/green upgrade is unfinished",
-                )),
-            }
-        }
+        )),
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a repair tells the user: its progress, where the old data is, and the next commands.
 
-use super::{View, held_back, joined};
+use super::{View, held_back, joined, new_volume};
 use crate::model::{
     assessment::{ProblemId, Role},
     command::Command,
@@ -190,7 +190,9 @@ pub(crate) fn after_cancellation(
         let description = format!(
             "{pod} has not rejoined. If the cluster has a leader, give it the leader's data"
         );
-        steps.push(NextStep::run(description, command));
+        let on_lost_node =
+            new_volume::with_nodes_off(command.clone(), std::slice::from_ref(pod), view);
+        steps.push(on_lost_node.unwrap_or_else(|| NextStep::run(description, command)));
     }
     steps.push(NextStep::run(
         "To see the state of the cluster",

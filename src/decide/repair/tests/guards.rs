@@ -400,3 +400,21 @@ fn a_mirror_of_the_template_image_is_not_an_image_change() {
         assert_eq!(case.plan(None).is_ok(), is_accepted, "{pulled}");
     }
 }
+
+#[test]
+fn a_removed_server_on_a_lost_node_gets_a_complete_command() {
+    let mut case = member();
+    case.world.down(2);
+    case.world.voters_mut().pods[2].container_ready = true;
+    case.unlist(2);
+    let steps = remaining_problems(&case.view().0);
+    let command = steps
+        .iter()
+        .find_map(|it| it.command.as_ref())
+        .expect("a command")
+        .to_string();
+    assert!(
+        command.ends_with("prod-2 --node-off node-a --accept-data-loss"),
+        "{command}"
+    );
+}
