@@ -231,7 +231,7 @@ pub(crate) struct RepairArgs {
     #[arg(short, long)]
     pub(crate) yes: bool,
     /// Continue or cancel an unfinished repair although a server with another image has become
-    /// the leader. Restarted servers get that image
+    /// the leader. Restarted servers get that image. Also lets `repair start` use a changed template
     #[arg(long, hide_short_help = true)]
     accept_new_version: bool,
     /// Use the token even if it is a root token

@@ -313,7 +313,30 @@ impl Draft<'_> {
             }
         }
         let image = set.image.as_deref().unwrap_or_default();
-        self.warnings.push(format!("The servers start with {image}. If an older version wrote their data, that can upgrade it irreversibly"));
+        if set.current_revision != set.update_revision
+            && view.leader().is_none()
+            && !checks::belongs_to_upgrade(set.image.as_ref(), set, view)
+        {
+            let why = format!(
+                "the pod template has changed. If an older version than {image} wrote the data, starting the servers can upgrade it irreversibly"
+            );
+            if self.request.options.accepts_new_version {
+                self.warnings.push(why);
+            } else {
+                let cluster = &self.cluster.reference;
+                let earlier = Command::kubectl(&cluster.namespace, "get controllerrevision")
+                    .arg(&set.current_revision)
+                    .flag("-o", "jsonpath={..image}");
+                self.obstacles.push(
+                    Refusal::new(why)
+                        .run("To see the image of an earlier template", earlier)
+                        .run(
+                            "Once the template has the version that you want",
+                            self.request.command(cluster).arg("--accept-new-version"),
+                        ),
+                );
+            }
+        }
         Ok(vec![Step::Start { pods }])
     }
 }
