@@ -19,7 +19,6 @@ from .base import PLAIN_ADMIN, Audit, Scenario, check
 from .chart_case import GROUP, Entry, installed
 from .drill_case import TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies
 from .repair_case import Case, self_joining
-from .rest import pod_uids
 
 _HELPER = "baoctl.openbao.org/helper"
 
@@ -61,15 +60,24 @@ def _no_helper_mounts(case: Case, *ordinals: int) -> Iterator[None]:
     until(lambda: not api.get(path)["items"], 15, "every helper pod is deleted", every=0.5)
 
 
+def _deletions(case: Case) -> dict[str, tuple[str, str | None]]:
+    """Return the UID and the deletion timestamp of every pod and claim."""
+    lists = (case.cluster.api.get(case.cluster.shape.path(it)) for it in ("pods", "persistentvolumeclaims"))
+    objects = (item["metadata"] for found in lists for item in found["items"])
+    return {it["name"]: (it["uid"], it.get("deletionTimestamp")) for it in objects}
+
+
 def _check_needs_node_off(case: Case, command: list[str], *nodes: str) -> None:
     """Check that the printed command names these nodes, and changes nothing with `--yes` alone."""
     check("--node-off" in command, f"{command} does not state that a node is off")
     flag = command.index("--node-off")
     check(command[flag + 1] == ",".join(nodes), f"{command} does not name {nodes}")
-    pods, audit = pod_uids(case.cluster), Audit(case.ctx.stack, PLAIN_ADMIN)
+    before, audit = _deletions(case), Audit(case.ctx.stack, PLAIN_ADMIN)
     case.start(*command[1:flag], *command[flag + 2 :], "--yes").finish(expect=3, seconds=60)
-    check(not (changes := audit.changes()), f"--yes alone wrote: {changes}")
-    check(pod_uids(case.cluster) == pods, "--yes alone deleted a pod")
+    # A deletion has its dry-run option in the body, which the audit log omits. Compare the objects instead.
+    check((after := _deletions(case)) == before, f"--yes alone changed {before} to {after}")
+    changes = [it for it in audit.changes() if not it.startswith("delete ")]
+    check(not changes, f"--yes alone wrote: {changes}")
 
 
 def _leave_helper(case: Case, pod: str, node: str) -> None:
