@@ -328,6 +328,9 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             });
         }
         let mut body = server_pod::manifest(&object, &set.update_revision, pod);
+        if self.as_operator {
+            return self.create_then_label(pod, body, mode).await;
+        }
         if self.maintenance_override {
             for key in [MAINTENANCE, MAINTENANCE_OURS] {
                 body["metadata"]["annotations"][key] = json!("true");

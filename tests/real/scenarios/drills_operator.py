@@ -46,6 +46,16 @@ def member(ctx: Context) -> Entry:
     return healthy(case)
 
 
+def withheld(ctx: Context) -> Entry:
+    """All pods restart while the first is corrupt."""
+    case = _with_data(ctx)
+    case.corrupt(0)
+    delete_all_pods(case.cluster)
+    with _operated(case):
+        Incident(case).resolve(diagnosed(case, "no-leader", "corrupt-data", "withheld"))
+    return healthy(case)
+
+
 def quorum(ctx: Context) -> Entry:
     """Two volumes are corrupt."""
     case = _with_data(ctx)
@@ -91,6 +101,7 @@ def too_old(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("drill-locked-member", _GROUP, "a corrupt member under the admission lock", member),
+    Scenario("drill-locked-claims", _GROUP, "claims without a pod under the admission lock", withheld),
     Scenario("drill-locked-quorum", _GROUP, "lost quorum under the admission lock", quorum),
     Scenario("drill-locked-restore", _GROUP, "a restore under the admission lock", restore),
     Scenario("drill-locked-too-old", _GROUP, "old servers cannot lead, under the admission lock", too_old),
