@@ -32,12 +32,12 @@ use crate::{
         facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         recovery::{self, Recovery},
-        repair::to_continue,
+        repair::to_end,
     },
     engine,
     error::Error,
     model::{
-        assessment::{Assessment, ProblemId},
+        assessment::Assessment,
         cluster::{Cluster, Condition},
         command::Command,
         exit_code::ExitCode,
@@ -234,17 +234,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &mut status,
             &session.kubernetes,
             cluster,
+            (&assessment, &observed),
             live,
         ))
         .await;
-        // Such a restore cannot be finished, so only its cancellation remains.
-        if let Some(problem) = assessment
-            .problems
-            .iter()
-            .find(|it| it.id == ProblemId::DataDiffers && !live)
-        {
-            status.advise(problem.next_steps.clone());
-        }
     } else if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
@@ -297,6 +290,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
     status: &mut UpgradeStatus,
     kubernetes: &KubeSession<C>,
     cluster: &Cluster,
+    (assessment, observed): (&Assessment, &Observation),
     is_running: bool,
 ) {
     let recorded = within(
@@ -316,7 +310,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
             status.advise(if is_running {
                 Vec::new()
             } else {
-                to_continue(&repair, &cluster.reference)
+                to_end(&repair, &cluster.reference, assessment, observed)
             });
         }
         Ok(None) => {}

@@ -2,10 +2,11 @@
 
 use super::{View, held_back, joined, new_volume};
 use crate::model::{
-    assessment::{ProblemId, Role},
+    assessment::{Assessment, ProblemId, Role},
     command::Command,
     names::{ClusterRef, PodName},
     next_step::NextStep,
+    observation::Observation,
     record::RunRecord,
     repair::{Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow},
     server_config::{SHAMIR, Server},
@@ -20,6 +21,58 @@ pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep
     let cancel = NextStep::run("To cancel it", Goal::Cancel.command(cluster, ""));
     let mut steps = vec![NextStep::run(finish, repair.command(cluster))];
     steps.extend((repair.goal != Goal::Cancel).then_some(cancel));
+    steps
+}
+
+pub(super) fn abandon_node(cluster: &ClusterRef) -> NextStep {
+    NextStep::run(
+        "If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume",
+        Goal::Cancel.command(cluster, "").arg("--skip-unreachable"),
+    )
+}
+
+/// Like `to_continue`, but omits the commands that the cluster's problems would halt.
+pub(crate) fn to_end(
+    repair: &Repair,
+    cluster: &ClusterRef,
+    assessment: &Assessment,
+    observed: &Observation,
+) -> Vec<NextStep> {
+    if let Some(problem) = assessment
+        .problems
+        .iter()
+        .find(|it| it.id == ProblemId::DataDiffers)
+    {
+        return problem.next_steps.clone();
+    }
+    let is_lost = |pod: &&PodName| {
+        assessment
+            .servers
+            .iter()
+            .any(|it| it.pod == **pod && it.condition == Some(ProblemId::NodeLost))
+    };
+    let mut steps = to_continue(repair, cluster);
+    if repair
+        .remaining()
+        .flat_map(Step::needs_nodes_of)
+        .any(|it| is_lost(&it))
+    {
+        return vec![
+            abandon_node(cluster),
+            NextStep::run("If it returns, continue", repair.command(cluster)),
+        ];
+    }
+    let renewed = repair
+        .goal
+        .replaced()
+        .iter()
+        .filter(|pod| repair.remaining().any(|it| it.renews(pod)));
+    let nodes = renewed
+        .filter(is_lost)
+        .filter_map(|it| observed.pod(it)?.node.as_ref());
+    if let Some(step) = new_volume::stating_off(repair.command(cluster), nodes) {
+        steps[0] = step;
+    }
     steps
 }
 
@@ -117,7 +170,7 @@ fn gives_data(step: &Step, server: &PodName) -> bool {
     matches!(step, Step::Join { pod, .. } | Step::Bootstrap { pod } | Step::PutBack { pod } if pod == server)
 }
 
-/// The servers that a cancellation has left blocked, or empty.
+/// The servers that a cancellation has left blocked, empty or removed.
 fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
     let volumes = repair.volumes.iter().filter(|volume| {
         let steps = repair
@@ -127,6 +180,15 @@ fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
             Some(Step::SetAside { .. } | Step::Discard { .. }) => true,
             Some(Step::PutBack { .. }) => !volume.has_data,
             Some(Step::Unblock { pod }) => !repair.completed().any(|it| gives_data(it, pod)),
+            None => {
+                repair.completed().any(|it| {
+                    it.renews(&volume.pod)
+                        || *it
+                            == Step::RemovePeer {
+                                pod: volume.pod.clone(),
+                            }
+                }) && !repair.completed().any(|it| gives_data(it, &volume.pod))
+            }
             _ => false,
         }
     });

@@ -227,7 +227,9 @@ fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
         Loss::new(format!("{pod} is sealed, so it may be ahead of {survivor}")).remedy(format!(
             "Unseal {pod}, which can also bring the quorum back"
         ))
-    } else if view.is_unreached(pod) {
+    } else if view.is_unreached(pod) && view.lost_node(pod).is_none() {
+        // A lost node needs `--node-off` instead.
+
         Loss::new(format!(
             "{pod} does not respond but may be running, so it may be ahead of {survivor}"
         ))

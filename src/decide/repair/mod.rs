@@ -22,7 +22,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 pub(crate) use self::{
-    advice::{after_cancellation, after_success, remaining_problems, report, to_continue},
+    advice::{after_cancellation, after_success, remaining_problems, report, to_continue, to_end},
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_room, check_upload},

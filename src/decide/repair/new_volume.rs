@@ -67,11 +67,14 @@ pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, Str
 
 /// Returns `command` with the statement that the lost nodes of these pods are off, if any is lost.
 pub(super) fn with_nodes_off(command: Command, pods: &[PodName], view: &View) -> Option<NextStep> {
-    let mut nodes: Vec<&str> = pods
-        .iter()
-        .filter_map(|it| view.lost_node(it))
-        .map(String::as_str)
-        .collect();
+    stating_off(command, pods.iter().filter_map(|it| view.lost_node(it)))
+}
+
+pub(super) fn stating_off<'a>(
+    command: Command,
+    nodes: impl Iterator<Item = &'a String>,
+) -> Option<NextStep> {
+    let mut nodes: Vec<&str> = nodes.map(String::as_str).collect();
     nodes.sort_unstable();
     nodes.dedup();
     (!nodes.is_empty()).then(|| {

@@ -175,6 +175,16 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
         return refusal.run("No server has usable data. To restore a snapshot", restore);
     };
+    let is_away = |pod: PodName| {
+        is_lost(&pod)
+            || matches!(
+                view.condition(&pod),
+                Some(ProblemId::NodeLost | ProblemId::VolumeUnavailable)
+            )
+    };
+    if view.observed.possible_voters().all(is_away) {
+        return refusal.hint(format!("Bring the node or volume of {pod} back. If none can return, keep these claims, and restore a snapshot into a new release"));
+    }
     match held_back::reason(&pod, &view.observed) {
         Some(why) => refusal.hint(why).steps([held_back::remedy(cluster)]),
         None => refusal.run(

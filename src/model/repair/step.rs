@@ -117,6 +117,15 @@ impl Step {
         matches!(self, Self::Renew { pod, .. } if pod == server)
     }
 
+    /// The servers whose kubelet must run a helper, or stop the pod, for this step.
+    pub(crate) fn needs_nodes_of(&self) -> impl Iterator<Item = &PodName> {
+        let deleted = match self {
+            Self::Replace { pods } => &pods[..],
+            _ => &[],
+        };
+        deleted.iter().chain(self.changes_files_of())
+    }
+
     /// The server whose files this step changes.
     pub(crate) const fn changes_files_of(&self) -> Option<&PodName> {
         match self {

@@ -14,7 +14,7 @@ mod undo;
 
 use std::time::Duration;
 
-use super::{View, held_back, loss, pins};
+use super::{View, advice, held_back, loss, pins};
 use crate::{
     decide::{
         facts::{cluster_ids, leadership, unseal, versions},
@@ -237,20 +237,13 @@ struct Pass<'a> {
 impl<'a> Pass<'a> {
     fn step(self, step: &Step) -> Decision {
         // A helper on a lost node would not start, and would hold the claim.
-        // Nor would a deleted pod there ever stop.
-        let deleted = match step {
-            Step::Replace { pods } => &pods[..],
-            _ => &[],
-        };
-        if let Some(node) = deleted
-            .iter()
-            .chain(step.changes_files_of())
+        if let Some(node) = step
+            .needs_nodes_of()
             .find_map(|pod| self.view.lost_node(pod))
         {
-            let cancel = Goal::Cancel
-                .command(self.cluster, "")
-                .arg("--skip-unreachable");
-            return self.halt_if_lasting(Refusal::new(format!("node {node} is not Ready, so baoctl cannot change the server there")).run("If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume", cancel));
+            let why = format!("node {node} is not Ready, so baoctl cannot change the server there");
+            return self
+                .halt_if_lasting(Refusal::new(why).steps([advice::abandon_node(self.cluster)]));
         }
         match step {
             Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),

@@ -1,9 +1,10 @@
 //! The step that moves a server to new volumes.
 
-use super::{Act, Decision, Pass};
+use super::{Act, Decision, Grace, Pass};
 use crate::{
-    decide::repair::new_volume,
+    decide::{repair::new_volume, run_choice::Refusal},
     model::{
+        command::Command,
         names::PodName,
         repair::{Claim, ClaimState, OldClaim},
     },
@@ -58,7 +59,14 @@ impl Pass<'_> {
             && claims.iter().all(|it| it.state == ClaimState::Deleting);
         let waiting = format!("Kubernetes has not removed the old pod and claims of {name} yet");
         if is_requested && pod.is_none() {
-            return Decision::Wait(waiting);
+            let is_stopped = view.observed.pod(name).is_none_or(|it| it.node.is_none());
+            let Some(claim) = claims.first().filter(|_| is_stopped) else {
+                return Decision::Wait(waiting);
+            };
+            let users = Command::kubectl(&self.cluster.namespace, "describe pvc").arg(&claim.name);
+            let refusal = Refusal::new(format!("another pod or a finalizer holds claim {}", claim.name))
+.run("Delete the pods under \"Used By\", with --force if their node is off. To list them", users);
+            return self.after(Grace::Reconnection, waiting, || Decision::Fail(refusal));
         }
         self.request(
             Act::Retire {

@@ -15,7 +15,7 @@ impl Pass<'_> {
     }
 
     pub(super) fn start(self, pods: &[PodName]) -> Decision {
-        use ProblemId::{Blocked, CorruptData, Empty, VolumeFull};
+        use ProblemId::{Blocked, CorruptData, Empty, NodeLost, VolumeFull, VolumeUnavailable};
         let view = self.view;
         if let Some(pod) = pods
             .iter()
@@ -27,12 +27,15 @@ impl Pass<'_> {
             view.is_unsealed(pod)
                 || matches!(
                     view.condition(pod),
-                    Some(Blocked | CorruptData | Empty | VolumeFull)
+                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeFull | VolumeUnavailable)
                 )
         };
+        let health = &view.assessment.health;
         let (grace, decision) = match pods.iter().find(|pod| !is_settled(pod)) {
             Some(pod) => (Grace::Provisioning, self.wait_for(pod)),
-            None if view.assessment.health.leader.is_some() => return Decision::Done,
+            None if health.leader.is_some() || health.serving < health.quorum => {
+                return Decision::Done;
+            }
             None => (Grace::Reconnection, self.no_leader()),
         };
         match decision {

@@ -32,7 +32,10 @@ impl Pass<'_> {
         match &repair.goal {
             Goal::Quorum { survivor, .. } if is_ahead(|it| matches!(it, Step::Recover { .. })) => {
                 match survivor::check_lost(view) {
-                    Err(refusal) => Some(Decision::Fail(refusal)),
+                    Err(refusal) => Some(Decision::Fail(refusal.run(
+                        "If the cluster works again, end this repair",
+                        Goal::Cancel.command(self.cluster, ""),
+                    ))),
                     Ok(()) => (!view.is_unsealed(survivor)).then(|| self.wait_for(survivor)),
                 }
             }

@@ -31,6 +31,7 @@ impl Draft<'_> {
                     .steps(ways_to_keep(&view.observed)),
             );
         }
+        self.check(new_volume::check_nodes_off(&self.request.goal, view));
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
         if view.foreign.contains(pod) {
             self.warnings.push(format!("{pod} belongs to another cluster. What clients wrote to it is set aside, and not merged"));
@@ -60,7 +61,7 @@ impl Draft<'_> {
         if view.observed.recorded_run().is_none() {
             self.check(checks::keeps_seal(&leader.pod.name, view));
         }
-        self.check(new_volume::check_nodes_off(&self.request.goal, view));
+
         let name = || pod.clone();
         let leave = if view.removal == Removal::Required {
             Step::RemovePeer { pod: name() }
@@ -122,7 +123,12 @@ pub(in crate::decide::repair) fn may_remove<'a>(
         }
     }
     if let Some(why) = view.observed.membership.unknown() {
-        return Err(format!("cannot read the Raft configuration: {why}"));
+        let remedy = if view.removal == Removal::Required {
+            ""
+        } else {
+            "; to replace a running member, pass a token"
+        };
+        return Err(format!("cannot read the Raft configuration: {why}{remedy}"));
     }
     // Count the voters in the Raft configuration, not the pods: after a recovery, there are fewer
     // voters than pods.
