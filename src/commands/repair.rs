@@ -23,7 +23,7 @@ use crate::{
     decide::{
         repair::{
             View, after_cancellation, after_success, continues, remaining_problems, report,
-            survivor_choice, to_continue,
+            restart_read_replicas, survivor_choice, to_continue,
         },
         run_choice::Refusal,
     },
@@ -356,6 +356,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 Ok(repair) => {
                     let (message, mut steps) =
                         after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
+                    steps.extend(restart_read_replicas(&repair, &view).into_iter().flatten());
                     if repair.goal == Goal::Cancel {
                         let left = self.engine.view(Some(&repair)).await;
                         steps.extend(after_cancellation(&repair, cluster, &left));

@@ -271,6 +271,31 @@ pub(crate) fn after_cancellation(
     steps
 }
 
+/// The steps that bring back the read replicas that the user stopped for this repair.
+pub(crate) fn restart_read_replicas(repair: &Repair, view: &View) -> Option<[NextStep; 2]> {
+    let has_replaced_data =
+        matches!(repair.goal, Goal::Quorum { .. }) || repair.has_reinitialized();
+    let cluster = view.observed.cluster.known().filter(|it| {
+        has_replaced_data && repair.paused_before == Some(true) && it.spec.read_replicas > 0
+    })?;
+    let set = view.observed.read_replicas.known()?.as_ref()?;
+    let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
+    let claims =
+        (0..cluster.spec.read_replicas).map(|it| format!("data-{}", PodName::of(&set.name, it)));
+    Some([
+        NextStep::run(
+            "The read replicas cannot rejoin with their old data. When you have checked the cluster's data, delete theirs",
+            kubectl("delete pvc").args(claims),
+        ),
+        NextStep::run(
+            "Then unpause the operator, which starts them",
+            kubectl("patch openbaocluster")
+                .arg(&cluster.reference.name)
+                .merge_patch(&serde_json::json!({ "spec": { "paused": false } })),
+        ),
+    ])
+}
+
 /// The problems that remain, each followed by its next steps.
 pub(crate) fn remaining_problems(view: &View) -> Vec<NextStep> {
     let problems = view.whole.problems.iter();

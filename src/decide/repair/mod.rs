@@ -22,7 +22,10 @@ mod tests;
 use std::collections::BTreeMap;
 
 pub(crate) use self::{
-    advice::{after_cancellation, after_success, remaining_problems, report, to_continue, to_end},
+    advice::{
+        after_cancellation, after_success, remaining_problems, report, restart_read_replicas,
+        to_continue, to_end,
+    },
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
