@@ -182,13 +182,12 @@ def _fill_up(case: Case, volume: ResizableVolume, ordinal: int) -> None:
     volume.leave_free(0)
 
     def is_stuck() -> bool:
-        before = standby.raft_index("applied")
         for _ in range(4):
             with contextlib.suppress(OSError):
                 secret = {"data": {"text": os.urandom(250_000).hex()}}
                 leader.ask("POST", f"kv/data/filling/{os.urandom(8).hex()}", secret, case.cluster.token())
         time.sleep(0.5)
-        return bool(standby.raft_index("applied") <= before)
+        return "no space left" in case.ctx.stack.kubectl("-n", case.cluster.namespace, "logs", standby.name).stdout
 
     until(is_stuck, 60, f"{standby.name} runs out of space")
 
