@@ -7,7 +7,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                drills_operator, drills_storage, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
-               read_replicas, readme, reinitialize, repair, repair_faults, repair_speed, restarted, restore, restore_faults,
+               read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                restore_in_place,
                rights, rolling, seals, shapes, shown, snapshots, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
@@ -31,4 +31,5 @@ def all_scenarios():
             *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
             *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS, *reinitialize.SCENARIOS,
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
-            *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS]
+            *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
+            *repair_advice.SCENARIOS]

@@ -1,0 +1,94 @@
+"""Runs the advice about credentials and read replicas that repairs print."""
+
+from __future__ import annotations
+
+import json
+import shlex
+
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, built, check
+from .chart_case import GROUP, Entry
+from .drill_case import TEXT, VERSION, Incident, healthy, remedies
+from .locked import locked
+from .repair_case import Case, self_joining
+
+
+def erased_token(ctx: Context) -> Entry:
+    """The snapshot is older than the token, so the way back must not need that token."""
+    case, _ = self_joining(ctx)
+    case.store("in the snapshot")
+    snapshot = case.save("before.snap")
+    case.store(TEXT)
+    case.renew_token()
+    file = ctx.workdir / "token"
+    file.touch(0o600)
+    file.write_text(case.token)
+    case.token = ""
+    run = case.start(*case.words("restore", snapshot, "--token-file", file), output="ndjson").finish()
+    file.unlink()
+
+    header, *events, last = map(json.loads, run.stdout.splitlines())
+    check("schema" in header, f"the stream starts with {header}")
+    check([it["seq"] for it in events] == list(range(1, len(events) + 1)), "the events are not consecutive")
+    steps = [it["event"]["description"] for it in events if it["event"]["type"] == "repairStep"]
+    check(steps == [it["description"] for it in last["result"]["repair"]["steps"]], f"the streamed steps are {steps}")
+    case.start("replay", run.stdout_path.name, output="human").finish()
+
+    incident = Incident(case)
+    check(incident.run(incident.chosen(last["result"])), f"the way back failed: {incident.result}")
+    return healthy(case)
+
+
+def self_init_login(ctx: Context) -> Entry:
+    """The role that `rbac --self-init` prints can restore a snapshot."""
+    case = Case(ctx, built(ctx, VERSION, shape="before0.4")[0])
+    for request in json.loads(case.start("rbac", *case.on, "--self-init").finish().stdout):
+        case.cluster.admin("POST", request["path"], request.get("policy") or request["data"])
+    case.store(TEXT)
+    snapshot = case.save("before.snap")
+    case.store("written by mistake")
+    case.token = ""
+
+    lines = case.start("rbac", *case.on, "--self-init", output="human").finish().stdout.splitlines()
+    commands = [shlex.split(it[1:]) for it in lines if it.startswith(("#   kubectl", "#   baoctl"))]
+    for command in commands:
+        if command[0] == "kubectl":
+            Incident(case).run(command)
+    status = next(it for it in commands if it[1] == "status")
+    case.run("restore", snapshot, *status[2 + len(case.on) :])
+    return healthy(case)
+
+
+def read_replicas(ctx: Context) -> Entry:
+    """The printed commands stop a read replica for a quorum recovery, and prepare its return."""
+    cluster, _ = built(ctx, VERSION, shape="since0.4")
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    arguments = (*case.lose_quorum(0), "--as-operator")
+
+    def follow(expect: int) -> None:
+        for step in remedies(case.run("repair quorum", *arguments, expect=expect)):
+            Incident(case).run([step["command"]["program"], *step["command"]["args"]])
+
+    with locked(cluster, "since0.4"):
+        follow(3)
+        until(
+            lambda: "prod-read-0" not in ctx.stack.kubectl("-n", cluster.namespace, "get", "pods").stdout,
+            60,
+            "it stops",
+        )
+        follow(0)
+    check(not cluster.resource()["spec"]["paused"], "the operator is still paused")
+    # The operator would do this.
+    ctx.stack.kubectl("-n", cluster.namespace, "scale", "statefulset", "prod-read", "--replicas=1")
+    cluster.wait(120)
+    return healthy(case)
+
+
+SCENARIOS = [
+    Scenario("restore-erased-token", GROUP, "the event stream of a restore, and its way back", erased_token),
+    Scenario("restore-self-init-login", 1, "a restore with the printed login", self_init_login),
+    Scenario("repair-read-replicas", 7, "a quorum recovery with a read replica", read_replicas),
+]
