@@ -47,8 +47,17 @@ pub(super) fn add_steps(
                 None => NextStep::run(
                     "If their data is lost, see what the remaining servers have",
                     Command::baoctl("repair quorum", cluster),
-                ),
-            });
+                ), });
+        } else if let (NoLeader, Some(cluster)) = (id, cluster)
+            && whole.servers.iter().any(|it| {
+                matches!(
+                    it.condition,
+                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeUnavailable)
+                )
+            })
+        {
+            // Without a leader, it is unknown which of the running servers are voters.
+            problem.next_steps.push(NextStep::run("If no leader is elected, a running server may lack its vote. To see what each server has", Command::baoctl("repair quorum", cluster)));
         }
         if !matches!(
             id,

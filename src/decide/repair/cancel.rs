@@ -23,7 +23,11 @@ pub(super) fn cancellation(
     let repair = if stored.goal == Goal::Cancel {
         stored.clone()
     } else {
-        let mut steps = undo(stored, view, &mut warnings);
+        let mut steps = [
+            stop_foreign(stored, view),
+            undo(stored, view, &mut warnings),
+        ]
+        .concat();
         if let Some(Step::Renew { pod, .. }) =
             stored.step().filter(|it| has_retired_claim(it, view))
         {
@@ -37,6 +41,7 @@ pub(super) fn cancellation(
         // Keep the old steps in the record, because they show where data was set aside.
         let interrupted = stored.step().filter(|it| {
             has_retired_claim(it, view)
+                || matches!(it, Step::RemovePeer { .. }) && is_removed(stored, view)
                 || matches!(
                     it,
                     Step::SetAside { .. }
@@ -85,6 +90,37 @@ fn has_retired_claim(step: &Step, view: &View) -> bool {
     })
 }
 
+/// Blocks the emptied servers that another client has initialized, so that they stop serving.
+fn stop_foreign(stored: &Repair, view: &View) -> Vec<Step> {
+    let has_started_empty = |pod: &&PodName| {
+        stored.reached().any(|it| {
+            *it == Step::Unblock {
+                pod: (*pod).clone(),
+            }
+        }) || stored.ignores_files_of(pod) && !stored.remaining().any(|it| it.renews(pod))
+    };
+    let pods: Vec<PodName> = view
+        .foreign
+        .iter()
+        .filter(has_started_empty)
+        .cloned()
+        .collect();
+    if pods.is_empty() {
+        Vec::new()
+    } else {
+        temporary::discards(pods)
+    }
+}
+
+/// A server whose files were just moved must not keep running on them.
+fn finish_discard(stored: &Repair) -> Vec<Step> {
+    match (stored.completed().last(), stored.step()) {
+        (_, Some(Step::Discard { pod })) => temporary::discards(vec![pod.clone()]),
+        (Some(Step::Discard { pod }), _) => vec![Step::replace(pod)],
+        _ => Vec::new(),
+    }
+}
+
 fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
     let blocked = set_aside(stored);
     if let Some(Step::Recover { pod, .. } | Step::Lead { pod, .. }) = stored.step() {
@@ -94,7 +130,7 @@ fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
         return vec![Step::Withdraw { pod: pod.clone() }];
     }
     let Some(first) = blocked.first() else {
-        return after_upload(stored, view, warnings);
+        return [finish_discard(stored), after_upload(stored, view, warnings)].concat();
     };
     let has_led = stored.completed().any(|it| matches!(it, Step::Lead { .. }));
     if stored.has_reinitialized() || has_led || is_removed(stored, view) {
@@ -102,18 +138,7 @@ fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
             "The old data of {} stays set aside, because the cluster has continued without it",
             joined(&blocked)
         ));
-        // A server whose files were just moved must not keep running on them.
-        return match (stored.completed().last(), stored.step()) {
-            (_, Some(Step::Discard { pod })) => temporary::discards(vec![pod.clone()]),
-            // Another client has initialized the emptied server, which must not keep serving.
-            (_, Some(Step::Unblock { pod } | Step::Join { pod, .. }))
-                if view.foreign.contains(pod) =>
-            {
-                temporary::discards(vec![pod.clone()])
-            }
-            (Some(Step::Discard { pod }), _) => vec![Step::replace(pod)],
-            _ => Vec::new(),
-        };
+        return finish_discard(stored);
     }
     let mut steps = Vec::new();
     if stored

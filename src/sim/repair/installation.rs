@@ -57,7 +57,7 @@ impl Installation {
             world
                 .kubernetes
                 .overwrite(&key(Kind::ConfigMap, "prod-config"), |map| {
-                    self.set_retry_join(&mut map["data"]["extraconfig-from-values.hcl"]);
+                    self.set_addresses(&mut map["data"]["extraconfig-from-values.hcl"]);
                 });
         } else if self.has_login {
             let account = json!({ "kind": "ServiceAccount", "metadata": { "name": "prod-upgrade-serviceaccount", "namespace": NAMESPACE } });
@@ -100,7 +100,7 @@ impl Installation {
         (world, snapshot)
     }
 
-    fn set_retry_join(&self, config: &mut Value) {
+    fn set_addresses(&self, config: &mut Value) {
         let stanza = |ordinal: &usize| {
             format!(
                 "  retry_join {{\n    leader_api_addr = \"https://prod-{ordinal}.prod.vault.svc:8200\"\n  }}\n"
@@ -111,6 +111,7 @@ impl Installation {
             .and_then(|it| it.split_once(&stanza(&0)))
             .expect("a retry_join stanza");
         let stanzas: Vec<String> = self.retry_join.iter().map(stanza).collect();
-        *config = json!([before, &stanzas.concat(), after].concat());
+        let address = "\ncluster_addr = \"https://HOSTNAME.prod.vault.svc:8201\"\n";
+        *config = json!([before, &stanzas.concat(), after, address].concat());
     }
 }

@@ -5,7 +5,7 @@
 //! | `start`, `continue` | Runs the setup's command |
 //! | `cancel` | Runs `repair cancel` |
 //! | `COMMAND:MOMENT:WRITE:CHANGE` | Interrupts that command, as in `start:after:upload#1:day` |
-//! | `succeeds` | Requires that the previous command exited with code 0 |
+//! | `succeeds` | Requires that the previous command exited with code 0, or was refused on a healthy cluster |
 //! | `format-3` | Reduces the stored record to what baoctl 0.2.0 wrote |
 //! | `accept` | Makes the user prefer the printed commands that have `--accept-data-loss` |
 //!
@@ -90,11 +90,12 @@ fn run_command(
 }
 
 fn check_success(terminal: &Terminal) -> Result<(), Violation> {
-    match terminal
-        .history
-        .last()
-        .filter(|it| it.code != Some(ExitCode::Ok))
-    {
+    // A repair that was complete before the interruption is refused as a new one.
+    let is_complete = terminal.world.lock().check_health().is_ok();
+    match terminal.history.last().filter(|it| {
+        it.code != Some(ExitCode::Ok)
+            && !(is_complete && it.code == Some(ExitCode::PreflightFailed))
+    }) {
         Some(failed) => Err(Violation(Invariant::RepairFinishes, failed.error.clone())),
         None => Ok(()),
     }

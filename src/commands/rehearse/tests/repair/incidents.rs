@@ -229,3 +229,10 @@ fn a_restore_without_a_login_prints_one_that_needs_none() {
     assert_eq!(terminal.baoctl(&words(&printed.to_string())), Ok(()));
     assert_eq!(terminal.history[1].code, Some(ExitCode::Ok));
 }
+
+#[test]
+fn a_second_failure_during_a_change_of_volumes_has_a_way_out() {
+    passes("dead-nodes start:after:record#5:init-job continue");
+    passes("new-volume start:before:delete-data-prod-2#1:corrupt-1 cancel");
+    passes("new-volume start:before:record#2:corrupt-2 cancel");
+}
