@@ -458,7 +458,13 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 self.arguments.helper_image.as_ref().filter(|_| is_repair),
             )
             .args((is_repair && self.arguments.allow_root_token).then_some("--allow-root-token"))
-            .optional("--backup", options.backup.as_ref().filter(|_| is_own))
+            .optional(
+                "--backup",
+                options
+                    .backup
+                    .as_ref()
+                    .filter(|_| is_own && self.request.goal != Goal::Cancel),
+            )
             .args(
                 flags
                     .into_iter()
