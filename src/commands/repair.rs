@@ -381,7 +381,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         })
     }
 
-    /// If the restored data does not have the user's token, makes the way back independent of it.
+    /// If the restore has erased the user's token, suggests a command that undoes it without one.
     async fn replace_erased_token(&self, result: &mut UpgradeResult) -> bool {
         let has_restored = self.request.snapshot.is_some()
             && self.needs_token()

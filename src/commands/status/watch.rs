@@ -126,32 +126,32 @@ mod tests {
     #[test]
     fn a_wait_ends_when_nothing_is_unfinished_or_nobody_finishes_it() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
-        let (nobody, jane) = (true, false);
-        assert_eq!(ended(&status, nobody, false), None, "nothing was seen");
+        let (unheld, held) = (true, false);
+        assert_eq!(ended(&status, unheld, false), None, "no observation");
         status.cluster = Some(ClusterRef {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
         });
-        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Ok));
+        assert_eq!(ended(&status, unheld, false), Some(ExitCode::Ok));
         status.operator_upgrade = Some("2.7.2".to_owned());
         assert_eq!(
-            ended(&status, nobody, false),
+            ended(&status, unheld, false),
             None,
-            "the operator is at work"
+            "the operator is upgrading"
         );
         status.paused = Some(true);
-        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Paused));
+        assert_eq!(ended(&status, unheld, false), Some(ExitCode::Paused));
         status.operator_upgrade = None;
         status.run_unreadable = Some("no JSON".to_owned());
-        assert_eq!(ended(&status, jane, false), None);
-        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Halted));
-        assert_eq!(ended(&status, nobody, true), Some(ExitCode::HaltedAtRisk));
+        assert_eq!(ended(&status, held, false), None);
+        assert_eq!(ended(&status, unheld, false), Some(ExitCode::Halted));
+        assert_eq!(ended(&status, unheld, true), Some(ExitCode::HaltedAtRisk));
         status.pause_requested = Some(PauseRequest {
             by: "jane".to_owned(),
             at: "2026-11-28T12:00:00Z".parse().expect("a time"),
             reason: None,
             paused_before: None,
         });
-        assert_eq!(ended(&status, nobody, false), Some(ExitCode::Paused));
+        assert_eq!(ended(&status, unheld, false), Some(ExitCode::Paused));
     }
 }

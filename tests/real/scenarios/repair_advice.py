@@ -16,7 +16,7 @@ from .repair_case import Case, self_joining
 
 
 def erased_token(ctx: Context) -> Entry:
-    """The snapshot is older than the token, so the way back must not need that token."""
+    """The snapshot is older than the token, so undoing the restore must not need that token."""
     case, _ = self_joining(ctx)
     case.store("in the snapshot")
     snapshot = case.save("before.snap")
@@ -37,7 +37,7 @@ def erased_token(ctx: Context) -> Entry:
     case.start("replay", run.stdout_path.name, output="human").finish()
 
     incident = Incident(case)
-    check(incident.run(incident.chosen(last["result"])), f"the way back failed: {incident.result}")
+    check(incident.run(incident.chosen(last["result"])), f"undoing the restore failed: {incident.result}")
     return healthy(case)
 
 
@@ -88,7 +88,7 @@ def read_replicas(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restore-erased-token", GROUP, "the event stream of a restore, and its way back", erased_token),
+    Scenario("restore-erased-token", GROUP, "the event stream of a restore, and how to undo it", erased_token),
     Scenario("restore-self-init-login", 1, "a restore with the printed login", self_init_login),
     Scenario("repair-read-replicas", 7, "a quorum recovery with a read replica", read_replicas),
 ]

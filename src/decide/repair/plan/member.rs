@@ -114,7 +114,7 @@ pub(in crate::decide::repair) fn may_remove<'a>(
                 other.pod
             ));
         }
-        // A leader that lasts without this server has a quorum of others, whoever the voters are.
+        // If the leader stays active without this server, the other voters must form a quorum.
         if view.observed.membership.unknown().is_some()
             && !view.may_store_writes(pod)
             && leadership::followed(&view.observed).is_some()
