@@ -103,6 +103,8 @@ pub(crate) struct CliSupplement {
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
     /// Whether `rbac --self-init` was given.
     pub(crate) self_init: bool,
+    /// Whether `rbac --rolling-update` was given.
+    pub(crate) rolling_update: bool,
 }
 
 /// A parsed command line. The recovery commands (`snapshot`, `restore` and `repair`) have their own
@@ -164,6 +166,7 @@ impl Cli {
             manifests: preflight::manifests(&matches),
             recovery_purpose: rbac::recovery_purpose(&matches),
             self_init: rbac::is_self_init(&matches),
+            rolling_update: rbac::is_rolling_update(&matches),
         };
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
@@ -286,7 +289,7 @@ pub enum Command {
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
-    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::self_init_flag())]
+    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::rolling_update_flag(), arg = rbac::self_init_flag())]
     Rbac(RbacArgs),
     /// Print a shell completion script
     #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]

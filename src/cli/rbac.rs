@@ -108,6 +108,26 @@ pub(super) fn self_init_flag() -> Arg {
         .long_help(format!("{help}\n\n{details}"))
 }
 
+pub(super) fn rolling_update_flag() -> Arg {
+    Arg::new("rolling_update")
+        .long("rolling-update")
+        .action(ArgAction::SetTrue)
+        .conflicts_with_all([
+            "openbao_policy",
+            "as_operator",
+            "maintenance_override",
+            "self_init",
+        ])
+        .help("Allow holding the rollout of a Helm chart cluster that uses RollingUpdate")
+}
+
+/// Whether the whole command line has `rbac --rolling-update`.
+pub(super) fn is_rolling_update(matches: &ArgMatches) -> bool {
+    matches
+        .subcommand_matches("rbac")
+        .is_some_and(|it| it.get_flag("rolling_update"))
+}
+
 /// Whether the whole command line has `rbac --self-init`.
 pub(super) fn is_self_init(matches: &ArgMatches) -> bool {
     matches

@@ -165,6 +165,7 @@ fn dispatch(
             screen,
             arguments,
             supplement.recovery_purpose,
+            supplement.rolling_update,
         )),
         Command::Preflight(arguments) => wait_for(preflight::run(
             target,

@@ -10,6 +10,7 @@ use crate::{
     cli::{access, change::OperatorAccount, kind::KindArg, rbac::RbacArgs, target::TargetArgs},
     error::Error,
     model::{
+        chart_hold::ChartHold,
         cluster::Cluster,
         command::Command,
         exit_code::ExitCode,
@@ -29,6 +30,7 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &RbacArgs,
     recovery: Option<RecoveryPurpose>,
+    rolling_update: bool,
 ) -> Result<ExitCode, Error> {
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
@@ -62,15 +64,22 @@ pub(super) async fn run(
             }
             Some(OperatorAccount::Find) | None => None,
         };
-        let declared = ClusterKind::declared(target.kind.map(Into::into), arguments.set_image);
-        let (reference, live) = match declared {
+        let kind = rolling_update
+            .then_some(KindArg::StatefulSet)
+            .or(target.kind);
+        let declared = ClusterKind::declared(kind.map(Into::into), arguments.set_image);
+        let (reference, live, hold) = match declared {
             ClusterKind::OpenBaoCluster => read(target, screen, arguments).await?,
             _ if purpose == Purpose::BlueGreen => {
                 return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
                     .hint("Omit --kind and --set-image"));
             }
-            // Do not read a chart cluster, because its Role depends only on its name.
-            _ => (reference(target, arguments).await?, None),
+            // Do not read a chart cluster, because its Role depends only on its name and the flags.
+            _ => (
+                reference(target, arguments).await?,
+                None,
+                ChartHold::default(),
+            ),
         };
         let kind = live
             .as_ref()
@@ -80,6 +89,7 @@ pub(super) async fn run(
             operator,
             maintenance: arguments.maintenance_override,
             sets_image: arguments.set_image,
+            holds_rollout: rolling_update || hold != ChartHold::Unneeded,
             logs_in_as: service_account(arguments)?,
             recovery,
         };
@@ -200,6 +210,8 @@ pub(super) struct Account {
     pub(super) operator: Option<(String, String)>,
     pub(super) maintenance: bool,
     pub(super) sets_image: bool,
+    /// Whether the cluster is a chart cluster with `RollingUpdate`.
+    pub(super) holds_rollout: bool,
     /// The ServiceAccount to log in to OpenBao as, from `--service-account`.
     pub(super) logs_in_as: Option<String>,
     /// The recovery command, if any, whose permissions are added to those of `status`.
@@ -267,6 +279,9 @@ impl Account {
             };
             recovery.extend(&mut grants, cluster, groups, lock);
         }
+        if self.holds_rollout && purpose != Purpose::Status {
+            grants.allow_hold(cluster.1);
+        }
         if self.maintenance && self.writes(purpose) {
             grants.allow_maintenance(cluster.1, groups);
         }
@@ -301,14 +316,15 @@ async fn read(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
-) -> Result<(ClusterRef, Option<Cluster>), Error> {
+) -> Result<(ClusterRef, Option<Cluster>, ChartHold), Error> {
     let (typed, name) = (named(target, arguments)?, arguments.cluster.as_deref());
-    let (reference, live) = match (KubeSession::open_to_read(target, name).await, typed) {
+    let (reference, live, hold) = match (KubeSession::open_to_read(target, name).await, typed) {
         (Ok(kubernetes), _) => (
             kubernetes.kube.reference().clone(),
             kubernetes.cluster().await,
+            kubernetes.kube.chart_hold(),
         ),
-        (Err(error), Some(typed)) => (typed, Err(error)),
+        (Err(error), Some(typed)) => (typed, Err(error), ChartHold::default()),
         (Err(error), None) => return Err(error),
     };
     if let Err(error) = &live {
@@ -318,7 +334,7 @@ async fn read(
             error.body().message
         ));
     }
-    Ok((reference, live.ok()))
+    Ok((reference, live.ok(), hold))
 }
 
 /// Warns if the Role can read Secrets, which is far more access than an upgrade needs.

@@ -7,6 +7,7 @@ use crate::{
     decide::{
         facts::versions::is_one_way,
         operator::{operation_lock::is_held_by, safe_to_unpause},
+        steps::chart_partition,
     },
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness},
@@ -36,8 +37,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .cluster
                 .known()
                 .is_some_and(|cluster| is_held_by(&self.run, cluster));
-            let Some(hold) =
-                safe_to_unpause::before_leaving(&self.world(run_state, &fresh)).filter(|_| ours)
+            let world = self.world(run_state, &fresh);
+            let on_chart = || chart_partition::hold(&world).filter(|_| self.is_recorded(&fresh));
+            let Some(hold) = safe_to_unpause::before_leaving(&world)
+                .filter(|_| ours)
+                .or_else(on_chart)
             else {
                 return Some(fresh);
             };

@@ -28,7 +28,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// 2. The operator is already unpaused, and `action` sets the update strategy to prevent those
     ///    replacements. The future resolves after `URGENT`, so that the write is sent again.
     pub(super) async fn unpaused(&self, action: &Action, observed: &Observation) {
-        let is_unpaused = observed.cluster.known().is_some_and(|it| !is_paused(it));
+        let is_unpaused = observed
+            .cluster
+            .known()
+            .is_some_and(|it| self.run.is_unpaused(it));
         if is_unpaused && matches!(action, Action::Hold { .. }) {
             return self.ports.clock.sleep(URGENT).await;
         }

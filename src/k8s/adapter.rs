@@ -24,6 +24,7 @@ use crate::{
     },
     model::{
         chart::Chart,
+        chart_hold::ChartHold,
         cluster::{Cluster, ImageFailurePolicy},
         endpoint::Endpoints,
         names::ClusterRef,
@@ -79,6 +80,7 @@ pub struct Kube<C> {
     pub(super) by_name: OnceCell<Cluster>,
     /// Set if the cluster is a StatefulSet of the Helm chart.
     chart: OnceCell<Chart>,
+    pub(super) chart_hold: RefCell<ChartHold>,
     /// The operator's API group and capabilities, once they have been discovered.
     pub(super) profile: OnceCell<OperatorProfile>,
     /// The annotations of baoctl's Lease, as last read or written.
@@ -119,6 +121,7 @@ impl<C: Clock + 'static> Kube<C> {
             schema: OnceCell::new(),
             by_name: OnceCell::new(),
             chart: OnceCell::new(),
+            chart_hold: RefCell::default(),
             profile: OnceCell::new(),
             notes: RefCell::default(),
             supplement: SharedSupplement::default(),

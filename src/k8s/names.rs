@@ -116,3 +116,6 @@ pub(super) fn core_path(namespace: &str, plural: &str, name: &str) -> String {
 
 /// The placeholder UID of a cluster whose OpenBaoCluster could not be read.
 pub(crate) const NO_UID: &str = "unknown";
+
+/// On a chart cluster's StatefulSet: the update strategy to restore when baoctl's hold ends.
+pub(super) const SAVED_STRATEGY: &str = "baoctl.openbao.org/update-strategy";

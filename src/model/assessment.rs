@@ -264,6 +264,12 @@ problems! {
     NamespaceSealed "namespace-sealed" Warning false,
         "A namespace with its own seal is sealed, so its clients get 503.",
         "Ask its key holders to unseal it.";
+    RolloutUnchecked "rollout-unchecked" Warning true,
+        "On a chart cluster with `RollingUpdate`, Kubernetes is replacing the pods, or is stuck doing so.",
+        "Wait, or [take over](helm-chart.md#take-over-a-rollout).";
+    RolloutHeld "rollout-held" Warning false,
+        "baoctl holds the rollout of a chart cluster, which also blocks restarts for a new certificate.",
+        "Run the upgrade, or end the pause.";
     NonVoter "non-voter" Warning true,
         "A server of the voters' StatefulSet has no vote, and is not a permanent non-voter beside three voters.",
         "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";

@@ -13,6 +13,7 @@ pub mod blue_green_run;
 pub mod budget;
 pub mod certificate;
 pub mod chart;
+pub(crate) mod chart_hold;
 pub(crate) mod check_id;
 pub(crate) mod ci_commands;
 pub mod claim;

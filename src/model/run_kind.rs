@@ -51,11 +51,9 @@ impl RunKind {
         matches!(self.target_source(), TargetSource::Spec)
     }
 
-    /// Returns true if the StatefulSet normally has the `RollingUpdate` strategy, so the run must
-    /// keep Kubernetes from replacing pods too early.
-    ///
-    /// In other kinds of run, the strategy is `OnDelete`. Setting a partition there would switch to
-    /// `RollingUpdate` and trigger pod replacements.
+    /// Returns true if the operator gives the StatefulSet the `RollingUpdate` strategy, so the run must
+    /// keep Kubernetes from replacing pods too early. On a chart cluster, that depends on the Helm
+    /// values instead (`decide::steps::chart_partition`).
     pub(crate) const fn uses_partition(self) -> bool {
         matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
     }

@@ -3,8 +3,13 @@
 use std::io::{self, Write};
 
 use crate::model::{
-    assessment::Problem, blue_green_run::Until, cluster_health::ClusterHealth, names::PodName,
-    record::RunRecord, repair::Repair, run_kind::RunKind,
+    assessment::{Problem, ProblemId},
+    blue_green_run::Until,
+    cluster_health::ClusterHealth,
+    names::PodName,
+    record::RunRecord,
+    repair::Repair,
+    run_kind::RunKind,
 };
 
 use super::{
@@ -42,7 +47,7 @@ pub(crate) fn with_problems(
         .iter()
         .filter(|it| !status.problems.contains(&it.message));
     let others = others.map(|it| ("problem", Tone::Bad, it.message.clone()));
-    for (name, tone, value) in facts(look, status).into_iter().chain(others) {
+    for (name, tone, value) in facts(look, status, problems).into_iter().chain(others) {
         writeln!(
             out,
             "{}",
@@ -70,7 +75,11 @@ pub(crate) fn with_problems(
 }
 
 #[expect(clippy::too_many_lines, reason = "one entry for each line")]
-fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)> {
+fn facts(
+    look: Look,
+    status: &UpgradeStatus,
+    problems: &[Problem],
+) -> Vec<(&'static str, Tone, String)> {
     let mut facts = Vec::new();
     let mut fact = |name, tone, value: Option<String>| {
         facts.extend(value.map(|value| (name, tone, value)));
@@ -97,7 +106,10 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         fact("gate", Tone::Notice, gate(colours));
     }
     if let Some(template) = &status.template {
-        let (tone, text) = followed(template);
+        let (tone, text) = followed(
+            template,
+            problems.iter().any(|it| it.id == ProblemId::RolloutHeld),
+        );
         fact("template", tone, Some(text));
     }
     fact(
@@ -193,10 +205,12 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
 }
 
 /// Reports whether the pods match the pod template, and what happens to those that do not.
-fn followed(template: &TemplateStatus) -> (Tone, String) {
+fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
-    if let Some(running) = &template.downgrades_from {
+    if let Some(running) = &template.downgrades_from
+        && !is_held
+    {
         let text = format!(
             "{of} has an older version than the pods, so any pod that restarts is downgraded. Set \
              the image back to {running} now"
@@ -221,7 +235,9 @@ fn followed(template: &TemplateStatus) -> (Tone, String) {
             format!("every pod matches the pod template of {of}"),
         );
     }
-    let what = if template.rolls_by_itself {
+    let what = if is_held {
+        "baoctl holds their rollout"
+    } else if template.rolls_by_itself {
         "Kubernetes replaces these pods automatically, without stepping the leader down first"
     } else {
         "these pods are not replaced automatically, but a recreated pod gets that template"

@@ -31,6 +31,7 @@ use crate::{
     },
     error::Error,
     model::{
+        chart_hold::ChartHold,
         cluster::Cluster,
         exit_code::ExitCode,
         fleet::{Credential, FleetStrategy},
@@ -327,6 +328,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     }
     let account = Account {
         recovery: None,
+        holds_rollout: kubernetes.kube.chart_hold() != ChartHold::Unneeded,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: request.change.lock.maintenance_override,
         sets_image: member.sets_image(),

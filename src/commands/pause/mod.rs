@@ -1,6 +1,7 @@
 //! `baoctl pause`: pauses the operator, and stops a running upgrade at its next safe point. This
 //! module also ends such a pause.
 
+mod hold;
 mod wait;
 
 use std::pin::pin;
@@ -23,7 +24,7 @@ use crate::{
     decide::run_choice::{Goal, pause_to_end},
     error::Error,
     model::{
-        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
+        chart_hold::ChartHold, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
         halt_cause::SharedCause, intent::DriverChange, next_step::NextStep, pause::PauseRequest,
         repair::Repair,
     },
@@ -50,6 +51,51 @@ pub(super) async fn run(
         FirstReads::patient(target.request_timeout).with_login_timeout(arguments.timeout),
     )
     .await?;
+    let mut result = request(&kubernetes, arguments.reason.as_deref()).await?;
+    let mut code = ExitCode::Ok;
+    if arguments.wait {
+        let stop = signals::listen(arguments.timeout)?;
+        let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
+        let waited = match select(rest, asked).await {
+            Either::Left((Ok(seen), _)) => seen.to_owned(),
+            // The pause is already recorded. Report the failure in the result, because a plain
+            // error would suggest that nothing was changed.
+            Either::Left((Err(error), _)) => {
+                code = ExitCode::Unexpected;
+                let why = error.body().message;
+                format!(
+                    "the pause remains in effect, but baoctl cannot determine whether an \
+                     upgrade or the operator is still active: {why}"
+                )
+            }
+            Either::Right((why, _)) => {
+                code = why.exit_code();
+                format!(
+                    "{}: the pause remains in effect, but an upgrade or the operator may still \
+                     be active",
+                    why.text()
+                )
+            }
+        };
+        result.message = Some(waited);
+        // The upgrade may have been killed before it could set the hold.
+        if code == ExitCode::Ok && result.warnings.is_empty() {
+            hold::set(&kubernetes, &mut result).await?;
+        }
+    }
+    result.ended(code);
+    let document = Document::UpgradeResult(Box::new(result));
+    let document = CarriedFlags::of(target, None, None)
+        .on(kubernetes.kube.platform())
+        .document(document);
+    shown(screen.present(&document), code)
+}
+
+/// Records the pause, and holds the rollout if the cluster needs that.
+pub(super) async fn request<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    reason: Option<&str>,
+) -> Result<UpgradeResult, Error> {
     let mut result = UpgradeResult::new(ExitCode::Ok);
     let by = kubernetes.user().await?;
     let mut tries = 0;
@@ -79,7 +125,7 @@ pub(super) async fn run(
         let request = PauseRequest {
             by: by.clone(),
             at: kubernetes.clock.wall(),
-            reason: arguments.reason.clone(),
+            reason: reason.map(str::to_owned),
             // The value of `spec.paused` to restore when the pause ends. A run changes that field
             // itself, so during a run, take the original value from the run's record.
             paused_before: match &cluster.run {
@@ -109,39 +155,8 @@ pub(super) async fn run(
         result.advise(vec![NextStep::run("To end the pause", resume)]);
     }
     result.cluster = Some(cluster.reference);
-    let mut code = ExitCode::Ok;
-    if arguments.wait {
-        let stop = signals::listen(arguments.timeout)?;
-        let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
-        let waited = match select(rest, asked).await {
-            Either::Left((Ok(seen), _)) => seen.to_owned(),
-            // The pause is already recorded. Report the failure in the result, because a plain
-            // error would suggest that nothing was changed.
-            Either::Left((Err(error), _)) => {
-                code = ExitCode::Unexpected;
-                let why = error.body().message;
-                format!(
-                    "the pause remains in effect, but baoctl cannot determine whether an \
-                     upgrade or the operator is still active: {why}"
-                )
-            }
-            Either::Right((why, _)) => {
-                code = why.exit_code();
-                format!(
-                    "{}: the pause remains in effect, but an upgrade or the operator may still \
-                     be active",
-                    why.text()
-                )
-            }
-        };
-        result.message = Some(waited);
-    }
-    result.ended(code);
-    let document = Document::UpgradeResult(Box::new(result));
-    let document = CarriedFlags::of(target, None, None)
-        .on(kubernetes.kube.platform())
-        .document(document);
-    shown(screen.present(&document), code)
+    hold::set(kubernetes, &mut result).await?;
+    Ok(result)
 }
 
 /// The message that describes the effect of a new pause.
@@ -173,10 +188,14 @@ pub(super) async fn end_lone_pause(
     if !matches!(cluster.run, Fact::Known(None)) || cluster.status.upgrade.is_some() {
         return Ok(None);
     }
-    let Some(pause) = pause_to_end(&cluster, &kubernetes.user().await?, by_name)? else {
-        return Ok(None);
-    };
-    end_pause(kubernetes, &pause).await?;
+    match pause_to_end(&cluster, &kubernetes.user().await?, by_name)? {
+        Some(pause) => end_pause(kubernetes, &pause).await?,
+        // A hold outlives a run whose record was discarded.
+        None if matches!(kubernetes.kube.chart_hold(), ChartHold::Set { .. }) => {
+            hold::end(kubernetes).await?
+        }
+        None => return Ok(None),
+    }
     let mut result = UpgradeResult::new(ExitCode::Ok);
     result.message = Some(Conventions::of(&cluster).pause.ended.to_owned());
     result.cluster = Some(cluster.reference);
@@ -215,6 +234,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             }
             Some(_) => {}
         }
+        hold::end(kubernetes).await?;
         let before = request.paused_before;
         match kubernetes
             .with_deadlines()

@@ -138,6 +138,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
             is_proposal: self.proposal.is_some(),
+            chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),

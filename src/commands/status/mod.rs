@@ -27,7 +27,7 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        assessment::{assess, template_problem},
+        assessment::{assess, rollout_problem, template_problem},
         diagnosis::login_advice,
         facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
@@ -185,6 +185,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
     let evidence = super::evidence::gather(session, &observed).await;
     let mut assessment = assess(&observed, &evidence);
+    let hold = session.kubernetes.kube.chart_hold();
+    assessment
+        .problems
+        .extend(rollout_problem(&observed, &hold));
     let servers = Box::pin(chart_servers(&session.kubernetes, &observed))
         .await
         .unwrap_or_default();

@@ -4,6 +4,7 @@ mod certificate;
 mod clusters;
 mod infrastructure;
 mod repair;
+mod rollout;
 mod servers;
 mod template;
 #[cfg(test)]
@@ -14,6 +15,7 @@ use self::servers::Context;
 pub(crate) use self::{
     clusters::{ways_to_keep, without},
     repair::has_data_of,
+    rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
     servers::{lagging, shows_symptom},
     template::template_problem,
 };

@@ -14,12 +14,13 @@ use crate::{
         },
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
         safety::{gates, idle, irreversible, leader_candidates},
-        steps::hung_step_down,
+        steps::{chart_partition, hung_step_down},
         waiting::blocked_eviction,
     },
     model::{
         action::Action,
         assessment::{Assessment, Problem, ProblemId},
+        chart_hold::switch_to_on_delete,
         check_id,
         command::Command,
         connection_failure::ConnectionFailure,
@@ -312,6 +313,18 @@ impl Halted<'_> {
             }
             HaltReason::LockLost | HaltReason::LeaseLost => self.lock_lost(),
             HaltReason::ClusterGone => Vec::new(),
+            HaltReason::LeaderNotFirst | HaltReason::NotReplaced if self.descends() => {
+                let leader = leadership::leader(observed).ok();
+                let can_move = halt.reason == HaltReason::LeaderNotFirst
+                    && leader.is_some_and(|it| {
+                        chart_partition::immovable_leader(observed, it.pod).is_none()
+                    });
+                let again = can_move.then(|| self.to_resume("To try again"));
+                again
+                    .into_iter()
+                    .chain([switch_to_on_delete(cluster), self.to_resume(THEN)])
+                    .collect()
+            }
             HaltReason::LeaderNotFirst => {
                 let seen = observed.cluster.known();
                 vec![
@@ -539,9 +552,8 @@ impl Halted<'_> {
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
             return Vec::new();
         };
-        // On a Helm chart cluster, delete the pod instead of setting a partition, because the
-        // StatefulSet must stay at `OnDelete`.
-        let replace = if run.kind().uses_partition() {
+        // With `OnDelete`, delete the pod, because a partition would switch to `RollingUpdate`.
+        let replace = if run.kind().uses_partition() || self.descends() {
             let held = json!({ "spec": { "updateStrategy": {
                 "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
             } } });
@@ -559,6 +571,13 @@ impl Halted<'_> {
              no leader is elected within 20 seconds"
         );
         vec![NextStep::run(description, replace), self.to_resume(THEN)]
+    }
+
+    fn descends(&self) -> bool {
+        self.observed
+            .voters
+            .known()
+            .is_some_and(|set| chart_partition::descends(self.run, set))
     }
 
     /// The rollback, if it is possible and could help.

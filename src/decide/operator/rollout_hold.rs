@@ -64,8 +64,8 @@ pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator
         .filter(|pod| !world.history.released.contains_key(&pod.pod.uid))
 }
 
-/// Whether `OnDelete` is the StatefulSet's normal strategy, as it is for the Helm chart and for the
-/// voters of a blue/green cluster. Such a StatefulSet needs no hold.
+/// Whether the StatefulSet needs none of these holds. The voters of a blue/green cluster use
+/// `OnDelete`. So does a chart cluster, unless `steps::chart_partition` holds it.
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
     let coloured = cluster.is_some_and(|cluster| cluster.spec.blue_green);

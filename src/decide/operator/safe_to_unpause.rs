@@ -30,8 +30,8 @@ use crate::{
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     if !world.run.kind().uses_partition() {
-        // No hold is needed: the voters of Helm chart and blue/green clusters normally use
-        // `OnDelete`, and switching to a partition could only cause pods to be replaced.
+        // A chart cluster has no operator. The voters of a blue/green cluster use `OnDelete`, and
+        // switching to a partition could only cause pods to be replaced.
         return None;
     }
     let cluster = world.observed.cluster.known()?;

@@ -14,8 +14,8 @@ use crate::{
         safety::{gates, irreversible},
         steps::next_pod::goes_first,
         steps::{
-            hung_step_down, order_choice::expected_moves, preparing::runs_the_target,
-            statefulset_step::is_held,
+            chart_partition, hung_step_down, order_choice::expected_moves,
+            preparing::runs_the_target, statefulset_step::is_held,
         },
     },
     model::{
@@ -90,8 +90,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         .collect();
     match run.kind() {
         RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
-            draft.record(&reference);
-            draft.snapshot();
+            draft.prepare_chart(&reference);
         }
         RunKind::CrOnly => draft.snapshot(),
         RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => draft.prepare(held),
@@ -118,6 +117,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
     if run.kind().replaces_operator() {
         draft.finish();
     } else {
+        draft.write_strategy("restore the update strategy", &reference);
         draft.write("remove the run record", on_lease(&reference));
         let owner = observed.cluster.known().and_then(Cluster::template_owner);
         if let Some(owner) = owner.filter(|_| run.kind() == RunKind::ChartSetImage) {
@@ -176,10 +176,31 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    fn record(&mut self, cluster: &ClusterRef) {
+    fn prepare_chart(&mut self, cluster: &ClusterRef) {
         if !is_recorded(self.run, self.observed) {
             self.write("record the run", on_lease(cluster));
         }
+        if !self.observed.voters.known().is_some_and(is_held) {
+            self.write_strategy("hold the rollout with the partition", cluster);
+        }
+        self.snapshot();
+        self.move_leader();
+    }
+
+    fn write_strategy(&mut self, text: &str, cluster: &ClusterRef) {
+        if chart_partition::is_written(self.run, self.observed) {
+            self.write(
+                text,
+                format!("statefulset/{} spec.updateStrategy", cluster.name),
+            );
+        }
+    }
+
+    fn descends(&self) -> bool {
+        self.observed
+            .voters
+            .known()
+            .is_some_and(|set| chart_partition::descends(self.run, set))
     }
 
     fn prepare(&mut self, held: Vec<(Pool, String)>) {
@@ -202,11 +223,7 @@ impl Draft<'_> {
         if !run.cr_only {
             self.snapshot();
         }
-        if self.leads_first() {
-            self.say(
-                "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
-            );
-        }
+        self.move_leader();
         for (kind, name) in held {
             let text = format!(
                 "hold the {kind} with the partition, so that unpausing the operator does not replace any pod"
@@ -226,6 +243,18 @@ impl Draft<'_> {
         }
     }
 
+    fn move_leader(&mut self) {
+        if self.leads_first() && self.leader.is_some_and(|it| runs_the_target(self.run, it)) {
+            self.say(
+                "from here on, step down each server that leads when its turn comes".to_owned(),
+            );
+        } else if self.leads_first() {
+            self.say(
+                "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
+            );
+        }
+    }
+
     fn snapshot(&mut self) {
         if let Some(file) = self.run.pending_snapshot() {
             self.say(format!("save a Raft snapshot to {file} and verify it"));
@@ -233,10 +262,16 @@ impl Draft<'_> {
     }
 
     /// Whether the run first moves leadership to ordinal 0, which reverse-ordinal order replaces
-    /// last. That move happens only before the target is written to the spec or the template.
-    /// Afterwards, the current leader keeps leading until it is the last old voter.
+    /// last. Under the operator, that move happens only before the target is written to the spec
+    /// or the template. Afterwards, the current leader keeps leading until it is the last old voter.
     fn leads_first(&self) -> bool {
         let run = self.run;
+        if run.kind().is_on_chart() {
+            return self.descends()
+                && self
+                    .leader
+                    .is_some_and(|it| it.ordinal != 0 && !self.is_done(it));
+        }
         let voters = self.observed.workload(Pool::Voters);
         let is_set = voters.is_some_and(|voters| run.target.is_image(voters.image.as_deref()));
         run.order == Order::ReverseOrdinal
@@ -329,8 +364,9 @@ impl Draft<'_> {
                 );
                 continue;
             }
-            let evicted = kind == Pool::Voters && self.is_passed_over(ordinal);
-            let is_deleted = downtime::removal(run, self.observed) == ReleaseBy::Deletion;
+            let evicted = !self.descends() && kind == Pool::Voters && self.is_passed_over(ordinal);
+            let is_deleted =
+                !self.descends() && downtime::removal(run, self.observed) == ReleaseBy::Deletion;
             let budget = self.observed.budget.as_ref().filter(|_| is_deleted);
             let how = budget.map_or_else(String::new, |budget| {
                 let name = &budget.name;
@@ -342,7 +378,7 @@ impl Draft<'_> {
                 text: format!("replace {pod}{condition}{downtime}{how}"),
                 writes: Some(if is_deleted {
                     format!("pod/{pod} deletion")
-                } else if run.kind().only_evicts() {
+                } else if run.kind().only_evicts() && !self.descends() {
                     format!("pod/{pod} eviction")
                 } else if evicted {
                     format!("pod/{pod} eviction, {statefulset} OnDelete until the pod is recreated")
@@ -375,7 +411,8 @@ impl Draft<'_> {
     fn ordinals(&self, kind: Pool, workload: &Workload) -> Vec<u32> {
         let mut ordinals: Vec<u32> = (0..workload.replicas).rev().collect();
         let name = |ordinal| PodName::of(&workload.name, ordinal);
-        ordinals.sort_by_key(|it| !goes_first(&name(*it), self.run, self.observed));
+        ordinals
+            .sort_by_key(|it| self.descends() || !goes_first(&name(*it), self.run, self.observed));
         if let (Pool::Voters, Some(leader)) = (kind, self.leader) {
             let last = if self.leads_first() {
                 0

@@ -1,11 +1,13 @@
 //! The Kubernetes permissions that a run needs, for preflight's access reviews.
 
+use crate::decide::steps::chart_partition;
 use crate::model::{
     action::ReleaseBy,
     cluster::Cluster,
+    observation::Observation,
     platform::Platform,
     record::RunRecord,
-    rights::{Condition, NEEDS, Object, Purpose, Role},
+    rights::{Condition, HOLDS_ROLLOUT, NEEDS, Object, Purpose, Role},
     survey::Permission,
 };
 
@@ -100,6 +102,19 @@ pub(crate) fn permissions_with(
         list.extend(roles.iter().flat_map(impersonations));
     }
     list
+}
+
+/// The additional permission of a run on a chart cluster with `RollingUpdate`.
+pub(crate) fn to_hold_rollout(run: &RunRecord, observed: &Observation) -> Option<Permission> {
+    let cluster = &observed.cluster.known()?.reference;
+    chart_partition::is_written(run, observed).then(|| Permission {
+        group: "apps".to_owned(),
+        resource: "statefulsets".to_owned(),
+        verb: "patch".to_owned(),
+        name: Some(cluster.name.clone()),
+        namespace: Some(cluster.namespace.clone()),
+        why: HOLDS_ROLLOUT.to_owned(),
+    })
 }
 
 /// The `impersonate` permissions in a Role for `--as-operator`, one for each object.

@@ -6,6 +6,7 @@ use crate::{
         blue_green::must_retain,
         facts::downtime,
         operator::{published_progress::blocks_target, rendering},
+        steps::chart_partition,
     },
     model::{
         action::{Action, Hold, ReleaseBy},
@@ -39,6 +40,9 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     match run.kind() {
         RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
             writes.push(begin);
+            writes.extend(
+                chart_partition::is_written(run, observed).then_some(chart_partition::HOLD),
+            );
             if run.template_image == Some(TemplateImage::Pending) {
                 writes.push(set_image(run, Pool::Voters));
             }

@@ -2,21 +2,25 @@
 
 use crate::model::{
     chart::TemplateOwner,
+    chart_hold::ChartHold,
     check_id,
     cluster::Cluster,
+    command::Command,
     finding::Finding,
     node::NodeView,
     record::TemplateImage,
-    workload::{Pod, UpdateStrategy, Workload},
+    waiver::Waiver,
+    workload::{Pod, Workload},
 };
 
-use super::{Preflight, judge};
+use super::{Preflight, Supplement, judge};
+use crate::decide::{assessment::take_over_rollout, steps::chart_partition};
 
 /// The ID and a one-line description of each Helm chart check.
 pub const CHECKS: &[(&str, &str)] = &[
     (
         check_id::CHART_STRATEGY,
-        "the StatefulSet uses the OnDelete update strategy",
+        "Kubernetes replaces no pod before baoctl releases it",
     ),
     (
         check_id::CHART_OWNER,
@@ -28,35 +32,67 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
 ];
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    findings: &mut Vec<Finding>,
+) {
     if !preflight.run.kind().is_on_chart() {
         return;
     }
     let observed = &preflight.survey.observed;
-    let of_set = |id, question: fn(&Preflight<'_>, &Workload) -> Finding| {
+    let of_set = |id, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
         judge(id, "the StatefulSet", &observed.voters, |set| {
             question(preflight, set)
         })
     };
-    findings.push(of_set(check_id::CHART_STRATEGY, strategy));
+    findings.push(of_set(check_id::CHART_STRATEGY, &|preflight, set| {
+        strategy(preflight, supplement, set)
+    }));
     findings.push(owner(
         preflight,
         observed.cluster.known().and_then(Cluster::template_owner),
     ));
-    findings.push(of_set(check_id::CHART_BEHIND, behind));
+    findings.push(of_set(check_id::CHART_BEHIND, &behind));
 }
 
-/// Requires `OnDelete`. With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous
-/// one is Ready, and recreates pods below the partition from the old template.
-fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
+/// With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous one is Ready, so the
+/// rollout must be held before the template changes.
+fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_STRATEGY;
-    match set.strategy {
-        UpdateStrategy::OnDelete => Finding::pass(ID, "OnDelete"),
-        other @ UpdateStrategy::RollingUpdate { .. } => {
-            Finding::fail(ID, format!("updateStrategy is {other}"))
-                .remedy("Set server.updateStrategyType to OnDelete, which is the chart's default")
-        }
+    let (run, cluster, hold) = (
+        preflight.run,
+        &preflight.intent.cluster,
+        &supplement.chart_hold,
+    );
+    let Some(partition) = set.partition() else {
+        return Finding::pass(ID, "OnDelete");
+    };
+    if let Some((why, remedy)) = hold.obstacle() {
+        return Finding::fail(ID, why).steps([remedy]);
     }
+    let leads = |pod: &Pod| {
+        preflight
+            .survey
+            .observed
+            .node(&pod.pod.name)
+            .is_some_and(NodeView::is_active)
+    };
+    let needs_step_down = chart_partition::descends(run, set) && set.outdated().skip(1).any(leads);
+    match hold {
+ChartHold::Unneeded if supplement.is_proposal => Finding::fail(ID, "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without checks")
+.remedy("Change server.updateStrategyType separately, while every pod matches the template"),
+ChartHold::Absent if supplement.is_proposal => Finding::warn(ID, "the StatefulSet uses RollingUpdate, and the rollout is not held")
+.run("Before you apply the change, run", Command::baoctl("pause", cluster)),
+_ if preflight.resuming || supplement.is_proposal => Finding::pass(ID, "RollingUpdate, held with the partition"),
+_ if set.is_rolling() => Finding::fail(ID, "Kubernetes is already replacing the pods, without checks").steps(take_over_rollout(cluster, set)),
+_ if needs_step_down && run.waivers.contains(&Waiver::NoToken) => Finding::fail(ID, "with RollingUpdate, leadership must first move to ordinal 0, and a step-down requires a token")
+.remedy("Provide a token, and omit --no-token"),
+_ => match if let ChartHold::Set { partition_before } = hold { *partition_before } else { partition } {
+0 => Finding::pass(ID, "RollingUpdate, held with the partition"),
+own => Finding::warn(ID, format!("the run also replaces the pods below your partition of {own}, and then restores that partition")),
+},
+}
 }
 
 fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {

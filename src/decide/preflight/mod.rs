@@ -40,10 +40,11 @@ pub use catalog::CHECKS;
 use std::time::Duration;
 
 use self::problems::Problems;
-use super::{assessment::assess, safety::irreversible};
+use super::{assessment::assess, safety::irreversible, steps::chart_partition};
 use crate::model::{
     assessment::Evidence,
     backends::BackendDetails,
+    chart_hold::ChartHold,
     check_id,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
@@ -111,6 +112,7 @@ pub(crate) struct Supplement {
     pub(crate) versions: VersionData,
     /// Whether the checked pod template has yet to be applied.
     pub(crate) is_proposal: bool,
+    pub(crate) chart_hold: ChartHold,
 }
 
 /// Evaluates every check.
@@ -138,7 +140,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings.push(node_id::check(preflight));
     autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, &supplement.record, &mut findings);
-    chart::check(preflight, &mut findings);
+    chart::check(preflight, supplement, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()
@@ -229,6 +231,10 @@ fn print_role(preflight: &Preflight<'_>) -> NextStep {
     let command = Command::baoctl("rbac", &preflight.intent.cluster)
         .optional("--for", run.blue_green.as_ref().map(|_| "bluegreen"))
         .args(run.template_image.is_some().then_some("--set-image"))
+        .args(
+            chart_partition::is_written(run, &preflight.survey.observed)
+                .then_some("--rolling-update"),
+        )
         .args(preflight.as_operator.then_some("--as-operator"));
     NextStep::run("To print a Role with the permissions to grant", command)
 }

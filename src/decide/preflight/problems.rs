@@ -11,6 +11,7 @@ use crate::model::{
 /// The check that reports a problem.
 const fn check_of(id: ProblemId) -> Option<&'static str> {
     Some(match id {
+        ProblemId::RolloutUnchecked | ProblemId::RolloutHeld => check_id::CHART_STRATEGY,
         ProblemId::SeveralClusters => check_id::BAO_ONE_CLUSTER_ID,
         ProblemId::NoLeader | ProblemId::SealStalled => check_id::RAFT_ONE_LEADER,
         ProblemId::NodeLost

@@ -92,7 +92,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         )
         .remedy("Wait for the scaling to finish");
     }
-    // On a Helm chart cluster, baoctl evicts the pods one at a time, so `podManagementPolicy` does
+    // On a Helm chart cluster, baoctl releases one pod at a time, so `podManagementPolicy` does
     // not matter.
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
@@ -117,6 +117,10 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         );
     }
     match workload.strategy {
+        // The partition releases one pod at a time, whatever `maxUnavailable` allows.
+        UpdateStrategy::RollingUpdate { .. } if preflight.run.kind().is_on_chart() => {
+            Finding::pass(ID, format!("{}, RollingUpdate", workload.name))
+        }
         UpdateStrategy::RollingUpdate {
             max_unavailable_above_one: true,
             ..
@@ -125,8 +129,8 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             "updateStrategy.rollingUpdate.maxUnavailable is larger than 1",
         )
         .remedy("Set maxUnavailable to 1. Otherwise, one step would replace several pods at once"),
-        // The operator creates every blue/green StatefulSet with `OnDelete`, and Helm chart runs
-        // require it.
+        // The operator creates every blue/green StatefulSet with `OnDelete`, which is also the
+        // Helm chart's default.
         UpdateStrategy::OnDelete if has_colours || !preflight.run.kind().replaces_operator() => {
             Finding::pass(ID, format!("{}, OnDelete", workload.name))
         }

@@ -263,6 +263,6 @@ pub(super) fn has_other_image(pod: &Pod, set: &Workload, view: &View) -> bool {
 pub(super) fn is_outdated(pod: &Pod, view: &View) -> bool {
     view.observed.set_of(&pod.pod.name).is_some_and(|set| {
         let is_held = matches!(set.strategy, UpdateStrategy::RollingUpdate { partition, .. } if pod.ordinal < partition);
-        !is_held && pod.revision != set.update_revision
+        (!is_held || !set.withholds_template()) && pod.revision != set.update_revision
     })
 }

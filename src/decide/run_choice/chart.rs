@@ -7,8 +7,8 @@ use super::{
 use crate::{
     decide::{diagnosis::another_target, safety::irreversible},
     model::{
-        command::Command, intent::DriverChange, next_step::NextStep, node::NodeView,
-        record::RunRecord,
+        chart_hold::ALL_PODS, command::Command, intent::DriverChange, next_step::NextStep,
+        node::NodeView, record::RunRecord,
     },
 };
 
@@ -42,7 +42,18 @@ pub(super) fn chosen(
     match (goal, stored) {
         (Goal::Colours(goal), _) => Err(needs_operator(goal, stored, beginning)),
         (Goal::To { version, image }, _) => {
-            template::chosen(version.as_ref(), image.as_deref(), stored, beginning)
+            let choice = template::chosen(version.as_ref(), image.as_deref(), stored, beginning)?;
+            // A sync that changes no pod must still end the hold that its first hook set.
+            let is_held = beginning
+                .observed
+                .voters
+                .known()
+                .is_some_and(|set| set.partition() == Some(ALL_PODS));
+            Ok(if is_held && version.is_none() {
+                choice.or_end_pause(beginning)
+            } else {
+                choice
+            })
         }
         (Goal::SetImage { version, image }, _) => {
             set_image::chosen(version, image.as_deref(), stored, beginning)

@@ -9,7 +9,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::next_pod;
+use super::{chart_partition, next_pod};
 use crate::{
     decide::{
         Decision,
@@ -48,7 +48,17 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     // Evict the pod instead of lowering the partition: the controller does not act on a partition
     // while a pod is not Ready.
     let eviction = next_pod::evict(world, Pool::Voters, pod, pod.ready);
-    Some(next_pod::passed_over(set, Pool::Voters, pod, eviction))
+    if chart_partition::applies(world.run, set) {
+        // The pod returns on the previous template, and is replaced again in its turn.
+        return Some(eviction);
+    }
+    Some(next_pod::passed_over(
+        world,
+        set,
+        Pool::Voters,
+        pod,
+        eviction,
+    ))
 }
 
 /// The plan's note that a hung leader is evicted. Returns `None` if this run would never do that.

@@ -1,6 +1,7 @@
 //! The steps of a rolling upgrade or a restart.
 
 pub(super) mod changed_record;
+pub(crate) mod chart_partition;
 pub mod cr_only;
 pub(crate) mod hung_step_down;
 pub mod next_pod;

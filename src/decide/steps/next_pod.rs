@@ -1,6 +1,7 @@
 //! Chooses the next old pod to replace, and how to *release* it for replacement: by evicting it, or
 //! by lowering the StatefulSet's partition.
 
+use super::{chart_partition, preparing};
 use crate::{
     decide::{
         Decision,
@@ -47,6 +48,10 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         Ok(leader) => leader.pod,
         Err(blocker) => return Decision::wait(blocker),
     };
+    let descends = chart_partition::descends(world.run, workload);
+    if descends && let Some(decision) = leader_in_the_way(world, workload, leader, old) {
+        return decision;
+    }
     // Without a token, baoctl cannot request a step-down. The leader transfers leadership as it
     // shuts down, which is no slower (`docs/facts/openbao.md` O8).
     let ends = world
@@ -59,21 +64,39 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
     let standbys = old
         .iter()
         .filter(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod);
-    let decision =
-        match standbys.min_by_key(|pod| !goes_first(&pod.pod.name, world.run, world.observed)) {
-            Some(pod) => {
-                let blockers = leader_candidates::unproven_successors(world, workload);
-                if kind == Pool::Voters && !blockers.is_empty() {
-                    return Decision::Wait { blockers };
-                }
-                release(world, workload, kind, pod, old)
+    let decision = match standbys
+        .min_by_key(|pod| descends || !goes_first(&pod.pod.name, world.run, world.observed))
+    {
+        Some(pod) => {
+            let blockers = leader_candidates::unproven_successors(world, workload);
+            if kind == Pool::Voters && !blockers.is_empty() {
+                return Decision::Wait { blockers };
             }
-            None if workload.replicas == 1 => release(world, workload, kind, leader, old),
-            None if ends => leader_candidates::before_leadership_moves(world, workload, leader)
-                .unwrap_or_else(|| release(world, workload, kind, leader, old)),
-            None => step_down(world, workload, leader),
-        };
+            release(world, workload, kind, pod, old)
+        }
+        None if workload.replicas == 1 => release(world, workload, kind, leader, old),
+        None if ends => leader_candidates::before_leadership_moves(world, workload, leader)
+            .unwrap_or_else(|| release(world, workload, kind, leader, old)),
+        None => step_down(world, workload, leader),
+    };
     in_step(world, decision, None)
+}
+
+/// Moves a leader that a descending partition would reach before the last old pod. If the image
+/// stays the same, this waits for the leader's turn, when any successor will do.
+fn leader_in_the_way(
+    world: &World<'_>,
+    workload: &Workload,
+    leader: &Pod,
+    old: &[&Pod],
+) -> Option<Decision> {
+    let place = old.iter().position(|pod| pod.pod == leader.pod)?;
+    if place + 1 == old.len() {
+        return None;
+    }
+    chart_partition::immovable_leader(world.observed, leader)
+        .or_else(|| preparing::move_leader_to_first(world, workload))
+        .or_else(|| (place == 0).then(|| in_step(world, step_down(world, workload, leader), None)))
 }
 
 /// Returns true if this pod is replaced before the others. A permanent non-voter goes first in a
@@ -139,7 +162,7 @@ fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod)
         return Decision::Wait { blockers };
     }
     let eviction = in_step(world, evict(world, kind, pod, false), Some(&pod.pod.name));
-    passed_over(workload, kind, pod, eviction)
+    passed_over(world, workload, kind, pod, eviction)
 }
 
 /// Replaces a broken pod while no server claims to be the leader. The pod serves no clients, and
@@ -180,7 +203,7 @@ pub(crate) fn where_nobody_leads(
         return None;
     }
     let eviction = evict(world, kind, pod, false);
-    Some(passed_over(workload, kind, pod, eviction))
+    Some(passed_over(world, workload, kind, pod, eviction))
 }
 
 pub(crate) fn release(
@@ -191,8 +214,8 @@ pub(crate) fn release(
     old: &[&Pod],
 ) -> Decision {
     let highest = old.iter().all(|other| other.ordinal <= pod.ordinal);
-    if pod.revision == workload.update_revision {
-        return passed_over(workload, kind, pod, evict(world, kind, pod, true));
+    if pod.revision == workload.update_revision || chart_partition::applies(world.run, workload) {
+        return passed_over(world, workload, kind, pod, evict(world, kind, pod, true));
     }
     match workload.strategy {
         UpdateStrategy::RollingUpdate { partition, .. } if pod.ordinal + 1 == partition => {
@@ -216,7 +239,7 @@ pub(crate) fn release(
             hold: Hold::Partition(pod.ordinal + 1),
         }),
         UpdateStrategy::RollingUpdate { .. } | UpdateStrategy::OnDelete => {
-            passed_over(workload, kind, pod, evict(world, kind, pod, true))
+            passed_over(world, workload, kind, pod, evict(world, kind, pod, true))
         }
     }
 }
@@ -232,7 +255,9 @@ pub(crate) fn is_past(workload: &Workload, pod: &Pod) -> bool {
 /// Returns the eviction, or first a switch to `OnDelete` if the pod is below the partition and
 /// would be recreated on its old revision. Lowering the partition instead would also release the
 /// old pods above it. `OnDelete` applies from just before the eviction until the pod is back.
+/// A chart cluster never switches to `OnDelete`.
 pub(crate) fn passed_over(
+    world: &World<'_>,
     workload: &Workload,
     kind: Pool,
     pod: &Pod,
@@ -240,6 +265,9 @@ pub(crate) fn passed_over(
 ) -> Decision {
     let is_held = workload.strategy != UpdateStrategy::OnDelete && !is_past(workload, pod);
     match eviction {
+        Decision::Act(_) if is_held && chart_partition::applies(world.run, workload) => {
+            chart_partition::release(workload, pod, eviction)
+        }
         Decision::Act(_) if is_held => Decision::Act(Action::Hold {
             pool: kind,
             hold: Hold::OnDelete,

@@ -1,5 +1,6 @@
 //! Chooses the order in which a run replaces the pods.
 
+use super::chart_partition;
 use crate::{
     decide::facts::{leadership, members},
     model::{
@@ -19,6 +20,17 @@ use crate::{
 /// leader-last are denied, it falls back to reverse-ordinal, which may need several step-downs.
 #[must_use]
 pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
+    if survey
+        .observed
+        .voters
+        .known()
+        .is_some_and(|set| chart_partition::descends(run, set))
+    {
+        return (
+            Order::ReverseOrdinal,
+            "the StatefulSet uses RollingUpdate, whose partition cannot skip a pod".to_owned(),
+        );
+    }
     if run.kind().only_evicts() {
         let why = match run.kind() {
             RunKind::Restart => "a restart replaces pods only by eviction",

@@ -28,7 +28,7 @@ use crate::{
         intent::Order,
         names::Pool,
         record::RunRecord,
-        workload::Pod,
+        workload::{Pod, Workload},
     },
 };
 
@@ -121,6 +121,11 @@ fn lead_first(world: &World<'_>) -> Option<Decision> {
     if voters.replicas == 1 || world.run.target.is_image(voters.image.as_deref()) {
         return None;
     }
+    move_leader_to_first(world, voters)
+}
+
+/// The next step towards a leader on ordinal 0. Returns `None` if the leader can stay.
+pub(super) fn move_leader_to_first(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     if let Some(pending) = world.history.pending_step_down() {
         return Some(Decision::wait(Blocker::SteppingDown {
             node: pending.node.name.clone(),

@@ -7,25 +7,23 @@ use crate::{
         facts::start_steps_done::has_set_its_image,
         operator::operation_lock::{record_removed, stored_run},
         safety::gates,
-        steps::{changed_record, no_old_leader, preparing, statefulset_step},
+        steps::{changed_record, chart_partition, no_old_leader, preparing, statefulset_step},
         world::World,
     },
     model::{
         action::Action,
         blocker::Blocker,
-        check_id,
         cluster::Cluster,
         fact::Fact,
         halt::{Halt, HaltReason},
         names::Pool,
-        record::{RunRecord, TemplateImage},
-        waiver::Waiver,
-        workload::{UpdateStrategy, Workload},
+        record::TemplateImage,
+        workload::Workload,
     },
 };
 
 /// The next step of the run. The last step removes the run record, once a single observation shows
-/// every pod healthy and on the target (S8).
+/// every pod healthy and on the target (S8). It also restores the update strategy.
 pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     before_the_pods(world, cluster)
         .or_else(|| common::guards(world, cluster))
@@ -72,13 +70,13 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if let Some(what) = moved(world, voters) {
         return Some(Decision::Halt(Halt::new(HaltReason::TargetChanged, what)));
     }
-    if let Some(halt) = replaces_by_itself(run, voters) {
-        return Some(Decision::Halt(halt));
-    }
     if !world.history.begun && (stored != Some(run) || cluster.pause_requested.is_some()) {
         return Some(Decision::Act(Action::Begin {
             record: Box::new(run.clone()),
         }));
+    }
+    if let Some(hold) = chart_partition::hold_between_pods(world, voters) {
+        return Some(Decision::Act(hold));
     }
     if let Some(decision) = image_set(world, voters) {
         return Some(decision);
@@ -122,23 +120,6 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     Some(Decision::Act(Action::Record {
         record: Box::new(record),
     }))
-}
-
-/// Halts if the update strategy is not `OnDelete`. Kubernetes would then replace each pod,
-/// including the leader, as soon as the previous one is Ready. The user can waive this, unless
-/// baoctl has yet to set the image.
-fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
-    let waiver = Waiver::IgnoreCheck(check_id::CHART_STRATEGY.to_owned());
-    let sets_image = run.template_image == Some(TemplateImage::Pending);
-    if voters.strategy == UpdateStrategy::OnDelete || !sets_image && run.waivers.contains(&waiver) {
-        return None;
-    }
-    let what = format!(
-        "the update strategy of StatefulSet {} is now {} instead of OnDelete, so Kubernetes \
-         replaces its pods automatically",
-        voters.name, voters.strategy
-    );
-    Some(Halt::new(HaltReason::WorkloadChanged, what))
 }
 
 /// Describes any change to the replica count or template since the run started or resumed.

@@ -6,6 +6,7 @@ use crate::{
         Decision,
         example::{Example, image},
         run_choice::{Goal, RunChoice, choose},
+        steps::chart_partition,
     },
     model::{
         action::Action,
@@ -290,16 +291,14 @@ fn a_template_without_a_revision_is_no_sign_that_every_pod_is_new() {
 
 /// Somebody lets Kubernetes replace the pods while one of them starts.
 #[test]
-fn a_strategy_that_changes_in_the_middle_stops_the_run() {
+fn a_strategy_that_changes_in_the_middle_is_held() {
     let mut world = begun();
     let by_itself = UpdateStrategy::RollingUpdate {
         partition: 0,
         max_unavailable_above_one: false,
     };
     world.voters_mut().strategy = by_itself;
-    assert!(
-        matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::WorkloadChanged)
-    );
+    assert_eq!(world.decide(), Decision::Act(chart_partition::HOLD));
 }
 
 #[test]

@@ -55,6 +55,7 @@ impl<C: Clock + 'static> Kube<C> {
         let notes = self.notes(freshness).await?;
         let mut cluster = cluster_of(&set, chart, &self.reference, (&workload.pods, &notes))?;
         self.correct_scheme(&mut cluster);
+        self.chart_hold.replace(super::hold::of(&set));
         Ok(cluster)
     }
 

@@ -1,4 +1,5 @@
 //! Clusters of the Helm chart, which have no OpenBaoCluster.
 
 pub(super) mod cluster;
+mod hold;
 pub(super) mod run_store;

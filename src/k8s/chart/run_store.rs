@@ -14,7 +14,7 @@ use crate::{
         operator::cluster::pause_of,
         run_record::{RunWrite, pause_text},
     },
-    model::{cluster::Cluster, pause::PauseRequest, record::RunRecord},
+    model::{chart_hold::ChartHold, cluster::Cluster, pause::PauseRequest, record::RunRecord},
     ports::{Clock, Freshness, PortError, WriteMode},
 };
 
@@ -73,6 +73,17 @@ impl<C: Clock + 'static> Kube<C> {
             if held.is_none_or(|(held, _)| held != run.holder()) {
                 return Err(PortError::Conflict { what });
             }
+        }
+        // A hold ends with the run, unless a user has paused the cluster meanwhile. It ends first, so
+        // that `resume` still finds the run after a crash between the two writes.
+        let is_paused = stored
+            .as_ref()
+            .is_some_and(|it| it.annotations().contains_key(PAUSE_REQUESTED));
+        if matches!(write, RunWrite::Remove { .. })
+            && !is_paused
+            && self.chart_hold() != ChartHold::Unneeded
+        {
+            Box::pin(self.end_chart_hold(&cluster.resource_version, mode)).await?;
         }
         let is_new = stored.is_none();
         let mut lease = stored.unwrap_or_else(|| Lease {

@@ -127,9 +127,7 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         hold: Hold,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        self.write_set(workload, Patch::Merge, held(hold), mode)
-            .await
-            .map(drop)
+        self.write_strategy(workload, held(hold), mode).await
     }
 
     async fn set_image(
@@ -153,9 +151,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         partition: u32,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        self.write_set(workload, Patch::Merge, rolling(partition), mode)
+        self.write_strategy(workload, rolling(partition), mode)
             .await
-            .map(drop)
     }
 
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {

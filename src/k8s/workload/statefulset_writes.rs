@@ -12,7 +12,7 @@ use crate::{
         client::wire::{self, Patch},
         names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, statefulset_path},
     },
-    model::{action::Hold, workload::Workload},
+    model::{action::Hold, platform::Platform, workload::Workload},
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -76,6 +76,22 @@ impl<C: Clock + 'static> Kube<C> {
         self.patch_set(workload, kind, &body, mode).await
     }
 
+    /// Applies a patch of the update strategy.
+    pub(super) async fn write_strategy(
+        &self,
+        workload: &Workload,
+        spec: Value,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        match self.platform() {
+            Platform::Chart => Box::pin(self.write_chart_strategy(workload, spec, mode)).await,
+            Platform::Operator(_) => self
+                .write_set(workload, Patch::Merge, spec, mode)
+                .await
+                .map(drop),
+        }
+    }
+
     /// Removes baoctl's entries from the StatefulSet's `managedFields`.
     pub(crate) async fn disown_set(
         &self,
@@ -96,7 +112,10 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// Reads the StatefulSet, and returns a conflict if it has changed since it was observed.
-    async fn same_set(&self, workload: &Workload) -> Result<StatefulSet, PortError> {
+    pub(in crate::k8s) async fn same_set(
+        &self,
+        workload: &Workload,
+    ) -> Result<StatefulSet, PortError> {
         let what = format!("statefulset {}", workload.name);
         let path = statefulset_path(&self.reference.namespace, &workload.name);
         let set = wire::get::<StatefulSet>(&self.own, &what, &path)
@@ -149,7 +168,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(())
     }
 
-    async fn patch_set(
+    pub(in crate::k8s) async fn patch_set(
         &self,
         workload: &Workload,
         kind: Patch,

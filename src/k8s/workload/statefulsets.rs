@@ -16,7 +16,7 @@ use crate::{
         client::wire::MANAGER,
         names::{
             CONTAINER, MAINTENANCE, MAINTENANCE_OURS, NO_UID, OPERATOR_HOLDS, RENDERED_GENERATION,
-            RENDERED_IMAGE, is_name,
+            RENDERED_IMAGE, SAVED_STRATEGY, is_name,
         },
     },
     model::{
@@ -148,10 +148,7 @@ pub(crate) fn parse<'a>(
             .map(|revision| sanitized(revision, LONGEST))
             .unwrap_or_default(),
         template_by: template_by(set),
-        is_managed_by_baoctl: set
-            .managed_fields()
-            .iter()
-            .any(|entry| entry.manager.as_deref() == Some(MANAGER)),
+        is_managed_by_baoctl: is_managed_by_baoctl(set),
         grace_seconds: template
             .and_then(|template| template.termination_grace_period_seconds)
             .unwrap_or(30),
@@ -174,6 +171,18 @@ pub(crate) fn parse<'a>(
         name,
         pods,
         warnings: Vec::new(),
+    })
+}
+
+/// A chart cluster's hold does not count, because a run takes this as a sign that it has set the image.
+fn is_managed_by_baoctl(set: &StatefulSet) -> bool {
+    let is_held = set.annotations().contains_key(SAVED_STRATEGY);
+    set.managed_fields().iter().any(|entry| {
+        let template = entry
+            .fields_v1
+            .as_ref()
+            .and_then(|it| it.0.pointer("/f:spec/f:template"));
+        entry.manager.as_deref() == Some(MANAGER) && (!is_held || template.is_some())
     })
 }
 

@@ -4,6 +4,9 @@ use crate::model::{names::ClusterRef, platform::ApiGroup};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
+/// Why a chart cluster with `RollingUpdate` requires the permission to patch its StatefulSet.
+pub(crate) const HOLDS_ROLLOUT: &str = "to hold the rollout with the partition";
+
 /// A set of Roles and the subjects to bind them to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grants {
@@ -119,6 +122,17 @@ impl Grants {
             objects: Vec::from_iter(Object::UpgradeAccount.name(&cluster.name, "")),
             verbs: vec!["patch", "delete"],
             why: vec!["to clean up the ServiceAccount that baoctl created for the login"],
+        });
+    }
+
+    /// Adds the permission for a chart cluster with `RollingUpdate`.
+    pub(crate) fn allow_hold(&mut self, cluster: &ClusterRef) {
+        self.roles[0].rules.push(Rule {
+            group: "apps",
+            resource: "statefulsets",
+            objects: vec![cluster.name.clone()],
+            verbs: vec!["patch"],
+            why: vec![HOLDS_ROLLOUT],
         });
     }
 

@@ -12,6 +12,7 @@ mod subject;
 
 pub use cluster_kind::ClusterKind;
 pub use grants::Grants;
+pub(crate) use grants::HOLDS_ROLLOUT;
 pub use kubernetes::{Condition, NEEDS, Need, Object};
 pub(crate) use openbao::{AUTOPILOT_CONFIGURATION, CAPABILITIES_SELF, policy_json, policy_needs};
 pub use openbao::{BY_DEFAULT, PATHS, PathNeed, line};

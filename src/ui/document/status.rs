@@ -7,6 +7,7 @@ use crate::model::{
     assessment::{Assessment, ProblemId},
     blue_green::{BlueGreenPhase, Colour},
     blue_green_run::Until,
+    chart_hold::ALL_PODS,
     cluster::{Condition, OperationLock},
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
@@ -19,7 +20,6 @@ use crate::model::{
     record::RunRecord,
     revision::Revision,
     version::Version,
-    workload::UpdateStrategy,
 };
 
 use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
@@ -145,7 +145,7 @@ pub struct TemplateStatus {
     /// The pods that were created from an earlier template.
     pub behind: Vec<PodName>,
     /// Whether Kubernetes replaces outdated pods automatically, because the update strategy is not
-    /// `OnDelete`.
+    /// `OnDelete` and baoctl does not hold the rollout.
     pub rolls_by_itself: bool,
     /// The newest version that any voter runs. Present only if the template has an older version,
     /// which means that restarting that voter would downgrade it.
@@ -355,7 +355,7 @@ fn template(observed: &Observation) -> Option<TemplateStatus> {
     Some(TemplateStatus {
         owner: chart.owner.as_ref().map(ToString::to_string),
         behind: behind.map(|pod| pod.pod.name.clone()).collect(),
-        rolls_by_itself: voters.strategy != UpdateStrategy::OnDelete,
+        rolls_by_itself: voters.partition().is_some_and(|it| it < ALL_PODS),
         downgrades_from: None,
         outdated_config: Vec::new(),
     })

@@ -10,9 +10,10 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
+        chart_hold::switch_to_on_delete,
         names::PodName,
         repair::{Goal, SealKey, Step},
-        workload::{Pod, UpdateStrategy},
+        workload::Pod,
     },
 };
 
@@ -105,13 +106,14 @@ impl Draft<'_> {
         let Some((first, others)) = pods.split_first() else {
             return Err(Refusal::new("the StatefulSet has no replicas"));
         };
-        if matches!(
-            self.set.strategy,
-            UpdateStrategy::RollingUpdate { partition: 1.., .. }
-        ) {
-            return Err(self.status(
-                "the StatefulSet's partition keeps some pods on another template".to_owned(),
-            ));
+        if self.set.withholds_template() && self.set.partition() > Some(0) {
+            let why = "the StatefulSet's partition keeps some pods on another template".to_owned();
+            return Err(match self.cluster.chart {
+                Some(_) => Refusal::new(why)
+                    .steps([switch_to_on_delete(&self.cluster.reference)])
+                    .hint("Then run this command again"),
+                None => self.status(why),
+            });
         }
         if view.observed.recorded_run().is_some() {
             if self.cluster.chart.is_none() {

@@ -1,0 +1,100 @@
+//! Assesses the rollout of a chart cluster that uses `RollingUpdate`.
+
+use crate::{
+    decide::facts::pod_failure,
+    model::{
+        assessment::{Problem, ProblemId},
+        chart_hold::ChartHold,
+        command::Command,
+        fact::Fact,
+        names::ClusterRef,
+        next_step::NextStep,
+        observation::Observation,
+        workload::Workload,
+    },
+};
+
+/// Reports a hold, or a rollout without one. An unfinished run or repair has its own next steps.
+pub(crate) fn rollout_problem(observed: &Observation, hold: &ChartHold) -> Option<Problem> {
+    let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
+    let (reference, set) = (&cluster.reference, observed.voters.known()?);
+    let is_idle = cluster.run == Fact::Known(None);
+    if is_idle && set.is_rolling() {
+        let message = match set.pods.iter().find(|pod| pod_failure::class(pod).is_some()) {
+            Some(pod) => format!("a rollout by Kubernetes is stuck, because {} does not start", pod.pod.name),
+            None => "Kubernetes is replacing the pods without waiting for Raft or stepping the leader down".to_owned(),
+        };
+        let steps = hold
+            .obstacle()
+            .map(|(_, remedy)| remedy)
+            .into_iter()
+            .chain(take_over_rollout(reference, set));
+        return Some(Problem::new(ProblemId::RolloutUnchecked, message).steps(steps));
+    }
+    let ChartHold::Set { .. } = hold else {
+        return None;
+    };
+    let steps = if !is_idle {
+        vec![NextStep::note("Finish the run or repair first")]
+    } else if is_rollout_pending(set, hold) {
+        finish_rollout(reference, set)
+    } else {
+        vec![NextStep::run(
+            "To end the hold",
+            Command::baoctl("resume", reference),
+        )]
+    };
+    let message =
+        "baoctl holds the rollout, so a new template or a restart by Reloader replaces no pod";
+    Some(Problem::new(ProblemId::RolloutHeld, message).steps(steps))
+}
+
+/// Whether ending the hold could make Kubernetes replace a pod.
+pub(crate) fn is_rollout_pending(set: &Workload, hold: &ChartHold) -> bool {
+    let ChartHold::Set { partition_before } = *hold else {
+        return false;
+    };
+    let is_affected = |ordinal| {
+        set.pod(ordinal).map_or(set.withholds_template(), |pod| {
+            pod.revision != set.update_revision
+        })
+    };
+    !set.is_observed() || (partition_before..set.replicas).any(is_affected)
+}
+
+/// The steps that stop a rollout by Kubernetes and finish it with baoctl.
+pub(crate) fn take_over_rollout(cluster: &ClusterRef, set: &Workload) -> Vec<NextStep> {
+    let mut steps = vec![NextStep::run(
+        "To take over, first hold the rollout",
+        Command::baoctl("pause", cluster),
+    )];
+    steps.extend(finish_rollout(cluster, set));
+    steps
+}
+
+/// The steps that apply a held template. A run starts only if every pod is Ready.
+pub(crate) fn finish_rollout(cluster: &ClusterRef, set: &Workload) -> Vec<NextStep> {
+    // Without a server that still runs the previous template, returning to it could be a downgrade.
+    let can_return = set
+        .pods
+        .iter()
+        .any(|pod| pod.ready && pod.revision == set.current_revision);
+    let broken = set.pods.iter().filter(|pod| {
+        pod.revision != set.current_revision
+            && pod_failure::new_template_may_fix(pod)
+            && (can_return || pod_failure::never_ran(pod))
+    });
+    let mut steps: Vec<NextStep> = broken
+        .map(|pod| {
+            NextStep::run(
+                "Correct the template, and recreate the failing pod from the previous one",
+                Command::kubectl(&cluster.namespace, "delete pod").arg(&pod.pod.name),
+            )
+        })
+        .collect();
+    steps.push(NextStep::run(
+        "To replace the pods and end the hold",
+        Command::baoctl("upgrade rolling", cluster),
+    ));
+    steps
+}
