@@ -4,6 +4,7 @@ use super::View;
 use crate::{
     decide::{facts::members, run_choice::Refusal},
     model::{
+        chart_hold::ALL_PODS,
         command::Command,
         fact::Fact,
         image::is_mirror,
@@ -185,9 +186,20 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
         || !repair
             .remaining()
             .any(|it| matches!(it, Step::Bootstrap { .. }));
+    // Under a hold, a replaced member starts from the leader's template, not from the pinned one.
+    let is_held = |leader: &Pod| {
+        let pinned = view.observed.voters.known().zip(repair.pins.as_ref());
+        !repair.goal.replaced().is_empty()
+            && pinned.is_some_and(|(set, pins)| {
+                set.partition() == Some(ALL_PODS)
+                    && set.update_revision == pins.revision
+                    && set.current_revision == leader.revision
+            })
+    };
     let leader = view.leader().filter(|it| {
         leader_has_the_data
             && !is_upgrading
+            && !is_held(it)
             && repair
                 .pins
                 .as_ref()

@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
-        chart_hold::switch_to_on_delete,
+        chart_hold::{ALL_PODS, switch_to_on_delete},
         names::PodName,
         repair::{Goal, SealKey, Step},
         workload::Pod,
@@ -106,7 +106,10 @@ impl Draft<'_> {
         let Some((first, others)) = pods.split_first() else {
             return Err(Refusal::new("the StatefulSet has no replicas"));
         };
-        if self.set.withholds_template() && self.set.partition() > Some(0) {
+        let is_only_paused = self.cluster.chart.is_some()
+            && self.set.partition() == Some(ALL_PODS)
+            && !self.set.withholds_template();
+        if self.set.partition() > Some(0) && !is_only_paused {
             let why = "the StatefulSet's partition keeps some pods on another template".to_owned();
             return Err(match self.cluster.chart {
                 Some(_) => Refusal::new(why)
