@@ -156,7 +156,7 @@ async fn retried<T, C: Clock, F: Future<Output = Result<T, PortError>>>(
         tries += 1;
         match Box::pin(attempt()).await {
             Err(error) if error.is_transient() && tries < TRIES => {
-                before_next_try(&kubernetes.clock, &error).await
+                before_next_try(&kubernetes.clock, &error).await;
             }
             result => return result,
         }

@@ -192,7 +192,7 @@ pub(super) async fn end_lone_pause(
         Some(pause) => end_pause(kubernetes, &pause).await?,
         // A hold outlives a run whose record was discarded.
         None if matches!(kubernetes.kube.chart_hold(), ChartHold::Set { .. }) => {
-            hold::end(kubernetes).await?
+            hold::end(kubernetes).await?;
         }
         None => return Ok(None),
     }

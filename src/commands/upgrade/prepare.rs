@@ -103,11 +103,13 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             show.result.message = Some(message.to_owned());
             return Ok(Prepared::Over(ExitCode::Ok));
         }
+        RunChoice::EndPause(pause) if !request.ends_pause.allows(&pause) => {
+            return Ok(report_pause(show, &cluster, &pause));
+        }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
     };
     if let Some(pause) = unapproved_pause(request, &cluster, &user) {
-        report_pause(show, &cluster, pause);
-        return Ok(Prepared::Over(ExitCode::Paused));
+        return Ok(report_pause(show, &cluster, pause));
     }
     Box::pin(learn_from_logs(
         &session.ports().kube,
@@ -198,7 +200,7 @@ fn unapproved_pause<'a>(
     pause.filter(|pause| pause.by == user && !request.ends_pause.allows(pause))
 }
 
-fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
+fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) -> Prepared {
     show.result.message = Some(format!(
         "the cluster was not changed, because it was paused after this upgrade was approved \
          (by {pause})"
@@ -206,6 +208,7 @@ fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
     let resume = Command::baoctl("resume", &cluster.reference);
     show.result
         .advise(vec![NextStep::run("To end the pause", resume)]);
+    Prepared::Over(ExitCode::Paused)
 }
 
 async fn warn<T, C: Clock>(

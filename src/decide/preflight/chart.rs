@@ -78,7 +78,12 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
             .node(&pod.pod.name)
             .is_some_and(NodeView::is_active)
     };
-    let needs_step_down = chart_partition::descends(run, set) && set.outdated().skip(1).any(leads);
+    let sets_image = run.template_image == Some(TemplateImage::Pending);
+    let due = set
+        .pods
+        .iter()
+        .filter(|pod| sets_image || pod.revision != set.update_revision);
+    let needs_step_down = chart_partition::descends(run, set) && due.skip(1).any(leads);
     match hold {
 ChartHold::Unneeded if supplement.is_proposal => Finding::fail(ID, "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without checks")
 .remedy("Change server.updateStrategyType separately, while every pod matches the template"),

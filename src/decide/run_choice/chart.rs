@@ -49,7 +49,7 @@ pub(super) fn chosen(
                 .voters
                 .known()
                 .is_some_and(|set| set.partition() == Some(ALL_PODS));
-            Ok(if is_held && version.is_none() {
+            Ok(if is_held {
                 choice.or_end_pause(beginning)
             } else {
                 choice

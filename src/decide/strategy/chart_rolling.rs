@@ -155,6 +155,11 @@ fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
 }
 
 fn is_rolled(world: &World<'_>, voters: &Workload) -> bool {
+    // The controller may not have observed the restored update strategy yet, which changes no revision.
+    let voters = &Workload {
+        observed_generation: voters.generation,
+        ..voters.clone()
+    };
     let new = |pod: &&_| gates::is_new(pod, voters, world.run);
     voters.pods.iter().filter(new).count() == voters.replicas as usize
 }

@@ -6,6 +6,7 @@ use crate::{
         Decision,
         example::{Example, image},
         run_choice::{Goal, Refusal, RunChoice, choose},
+        steps::chart_partition,
     },
     model::{
         action::Action, chart::TemplateOwner, fact::Fact, halt::HaltReason, intent::DriverChange,
@@ -158,16 +159,14 @@ fn a_template_that_somebody_changes_first_is_not_written_over() {
 
 /// Kubernetes would begin with the highest ordinal at once, and take the leader like any other.
 #[test]
-fn no_image_is_set_where_kubernetes_replaces_pods_by_itself() {
+fn a_rolling_update_is_held_before_the_image_is_set() {
     let mut world = runs(at_rest(), &set_image("2.7.2"));
     step(&mut world);
     world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
         partition: 0,
         max_unavailable_above_one: false,
     };
-    assert!(
-        matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::WorkloadChanged)
-    );
+    assert_eq!(world.decide(), Decision::Act(chart_partition::HOLD));
 }
 
 #[test]
