@@ -4,7 +4,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{kubernetes::Kind, scenario::Scenario, world::World};
+use super::{
+    kubernetes::{Key, Kind},
+    scenario::Scenario,
+    world::World,
+};
 
 impl World {
     /// Declares the target and lets the operator upgrade for `span`. The scenario's faults then
@@ -16,6 +20,39 @@ impl World {
         self.go_on_alone(self.now() + span);
         self.oracle.start_after_operator();
         self.plan(&scenario.faults);
+    }
+
+    /// Gives a chart cluster the `RollingUpdate` strategy. With `paused_by`, the cluster is as
+    /// `baoctl pause` leaves it.
+    pub(crate) fn use_rolling_update(&mut self, paused_by: Option<&str>) {
+        let (key, now) = (
+            Key::new(Kind::StatefulSet, &self.namespace, self.first_set()),
+            self.now(),
+        );
+        let strategy = json!({ "type": "RollingUpdate" });
+        self.kubernetes.edit(
+            &key,
+            json!({ "spec": { "updateStrategy": strategy } }),
+            "helm",
+            now,
+        );
+        if let Some(user) = paused_by {
+            let pause = json!({ "by": user, "at": now.wall() }).to_string();
+            let lease = json!({
+                "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+                "metadata": {
+                    "name": format!("baoctl-{}", self.cluster), "namespace": self.namespace,
+                    "annotations": { "baoctl.openbao.org/pause-requested": pause },
+                },
+            });
+            self.kubernetes.insert(lease, "baoctl", now);
+            let hold = json!({
+                "metadata": { "annotations": { "baoctl.openbao.org/update-strategy": strategy.to_string() } },
+                "spec": { "updateStrategy": { "rollingUpdate": { "partition": 1000 } } },
+            });
+            self.kubernetes.edit(&key, hold, "baoctl", now);
+        }
+        self.oracle.expect_strategy(strategy);
     }
 
     /// Makes the OpenBaoCluster name the target, although its image contains the old version.

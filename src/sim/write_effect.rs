@@ -141,7 +141,15 @@ impl World {
             }
             return;
         }
-        if path.ends_with("/serviceaccounts") {
+        // `pause` and `resume` change a chart cluster's hold without the Lease, so they may release no pod.
+        let is_pause = self.resource().is_none()
+            && !before.recorded
+            && path.contains("/statefulsets/")
+            && self
+                .effects(request.method(), &path, view, before)
+                .iter()
+                .all(|it| matches!(it, WriteEffect::Partition { .. }));
+        if is_pause || path.ends_with("/serviceaccounts") {
             return;
         }
         let conditional = is_conditional(request) || makes(request, before);

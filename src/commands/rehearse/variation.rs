@@ -2,7 +2,7 @@
 
 use std::{io, time::Duration};
 
-use super::command_line::Purpose;
+use super::{command_line::Purpose, process::USER};
 use crate::{
     engine::Verifier,
     model::verification::VerifyContext,
@@ -38,6 +38,8 @@ pub(super) struct Variation {
 enum Start {
     #[default]
     Idle,
+    /// The chart cluster uses `RollingUpdate`. If Helm has changed its template, the rollout is held.
+    RollingUpdate,
     /// The spec and the status name the target version, but the image contains an older one.
     StaleImage,
     /// The operator has been upgrading for `span`, and each command has `--take-over`.
@@ -64,6 +66,7 @@ impl Variation {
             earlier_claims: cluster.is_blue_green() && rng.permille(300),
         };
         let start = match rng.below(20) {
+            0..=13 if cluster.is_chart() => Start::RollingUpdate,
             _ if cluster.is_chart() => Start::Idle,
             0 => Start::StaleImage,
             1..=10 => operator,
@@ -81,6 +84,7 @@ impl Variation {
     pub(super) fn prepare(self, world: &mut World, scenario: &Scenario) {
         match self.start {
             Start::Idle => {}
+            Start::RollingUpdate => world.use_rolling_update((!scenario.set_image).then_some(USER)),
             Start::StaleImage => world.name_target_without_image(scenario),
             Start::Operator {
                 span,

@@ -105,6 +105,8 @@ pub struct Verdict {
 pub struct Oracle {
     verdict: Verdict,
     lately: VecDeque<String>,
+    /// The update strategy that a chart cluster must end with, unless it is `OnDelete`.
+    strategy: Option<serde_json::Value>,
     /// The version to reach, as in images and answers.
     target: String,
     /// The tag of its image: what pods and their servers are told apart by.

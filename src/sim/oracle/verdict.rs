@@ -48,6 +48,11 @@ const RUN: &str = "baoctl.openbao.org/run";
 const PAUSE_REQUESTED: &str = "baoctl.openbao.org/pause-requested";
 
 impl Oracle {
+    /// A run must leave the chart cluster with exactly this update strategy.
+    pub(crate) fn expect_strategy(&mut self, strategy: Value) {
+        self.strategy = Some(strategy);
+    }
+
     /// The verdict. `finished` says that baoctl called the run done.
     pub fn verdict(
         &mut self,
@@ -180,7 +185,10 @@ impl Oracle {
     /// wrote it.
     fn unfinished_template(&self, view: &View, left: &Left<'_>) -> Vec<String> {
         let mut wrong = Vec::new();
-        if !view.set.on_delete {
+        let is_unchanged = self.strategy.as_ref().map_or(view.set.on_delete, |it| {
+            *it == left.set["spec"]["updateStrategy"]
+        });
+        if !is_unchanged {
             wrong.push("the StatefulSet's strategy was changed".to_owned());
         }
         wrong.extend(managers(left.set).map(|manager| format!("{manager} wrote the StatefulSet")));

@@ -250,6 +250,24 @@ impl Cluster {
         }
     }
 
+    /// Runs `baoctl pause`. Returns `None` if it was killed.
+    pub(super) fn request_pause(&mut self) -> Option<UpgradeResult> {
+        let cli =
+            Cli::of(&["baoctl", "resume", "prod"].map(OsString::from)).expect("a command line");
+        let command = async {
+            let request = request(&cli, machine(Format::Json))?;
+            let session = open_session(&self.world, &self.scenario, &request).await?;
+            crate::commands::pause::request(&session.kubernetes, None).await
+        };
+        match self.executor.play(Box::pin(command)) {
+            Ended::With(result) => Some(result.expect("a pause")),
+            Ended::By(_) => {
+                self.world.lock().revive();
+                None
+            }
+        }
+    }
+
     /// Lets time pass without a baoctl process.
     pub(super) fn wait(&self, duration: Duration) {
         let mut world = self.world.lock();

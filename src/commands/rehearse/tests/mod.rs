@@ -14,6 +14,7 @@ mod own_entries;
 mod plugin_stanzas;
 mod recent_operators;
 mod repair;
+mod rolling_update;
 mod seal_service;
 mod stale_image;
 mod stuck_waits;
