@@ -2,7 +2,7 @@
 
 from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candidates, chart, chart_diagnosis,
                chart_disturbed, chart_fidelity, chart_healthy, chart_image, chart_keys, chart_login, chart_tokenless,
-               chart_unsafe, chart_versions,
+               chart_rolling_update, chart_unsafe, chart_versions,
                claim_retention, claims, colours_killed, configurations, disturbed, drills, drills_configuration,
                drills_operator, drills_storage, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
@@ -20,7 +20,7 @@ def all_scenarios():
             *candidates.SCENARIOS, *pinned.SCENARIOS, *disturbed.SCENARIOS, *leading.SCENARIOS, *rights.SCENARIOS,
             *guarded.SCENARIOS, *claims.SCENARIOS, *chart.SCENARIOS, *chart_disturbed.SCENARIOS, *chart_image.SCENARIOS,
             *chart_keys.SCENARIOS, *chart_tokenless.SCENARIOS, *chart_unsafe.SCENARIOS, *chart_healthy.SCENARIOS,
-            *chart_versions.SCENARIOS,
+            *chart_versions.SCENARIOS, *chart_rolling_update.SCENARIOS,
             *chart_diagnosis.SCENARIOS, *chart_fidelity.SCENARIOS, *restarted.SCENARIOS, *shown.SCENARIOS,
             *locked.SCENARIOS, *taken_over.SCENARIOS, *readme.SCENARIOS, *blue_green.SCENARIOS,
             *green_broken.SCENARIOS, *hook.SCENARIOS, *left_config.SCENARIOS, *write_gap.SCENARIOS,

@@ -1,0 +1,179 @@
+"""Chart clusters that use the `RollingUpdate` strategy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from functools import partial
+from threading import Event
+from typing import Any
+
+from fixture.chart import ChartCluster
+from stack.scenarios_run import Context
+
+from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .chart import run_on, served, token
+from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_disturbed import released, roll
+from .drill_case import Document, Incident, diagnosed, problems
+from .events import done
+from .printed_role import printed_role
+from .repair_case import Case, advice
+from .rest import pod_uids
+from .typed import type_in
+
+FROM, TO = "2.6.2", "2.7.2"
+_CONSENT = ("--accept-one-way", "--snapshot", "before.snap")
+
+
+def _installed(ctx: Context, **values: Any) -> ChartCluster:
+    return installed(ctx, FROM, TO, update_strategy="RollingUpdate", http_readiness=True, **values)
+
+
+def _pause(ctx: Context, **how: Any) -> Document:
+    return dict(Baoctl(ctx, "pause", *ON, "--wait", output="json", **how).finish().result)
+
+
+def _check_restored(cluster: ChartCluster) -> None:
+    found = cluster.object("statefulsets", cluster.name)
+    strategy, annotations = found["spec"]["updateStrategy"], found["metadata"]["annotations"]
+    check(strategy == {"type": "RollingUpdate"}, f"the strategy is {strategy}")
+    check(not any("baoctl" in key for key in annotations), f"the annotations are {annotations}")
+
+
+@contextmanager
+def _one_pod_at_a_time(cluster: ChartCluster) -> Iterator[None]:
+    """Check that at most one pod is missing, terminating or not Ready during the block."""
+    stop = Event()
+
+    def is_up(pod: Document) -> bool:
+        conditions = {it["type"]: it["status"] for it in pod["status"].get("conditions", ())}
+        return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
+
+    def most_down() -> int:
+        most = 0
+        while not stop.wait(0.25):
+            pods = cluster.api.get(cluster.shape.path("pods"))["items"]
+            most = max(most, cluster.values.replicas - sum(map(is_up, pods)))
+        return most
+
+    with ThreadPoolExecutor(1) as pool:
+        watch = pool.submit(most_down)
+        try:
+            yield
+        finally:
+            stop.set()
+    check(watch.result() == 1, f"{watch.result()} pods were down at once")
+
+
+def upgraded(ctx: Context, leader: int, is_killed: bool = False) -> Entry:
+    """Pause, `helm upgrade`, and upgrade under write load."""
+    cluster = _installed(ctx, leader=leader, policy="Parallel" if is_killed else "OrderedReady")
+    with served(ctx, cluster, TO) as beside, _one_pod_at_a_time(cluster):
+        _pause(ctx)
+        cluster.helm_upgrade(image_of(TO))
+        Baoctl(ctx, "resume", *ON, output="json").finish(expect=3)
+        kill_at = done("release", "prod-1") if is_killed else None
+        runs = [run_on(ctx, cluster, "upgrade", "rolling", "--yes", *_CONSENT, kill_at=kill_at)]
+        if is_killed:
+            runs[0].killed()
+            # Apply the same manifests again, as drift correction does.
+            cluster.helm_upgrade()
+            runs.append(run_on(ctx, cluster, "resume", "--yes"))
+        if runs[-1].finish(expect=(0, 5)).exit_code:
+            # A step-down cannot choose its successor.
+            check(runs[-1].result["halt"]["reason"] == "LeaderNotFirst", runs[-1].account())
+            runs.append(type_in(ctx, runs[-1], "baoctl resume", environment=token(cluster)).finish())
+    order = [pod for run in runs for pod in released(run)]
+    check(order == ["prod-2", "prod-1", "prod-0"], f"the pods were replaced in the order {order}")
+    _check_restored(cluster)
+    check_secret(cluster)
+    ctx.say(f"  write gaps at the leader changes: {beside.gaps_at_moves()} ms")
+    return entry(FROM, TO, runs, beside, leader_ordinal=leader)
+
+
+def rolled_back(ctx: Context) -> Entry:
+    """Helm restores the old template after two pods are upgraded. Only baoctl replaces them."""
+    cluster = _installed(ctx, leader=0)
+    with served(ctx, cluster, FROM) as beside, _one_pod_at_a_time(cluster):
+        _pause(ctx)
+        cluster.helm_upgrade(image_of(TO))
+        first = roll(ctx, cluster, *_CONSENT, "--until-point-of-no-return").finish(expect=7)
+        cluster.helm_upgrade(image_of(FROM))
+        last = run_on(ctx, cluster, "resume", "--yes").finish()
+    check(released(last) == ["prod-2", "prod-1"], f"the rollback replaced {released(last)}")
+    _check_restored(cluster)
+    return entry(FROM, FROM, [first, last], beside)
+
+
+def stuck(ctx: Context) -> Entry:
+    """Without a pause, a wrong tag leaves Kubernetes stuck. The commands from `status` finish the rollout."""
+    cluster = _installed(ctx, leader=0)
+    case, before = Case(ctx, cluster), pod_uids(cluster)
+    cluster.helm_upgrade(image_of("2.6.99"))
+    status = diagnosed(case, "rollout-unchecked", "start-failing")
+    (problem,) = (it for it in problems(status) if it["id"] == "rollout-unchecked")
+    pause, delete, upgrade = (it["command"]["args"] for it in problem["nextSteps"])
+    case.start(*pause).finish()
+    cluster.helm_upgrade(image_of(FROM), environment=(("CORRECTED", "true"),))
+    ctx.stack.kubectl(*delete)
+    cluster.wait()
+    run = Baoctl(ctx, *upgrade, "--yes", environment=token(cluster)).finish()
+    check(not set(before.values()) & set(pod_uids(cluster).values()), "a pod was not replaced")
+    _check_restored(cluster)
+    return entry(FROM, FROM, [run])
+
+
+def roles(ctx: Context) -> Entry:
+    """A Role for `OnDelete` pauses without a hold. The Role that `pause` then suggests can hold and restart."""
+    cluster = _installed(ctx)
+    with printed_role(ctx, "--kind", "statefulset") as kubeconfig:
+        result = _pause(ctx, kubeconfig=kubeconfig)
+    check(result["warnings"], f"pause does not warn: {result}")
+    _check_restored(cluster)
+    flags = [word for word in advice(result)[0]["command"]["args"] if word not in ("rbac", *ON)]
+    with printed_role(ctx, *flags) as kubeconfig, _one_pod_at_a_time(cluster):
+        check(not _pause(ctx, kubeconfig=kubeconfig).get("warnings"), "the rollout is not held")
+        run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes", kubeconfig=kubeconfig).finish()
+    _check_restored(cluster)
+    return entry(FROM, FROM, [run])
+
+
+def repaired(ctx: Context) -> Entry:
+    """Under a hold, replace a member. Then discard a stopped upgrade by restoring a snapshot."""
+    cluster = _installed(ctx, leader=0, policy="Parallel", retry_join=(0, 1))
+    case = Case(ctx, cluster)
+    case.store("in the snapshot")
+    file = case.save("restore.snap")
+    _pause(ctx)
+    cluster.helm_upgrade(image_of(TO))
+    case.run("repair member", "prod-2")
+    check(set(cluster.versions().values()) == {FROM}, f"the servers run {cluster.versions()}")
+    cluster.wait()
+    roll(ctx, cluster, *_CONSENT, "--until-point-of-no-return").finish(expect=7)
+    cluster.helm_upgrade(image_of(FROM), environment=(("REVERTED", "true"),))
+    incident = Incident(case)
+    incident.run(incident.chosen(case.run("restore", file, "--reinitialize", expect=3)))
+    case.run("restore", file, "--reinitialize")
+    case.check_whole("in the snapshot")
+    incident.resolve(diagnosed(case, "rollout-held"))
+    _check_restored(cluster)
+    return entry(FROM, FROM, exit_code=0)
+
+
+SCENARIOS = [
+    *(
+        Scenario(
+            f"rolling-update-leader-{it}", GROUP, f"RollingUpdate, led by ordinal {it}", partial(upgraded, leader=it)
+        )
+        for it in range(3)
+    ),
+    Scenario(
+        "rolling-update-killed", GROUP, "RollingUpdate, killed halfway", partial(upgraded, leader=0, is_killed=True)
+    ),
+    Scenario("rolling-update-rollback", GROUP, "RollingUpdate, reverted with Helm", rolled_back),
+    Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),
+    Scenario("rolling-update-roles", GROUP, "pausing with and without the permission to hold", roles),
+    Scenario("rolling-update-repair", GROUP, "a repair and a restore under a hold", repaired),
+]
