@@ -14,8 +14,8 @@ use crate::{
         safety::{gates, irreversible},
         steps::next_pod::goes_first,
         steps::{
-            chart_partition, hung_step_down, order_choice::expected_moves,
-            preparing::runs_the_target, statefulset_step::is_held,
+            chart_partition, first_leader::runs_the_target, hung_step_down,
+            order_choice::expected_moves, statefulset_step::is_held,
         },
     },
     model::{

@@ -1,7 +1,7 @@
 //! Chooses the next old pod to replace, and how to *release* it for replacement: by evicting it, or
 //! by lowering the StatefulSet's partition.
 
-use super::{chart_partition, preparing};
+use super::{chart_partition, first_leader};
 use crate::{
     decide::{
         Decision,
@@ -95,7 +95,7 @@ fn leader_in_the_way(
         return None;
     }
     chart_partition::immovable_leader(world.observed, leader)
-        .or_else(|| preparing::move_leader_to_first(world, workload))
+        .or_else(|| first_leader::move_leader_to_first(world, workload))
         .or_else(|| (place == 0).then(|| in_step(world, step_down(world, workload, leader), None)))
 }
 
