@@ -179,6 +179,7 @@ const WRITERS: &[&str] = &[
     // Only dry runs.
     "src/engine/repair/prepare.rs",
     "src/engine/survey.rs",
+    "src/commands/pause/hold.rs",
     "src/commands/pause/mod.rs",
 ];
 

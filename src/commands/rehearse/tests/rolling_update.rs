@@ -348,3 +348,12 @@ fn an_old_leader_between_new_and_old_pods_is_not_stepped_down() {
     let violations = cluster.violations();
     assert!(violations.is_empty(), "{violations:#?}");
 }
+
+#[test]
+fn a_new_leader_that_returns_on_the_old_version_is_upgraded_again() {
+    for when in ["event: leaderChanged", "event: podReplaced, pod: prod-0"] {
+        let mut cluster = held("leader: 0", &fault(when, "deletePod: { on: leader }"));
+        assert_upgrades(&mut cluster);
+        assert_eq!(cluster.world.lock().strikes().len(), 1, "{when}");
+    }
+}
