@@ -262,7 +262,16 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         {
             self.add_seal_status(pod, health).await;
         }
-        let leader = self.leader(pod).await.map(LeaderAnswer::from);
+        // Storage without high availability has no election. Its server is active once it is unsealed.
+        let is_serving = health.as_ref().is_ok_and(|it| it.initialized && !it.sealed);
+        let leader = self.leader(pod).await.map(|body| {
+            let is_alone = is_serving && !body.ha_enabled;
+            let answer = LeaderAnswer::from(body);
+            LeaderAnswer {
+                is_self: answer.is_self || is_alone,
+                ..answer
+            }
+        });
         // An unsealed server without a Raft index does not use Raft storage. Find out which backend
         // it uses.
         if let (Ok(health), Ok(leader)) = (&mut health, &leader)

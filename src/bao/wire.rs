@@ -153,10 +153,8 @@ impl From<SealBody> for SealStatus {
 /// The response of `sys/leader` (O14).
 #[derive(Deserialize)]
 pub(super) struct LeaderBody {
-    /// Never read. OpenBao always sends this field, so requiring it rejects JSON from any other
-    /// source.
-    #[serde(rename = "ha_enabled")]
-    _ha_enabled: bool,
+    /// OpenBao always sends this field, so requiring it rejects JSON from any other source.
+    pub(super) ha_enabled: bool,
     #[serde(default)]
     is_self: bool,
     active_time: Option<String>,

@@ -11,7 +11,7 @@ use super::{
     blue_green, late_pods,
 };
 use crate::{
-    decide::facts::{cluster_ids, leadership},
+    decide::facts::{cluster_ids, leadership, storage_type},
     model::{
         colour_parts::ColourParts,
         fact::Fact,
@@ -119,6 +119,10 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     };
     if clock.monotonic().saturating_sub(read) > PODS_AGE {
         read_voters_again(&kube, freshness, &mut observed).await;
+    }
+    if let Some(storage) = storage_type::other_than_raft(&observed) {
+        observed.membership = Fact::Unknown(format!("the servers use {storage} storage"));
+        return observed;
     }
     let leader = cluster_ids::leader_for_token(&observed).cloned();
     if let (Err(why), Ok(_)) = (&leader, leadership::leader(&observed)) {
