@@ -1,6 +1,9 @@
 //! Reads the mounts and the seal status of the OpenBao namespaces that the token can see.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use http::{Response, StatusCode, header::RETRY_AFTER};
 use hyper::body::Bytes;
@@ -107,6 +110,15 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             }
         }
         Ok(found)
+    }
+
+    pub(super) async fn read_root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError> {
+        let mut paths = BTreeSet::new();
+        for (list, prefix) in [("sys/auth", "auth/"), ("sys/mounts", "")] {
+            let mounts: BTreeMap<String, MountBody> = data(&self.read_patiently(pod, list).await?)?;
+            paths.extend(mounts.keys().map(|it| clean(&format!("{prefix}{it}"))));
+        }
+        Ok(paths)
     }
 
     /// Adds the mounts of a namespace, and returns the paths of its children.

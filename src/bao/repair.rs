@@ -1,7 +1,7 @@
 //! Implements `RepairNodes`: joins a server to the cluster, initializes a server, and uploads a
 //! snapshot.
 
-use std::{fs::File, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, fs::File, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use futures::{StreamExt as _, stream};
@@ -136,6 +136,10 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
 
     async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
         Ok(self.seal(pod).await?.n)
+    }
+
+    async fn root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError> {
+        self.read_root_mounts(pod).await
     }
 
     async fn send_padding(&self, pod: &Pod, bytes: u32) -> Result<(), PortError> {

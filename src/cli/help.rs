@@ -229,6 +229,12 @@ Examples:
   baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2
   baoctl repair cancel prod -n vault";
 
+pub(super) const MIGRATE_EXAMPLES: &str = "\
+Examples:
+  baoctl migrate openbao -n vault --write-values raft.yaml
+  baoctl migrate openbao -n vault --dry-run
+  baoctl migrate openbao -n vault";
+
 pub(super) const RBAC_EXAMPLES: &str = "\
 Examples:
   baoctl rbac prod -n vault --subject group:openbao-upgraders | kubectl apply -f -

@@ -59,7 +59,7 @@ pub struct RbacArgs {
 
 /// The values of `--for` that name recovery commands, as (value, purpose, help text). They are not
 /// in [`PurposeArg`], because adding variants would break the public API.
-const RECOVERY: [(&str, RecoveryPurpose, &str); 4] = [
+const RECOVERY: [(&str, RecoveryPurpose, &str); 5] = [
     (
         "snapshot",
         RecoveryPurpose::Snapshot,
@@ -71,6 +71,7 @@ const RECOVERY: [(&str, RecoveryPurpose, &str); 4] = [
         "`baoctl repair` and `baoctl restore`",
     ),
     ("restore", RecoveryPurpose::Repair, "The same as repair"),
+    ("migrate", RecoveryPurpose::Repair, "The same as repair"),
     (
         "new-volume",
         RecoveryPurpose::NewVolume,

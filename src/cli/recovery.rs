@@ -1,5 +1,5 @@
-//! The recovery commands: `snapshot`, `restore` and `repair`. They are not in [`super::Command`],
-//! because adding variants would break the public API.
+//! The recovery commands: `snapshot`, `restore`, `repair` and `migrate`. They are not in
+//! [`super::Command`], because adding variants would break the public API.
 
 use std::{
     path::{Path, PathBuf},
@@ -18,6 +18,7 @@ use super::{
 use crate::model::{
     names::PodName,
     repair::{Goal, Method, Options, SealKey},
+    store::Store,
 };
 
 /// A parsed command line for a recovery command, the counterpart of [`super::Cli`].
@@ -49,6 +50,14 @@ pub(crate) enum RecoveryCommand {
     /// Replace a damaged member, or recover from lost quorum
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 502, after_help = help::REPAIR_EXAMPLES)]
     Repair(Box<RepairCommand>),
+    /// Move a standalone server from file or pebbledb storage to Raft
+    ///
+    /// The first run prints the change to the Helm values. Once that is applied, baoctl stops the
+    /// server, copies its data into a new directory, starts the server, and checks it. The old
+    /// files stay unchanged. If the migration is interrupted, run the same command again.
+    #[command(display_order = 503, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
+    #[command(mut_arg("accept_new_version", |it| it.help("Start the server with another version than the one that last used its data").long_help(None).hide_short_help(false)))]
+    Migrate(Box<MigrateArgs>),
 }
 
 #[derive(Debug, Clone, Subcommand)]
@@ -220,7 +229,25 @@ pub(crate) struct RestoreArgs {
     arguments: RepairArgs,
 }
 
-/// The flags shared by `restore` and the `repair` subcommands.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct MigrateArgs {
+    /// Name of the Helm chart's StatefulSet
+    pub(crate) cluster: Option<String>,
+    /// Data to copy if the volume holds several stores, such as file:/openbao/data
+    #[arg(long, value_name = "TYPE:PATH")]
+    from: Option<Store>,
+    /// Only write the Helm values that change the storage. FILE contains the whole server
+    /// configuration, so only its owner can read it
+    #[arg(long, value_name = "FILE", conflicts_with = "dry_run")]
+    write_values: Option<PathBuf>,
+    /// Storage for --write-values [default: raft, in the directory raft of the data volume]
+    #[arg(long, value_name = "TYPE:PATH", requires = "write_values")]
+    pub(crate) storage: Option<Store>,
+    #[command(flatten)]
+    pub(crate) arguments: RepairArgs,
+}
+
+/// The flags shared by `restore`, `migrate` and the `repair` subcommands.
 #[derive(Debug, Clone, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct RepairArgs {
@@ -317,11 +344,12 @@ pub(crate) enum Wish<'a> {
     Survivors,
 }
 
-/// The work that a recovery command requests. `restore` and all `repair` subcommands map to
-/// `Repair`.
+/// The work that a recovery command requests. `restore`, `migrate` and all `repair` subcommands
+/// map to `Repair`.
 pub(crate) enum Task<'a> {
     Save(&'a SaveArgs),
     Verify(&'a Path),
+    WriteValues(&'a MigrateArgs, &'a Path),
     Repair {
         cluster: Option<&'a str>,
         wish: Wish<'a>,
@@ -366,6 +394,13 @@ impl RecoveryCommand {
                     },
                     &it.arguments,
                 )
+            }
+            Self::Migrate(it) => {
+                if let Some(file) = &it.write_values {
+                    return Task::WriteValues(it, file);
+                }
+                options.source.clone_from(&it.from);
+                (&it.cluster, Wish::Goal(Goal::Migrate), &it.arguments)
             }
             Self::Repair(command) => match &**command {
                 RepairCommand::Member {
@@ -434,6 +469,7 @@ impl RecoveryCommand {
             Self::Snapshot(SnapshotCommand::Save(it)) => (it.operands.settle(), &mut it.access),
             Self::Snapshot(SnapshotCommand::Verify { .. }) => return None,
             Self::Restore(it) => (it.operands.settle(), &mut it.arguments.access),
+            Self::Migrate(it) => (&mut it.cluster, &mut it.arguments.access),
             Self::Repair(command) => match &mut **command {
                 RepairCommand::Member {
                     operands,

@@ -18,6 +18,7 @@ mod request;
 mod snapshot;
 mod snapshot_format;
 mod status;
+mod storage_values;
 mod support_bundle;
 mod upgrade;
 mod verify;
@@ -92,6 +93,7 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
     let (target, task) = (&cli.target, cli.command.task());
     let flags = match &task {
         Task::Save(it) => CarriedFlags::of(target, None, Some(&it.access)),
+        Task::WriteValues(it, _) => CarriedFlags::of(target, None, Some(&it.arguments.access)),
         Task::Verify(_) => CarriedFlags::of(target, None, None),
         Task::Repair { arguments: it, .. } => {
             CarriedFlags::of(target, Some(&it.lock), Some(&it.access))
@@ -99,6 +101,9 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
     };
     let run = || match task {
         Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments)),
+        Task::WriteValues(arguments, file) => wait_for(Box::pin(storage_values::write(
+            target, screen, arguments, file,
+        ))),
         Task::Verify(file) => snapshot::verify(screen, file),
         Task::Repair {
             cluster,

@@ -1,4 +1,4 @@
-//! `baoctl repair` and `baoctl restore`.
+//! `baoctl repair`, `baoctl restore` and `baoctl migrate`.
 
 use std::{cell::RefCell, fs::File, io, path::Path, pin::pin, time::Duration};
 
@@ -22,8 +22,8 @@ use crate::{
     },
     decide::{
         repair::{
-            View, after_cancellation, after_success, continues, remaining_problems, report,
-            restart_read_replicas, survivor_choice, to_continue,
+            View, after_cancellation, after_migration, after_success, continues,
+            remaining_problems, report, restart_read_replicas, survivor_choice, to_continue,
         },
         run_choice::Refusal,
     },
@@ -40,6 +40,7 @@ use crate::{
         intent::StepDownVia,
         next_step::NextStep,
         repair::{Event, Goal, Method, Options, Repair, Report, Request, Snapshot, Step},
+        store::Store,
     },
     ports::{Clock, PortError},
     ui::{
@@ -354,10 +355,17 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
-                    let (message, mut steps) =
+                    let (mut message, mut steps) =
                         after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
                     steps.extend(restart_read_replicas(&repair, &view).into_iter().flatten());
-                    if repair.goal == Goal::Cancel {
+                    if let Some(migration) = &repair.migration {
+                        (message, steps) = after_migration(
+                            &repair,
+                            migration,
+                            &self.session.cluster,
+                            &self.engine.view(Some(&repair)).await,
+                        );
+                    } else if repair.goal == Goal::Cancel {
                         let left = self.engine.view(Some(&repair)).await;
                         steps.extend(after_cancellation(&repair, cluster, &left));
                     } else if repair.goal == Goal::Start {
@@ -433,7 +441,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             && command
                 .args
                 .first()
-                .is_some_and(|it| it == "repair" || it == "restore");
+                .is_some_and(|it| ["repair", "restore", "migrate"].contains(&it.as_str()));
         let flags = [
             ("--accept-new-version", options.accepts_new_version),
             ("--allow-unread-config", options.allows_unread_config),
@@ -453,6 +461,14 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             .filter(|_| is_repair)
             .fold(command, Command::words)
             .optional("--node-off", nodes)
+            .optional(
+                "--from",
+                options
+                    .source
+                    .as_ref()
+                    .filter(|_| lacks("--from"))
+                    .map(Store::argument),
+            )
             .optional(
                 "--helper-image",
                 self.arguments.helper_image.as_ref().filter(|_| is_repair),
@@ -524,7 +540,11 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             steps.truncate(1);
             let command = Goal::Cancel.command(cluster, "").arg("--skip-unreachable");
             let skip = NextStep::run("If baoctl cannot reach or restart a server", command);
-            steps.extend((!self.request.options.skips_unreachable).then_some(skip));
+            // Until the cancellation of a migration has begun, only the Helm values stand in its way.
+            steps.extend(
+                (!self.request.options.skips_unreachable && repair.goal != Goal::Migrate)
+                    .then_some(skip),
+            );
         }
         self.steps(steps)
     }
@@ -682,7 +702,15 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
             repair.done + 1
         ));
         result.advise(self.steps_to_end(&repair));
-        (result.health, result.recorded) = (Some(health.health), true);
+        result.recorded = true;
+        if repair.migration.is_none() {
+            result.health = Some(health.health);
+        } else if health.health.is_down() {
+            result
+                .message
+                .get_or_insert_default()
+                .push_str(". The server does not serve requests");
+        }
         (result, Some(repair))
     }
 }

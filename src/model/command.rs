@@ -27,6 +27,7 @@ pub struct Command {
 impl Command {
     pub(crate) const BAOCTL: &'static str = "baoctl";
     pub(crate) const KUBECTL: &'static str = "kubectl";
+    pub(crate) const HELM: &'static str = "helm";
 
     /// Creates a command from a program and fixed, space-separated arguments. Add variable values
     /// with [`Self::arg`].

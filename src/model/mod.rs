@@ -68,6 +68,7 @@ pub(crate) mod server_details;
 pub mod service;
 pub mod shell;
 pub mod storage;
+pub(crate) mod store;
 pub mod survey;
 pub mod upgrade_line;
 pub mod verification;

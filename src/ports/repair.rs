@@ -1,6 +1,6 @@
 //! The Kubernetes and OpenBao operations that only a repair needs.
 
-use std::{fs::File, time::Duration};
+use std::{collections::BTreeSet, fs::File, time::Duration};
 
 use secrecy::SecretString;
 
@@ -172,6 +172,9 @@ pub(crate) trait RepairNodes {
 
     /// Returns the number of unseal or recovery keys that a server reports.
     async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError>;
+
+    /// Returns the paths of the secrets engines and auth methods in the root namespace.
+    async fn root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError>;
 
     /// Sends a request of this size that changes nothing, so that its duration can be measured.
     async fn send_padding(&self, pod: &Pod, bytes: u32) -> Result<(), PortError>;

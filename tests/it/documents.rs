@@ -47,7 +47,7 @@ fn refused(words: &[String]) -> Option<String> {
     let words: Vec<OsString> = words.iter().map(OsString::from).collect();
     // The public type cannot hold these commands.
     let parsed = if words.get(1).is_some_and(|it| {
-        ["snapshot", "restore", "repair"]
+        ["snapshot", "restore", "repair", "migrate"]
             .iter()
             .any(|name| it == name)
     }) {

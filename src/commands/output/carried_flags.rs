@@ -37,7 +37,8 @@ const LOCKED: [&str; 5] = ["upgrade", "resume", "preflight", "repair", "restore"
 const RUNS: [&str; 2] = ["upgrade", "resume"];
 
 /// Subcommands that connect to OpenBao.
-const ASKS_SERVERS: [&str; 8] = [
+const ASKS_SERVERS: [&str; 9] = [
+    "migrate",
     "upgrade",
     "resume",
     "preflight",
@@ -221,6 +222,7 @@ impl CarriedFlags {
                 after_namespace.unwrap_or(args.len()),
                 self.for_baoctl(args.first()),
             ),
+            Command::HELM => (args.len(), self.for_helm()),
             _ => return command,
         };
         // Skip any flag that the suggested command already sets.
@@ -252,6 +254,16 @@ impl CarriedFlags {
             .iter()
             .filter(|flag| !flag[0].starts_with("--as"));
         target.cloned().chain([flag("--as", operator)]).collect()
+    }
+
+    fn for_helm(&self) -> Vec<Flag> {
+        let renamed = |it: &Flag| match it[0].as_str() {
+            "--context" => flag("--kube-context", &it[1]),
+            "--as" => flag("--kube-as-user", &it[1]),
+            "--as-group" => flag("--kube-as-group", &it[1]),
+            _ => it.clone(),
+        };
+        self.target.iter().map(renamed).collect()
     }
 
     fn for_baoctl(&self, subcommand: Option<&String>) -> Vec<Flag> {

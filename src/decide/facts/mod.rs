@@ -15,6 +15,7 @@ pub mod pod_state;
 pub mod server_log;
 pub mod start_steps_done;
 pub(crate) mod startup;
+pub(crate) mod storage_advice;
 pub(crate) mod storage_type;
 pub(crate) mod unreached;
 pub(crate) mod unseal;

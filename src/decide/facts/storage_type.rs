@@ -1,6 +1,6 @@
 //! Detects servers that do not use Raft storage. baoctl's safety rules do not apply to them.
 
-use crate::model::observation::Observation;
+use crate::model::{observation::Observation, server_config::Server, store::Store};
 
 /// The storage type that the servers report, if none of them runs Raft.
 pub(crate) fn other_than_raft(observed: &Observation) -> Option<&str> {
@@ -12,6 +12,75 @@ pub(crate) fn other_than_raft(observed: &Observation) -> Option<&str> {
         .filter_map(|node| node.health.known()?.storage.as_deref())
         .collect();
     types.first().copied().filter(|_| !types.contains(&"raft"))
+}
+
+/// Like [`other_than_raft`], but also knows the storage of servers that are empty or down.
+pub(crate) fn in_use<'a>(observed: &'a Observation, servers: &'a [Server]) -> Option<&'a str> {
+    if observed
+        .nodes
+        .values()
+        .any(|it| it.applied_index().is_some())
+    {
+        return None;
+    }
+    let mut types: Vec<&str> = servers
+        .iter()
+        .filter_map(|it| reported(it, observed))
+        .collect();
+    if types.is_empty() {
+        types.extend(
+            servers
+                .iter()
+                .filter_map(|it| it.running.as_ref().unwrap_or(&it.next).storage.as_deref()),
+        );
+    }
+    other_than_raft(observed).or(types.first().copied().filter(|_| !types.contains(&"raft")))
+}
+
+fn reported<'a>(server: &'a Server, observed: &'a Observation) -> Option<&'a str> {
+    let asked = server
+        .reported
+        .as_ref()
+        .and_then(|it| it.storage.as_deref());
+    asked.or_else(|| {
+        observed
+            .node(&server.pod)?
+            .health
+            .known()?
+            .storage
+            .as_deref()
+    })
+}
+
+/// Describes how a restart would separate an initialized server from its data.
+pub(crate) fn pending_change(server: &Server, observed: &Observation) -> Option<String> {
+    observed
+        .node(&server.pod)?
+        .health
+        .known()
+        .filter(|it| it.initialized)?;
+    let (now, next) = match reported(server, observed).zip(server.next.storage.as_deref()) {
+        // A file that baoctl cannot read may override the stanza that it can.
+        Some((now, next))
+            if now != next
+                && server.running.as_ref().and_then(|it| it.storage.as_deref()) != Some(next) =>
+        {
+            (format!("{now} storage"), format!("{next} storage"))
+        }
+        _ => {
+            let running = server
+                .running
+                .as_ref()
+                .filter(|it| Store::of(it).is_some())?;
+            let pair = running.data_location().zip(server.next.data_location());
+            let (now, next) = pair.filter(|(now, next)| !now.is_same_as(next))?;
+            (now.to_string(), next.to_string())
+        }
+    };
+    Some(format!(
+        "{} has its data in {now}, but would restart without it, with {next}",
+        server.pod
+    ))
 }
 
 #[cfg(test)]

@@ -19,6 +19,9 @@ const SWAP: &str = r#"cd "$1" && ls "$2/vault.db" && mkdir "$2-replaced" && mv v
 pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     let finish = format!("To finish the {}", repair.goal.noun());
     let cancel = NextStep::run("To cancel it", Goal::Cancel.command(cluster, ""));
+    if repair.goal == Goal::Migrate && repair.migration.as_ref().is_some_and(|it| it.is_outdated) {
+        return vec![cancel];
+    }
     let mut steps = vec![NextStep::run(finish, repair.command(cluster))];
     steps.extend((repair.goal != Goal::Cancel).then_some(cancel));
     steps
@@ -327,6 +330,7 @@ pub(crate) fn after_success(
             format!("{cluster} has a quorum again, with the data of {survivor}")
         }
         Goal::Start => format!("the missing pods of {cluster} were created"),
+        Goal::Migrate => format!("{cluster} uses Raft storage"),
         Goal::Cancel => format!("the repair of {cluster} is cancelled"),
     };
     match (&repair.goal, &repair.backup) {

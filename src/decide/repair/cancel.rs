@@ -1,12 +1,12 @@
 //! The plan of `repair cancel`.
 
-use super::{Plan, View, checks, joined, pins, temporary};
+use super::{Plan, View, checks, joined, migration, pins, temporary};
 use crate::{
     decide::run_choice::Refusal,
     model::{
         assessment::ProblemId,
         names::PodName,
-        repair::{ClaimState, Goal, Repair, Request, Restart, Step},
+        repair::{ClaimState, Goal, Repair, Request, Restart, Stage, Step},
         workload::Workload,
     },
 };
@@ -70,6 +70,12 @@ pub(super) fn cancellation(
             Step::PutBack { pod } if is_stopping || !keeps_running(pod, view) => {
                 may_start(&repair, set, view)?;
             }
+            Step::Migrate {
+                stage: Stage::Return,
+                ..
+            } if !request.options.skips_unreachable => {
+                migration::may_cancel(&repair, set, view)?;
+            }
             Step::Reload { .. } if !request.options.skips_unreachable => {
                 may_reload(&repair, set, view)?;
             }
@@ -122,6 +128,14 @@ fn finish_discard(stored: &Repair) -> Vec<Step> {
 }
 
 fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
+    if let (Goal::Migrate, [volume]) = (&stored.goal, &stored.volumes[..]) {
+        return [Stage::Clean, Stage::Return]
+            .map(|stage| Step::Migrate {
+                pod: volume.pod.clone(),
+                stage,
+            })
+            .into();
+    }
     let blocked = set_aside(stored);
     if let Some(Step::Recover { pod, .. } | Step::Lead { pod, .. }) = stored.step() {
         warnings.push(format!(

@@ -3,7 +3,7 @@
 use super::View;
 use crate::{
     decide::{
-        facts::{image_version, members, storage_type, versions},
+        facts::{image_version, members, storage_advice, storage_type, versions},
         operator::{migration, restore_lock},
         run_choice::Refusal,
     },
@@ -12,9 +12,11 @@ use crate::{
         command::Command,
         fact::Fact,
         names::PodName,
+        next_step::NextStep,
         repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
         server_config::{SHAMIR, Server},
         storage::Backing,
+        store::StoreKind,
         survey::Login,
         version::Version,
         workload::{Pod, UpdateStrategy, Workload},
@@ -35,17 +37,30 @@ const KNOWN_SEALS: [&str; 9] = [
     "kmip",
 ];
 
-/// Refuses a cluster that cannot be repaired now: it does not use Raft, another operation is
-/// changing it, or part of its state is unknown.
+pub(super) fn uses_raft(view: &View) -> Result<(), Refusal> {
+    match storage_type::in_use(
+        &view.observed,
+        view.servers.known().map_or(&[], Vec::as_slice),
+    ) {
+        Some(storage) => Err(Refusal::new(format!(
+            "this cluster uses {storage} storage, and baoctl repairs only Raft"
+        ))
+        .steps(
+            storage_advice::migrate(&view.observed)
+                .filter(|_| StoreKind::named(storage).is_some())
+                .map(|it| NextStep::run("To find the data on the volume, and move it to Raft", it)),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Refuses a cluster that cannot be repaired now: another operation is changing it, or part of its
+/// state is unknown.
 pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     let name = &cluster.reference;
     let lock = cluster.status.operation_lock.as_ref();
     if let Some((why, steps)) = migration::obstacle(cluster) {
         Err(Refusal::new(why).steps(steps))
-    } else if let Some(storage) = storage_type::other_than_raft(&view.observed) {
-        Err(Refusal::new(format!(
-            "{name} uses {storage} storage, and baoctl repairs only Raft"
-        )))
     } else if cluster.deleting {
         Err(Refusal::new(format!("{name} is being deleted")))
     } else if let Fact::Unknown(why) = &cluster.run {
@@ -376,7 +391,7 @@ Some(ClaimState::Exclusive) if repair.recovers(pod) => Ok(true),
         Some(ClaimState::Exclusive) => Err(Refusal::new(format!(
             "claim {claim} is ReadWriteOncePod, so a helper pod cannot mount it beside {pod}"
         ))
-        .hint("Restore into running servers, for example those of a new release")),
+        .hint(if repair.goal == Goal::Migrate { "Scale the StatefulSet to 0, and run `bao operator migrate` in a pod of your own" } else { "Restore into running servers, for example those of a new release" })),
     }
 }
 

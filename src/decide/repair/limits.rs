@@ -7,7 +7,7 @@ use crate::{
     decide::run_choice::Refusal,
     model::{
         command::Command,
-        repair::{Goal, Method, Request, Usage, Volume},
+        repair::{FoundStore, Goal, Method, Request, Scan, Usage, Volume},
         server_details::ConfigDetails,
     },
 };
@@ -57,6 +57,24 @@ pub(crate) fn check_room(volume: &Volume, usage: &Usage, request: &Request) -> R
         "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}",
         volume.path
     )))
+}
+
+/// Refuses a volume without room for a temporary copy of the source, the database and the Raft log.
+pub(super) fn check_room_to_migrate(source: &FoundStore, scan: &Scan) -> Result<(), Refusal> {
+    let needed = source
+        .used_kib
+        .saturating_mul(5)
+        .saturating_add(LEAST_FREE_KIB);
+    if scan.free_kib >= needed {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "the volume has {} MiB free, and the migration needs {} MiB beside the {}",
+        scan.free_kib >> 10,
+        needed.div_ceil(1024),
+        source.store
+    ))
+    .hint("Expand the volume"))
 }
 
 /// The configurations with which the servers receive the snapshot.

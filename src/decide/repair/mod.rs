@@ -1,4 +1,5 @@
-//! The rules of `repair` and `restore`: whether one may start, its steps, and what each does next.
+//! The rules of `repair`, `restore` and `migrate`: whether one may start, its steps, and what each
+//! does next.
 
 mod advice;
 mod cancel;
@@ -7,6 +8,7 @@ mod failures;
 
 mod limits;
 mod loss;
+mod migration;
 mod mirrors;
 mod new_volume;
 mod next;
@@ -29,6 +31,7 @@ pub(crate) use self::{
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
+    migration::{after_migration, volume_to_scan},
     mirrors::resolve_mirrors,
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
@@ -47,7 +50,7 @@ use crate::model::{
     node::{Health, NodeView},
     observation::Observation,
     raft::{Membership, Peer},
-    repair::{Claim, Volume},
+    repair::{Claim, Mounts, Scan, Volume},
     server_config::Server,
     server_details::ServerDetails,
     workload::{Pod, Workload},
@@ -89,6 +92,10 @@ pub(crate) struct View {
     pub(crate) removal: Removal,
     /// The empty servers that can join with the files that they have. Read only for a new plan.
     pub(crate) blank: Vec<PodName>,
+    /// The stores on a standalone server's volume. Read only for the plan of a migration.
+    pub(crate) scan: Option<Scan>,
+    /// Read only before and after a migration.
+    pub(crate) mounts: Mounts,
 }
 
 /// Whether a member repair removes the server from Raft.

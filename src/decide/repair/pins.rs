@@ -8,7 +8,7 @@ use crate::{
         command::Command,
         fact::Fact,
         image::is_mirror,
-        repair::{Goal, Pins, Repair, Step, Volume},
+        repair::{Goal, Pins, Repair, Stage, Step, Volume},
         server_config::Gap,
         storage::Backing,
         workload::{Pod, UpdateStrategy, Workload},
@@ -65,9 +65,17 @@ pub(super) fn old_seal(repair: &Repair, set: &Workload, view: &View) -> Result<(
 /// Refuses if a server that keeps its data would restart with another Raft node ID.
 pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
     let has_rebuilt = repair.goal != Goal::Cancel
-        && repair
-            .reached()
-            .any(|it| matches!(it, Step::Bootstrap { .. } | Step::Join { .. }));
+        && repair.reached().any(|it| {
+            matches!(
+                it,
+                Step::Bootstrap { .. }
+                    | Step::Join { .. }
+                    | Step::Migrate {
+                        stage: Stage::Copy,
+                        ..
+                    }
+            )
+        });
     let first = view.servers.known().and_then(|it| it.first());
     if has_rebuilt
         && repair
@@ -182,10 +190,16 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
     });
     // If another image has taken the lead in the meantime, it may have upgraded the data. A return
     // to the pinned image would then leave the cluster without a leader.
-    let leader_has_the_data = !repair.reinitializes()
-        || !repair
-            .remaining()
-            .any(|it| matches!(it, Step::Bootstrap { .. }));
+    let leader_has_the_data = !repair.remaining().any(|it| {
+        matches!(
+            it,
+            Step::Bootstrap { .. }
+                | Step::Migrate {
+                    stage: Stage::Copy,
+                    ..
+                }
+        )
+    });
     // Under a hold, a replaced member starts from the leader's template, not from the pinned one.
     let is_held = |leader: &Pod| {
         let pinned = view.observed.voters.known().zip(repair.pins.as_ref());

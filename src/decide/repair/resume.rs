@@ -1,13 +1,13 @@
 //! Whether a recorded repair may continue in the cluster as it is now.
 
-use super::{Plan, View, cancel, checks, limits, loss, pins, steps};
+use super::{Plan, View, cancel, checks, limits, loss, migration, pins, steps};
 use crate::{
     decide::{facts::versions, run_choice::Refusal},
     model::{
         assessment::ProblemId,
         cluster::Cluster,
         names::PodName,
-        repair::{Goal, Repair, Request, SealKey, Step},
+        repair::{Goal, Repair, Request, SealKey, Stage, Step},
         workload::Workload,
     },
 };
@@ -130,6 +130,19 @@ fn continuation(
         goal: request.goal.clone(),
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         pins: Some(pins::current(&stored.id, set, view)),
+        // During the interruption, the server of a migration can have used its old files again.
+        done: stored
+            .completed()
+            .take_while(|it| {
+                !matches!(
+                    it,
+                    Step::Migrate {
+                        stage: Stage::CheckSource,
+                        ..
+                    }
+                )
+            })
+            .count(),
         ..stored.clone()
     };
     let mut warnings = Vec::new();
@@ -148,6 +161,7 @@ fn continuation(
         && stored
             .reached()
             .any(|it| matches!(it, Step::Unblock { .. }));
+    migration::check_storage(stored, view)?;
     pins::members(stored, set, view)?;
     if knows_image(request, stored, set, view) {
         pins::image(pins::expected_image(stored, view), set, view)?;

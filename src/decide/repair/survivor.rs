@@ -75,6 +75,9 @@ pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refus
 /// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
 /// to the user.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
+    if let Err(refusal) = super::checks::uses_raft(view) {
+        return refusal;
+    }
     if view.whole.original_id.is_none() && cluster_ids::groups(&view.observed).len() > 1 {
         return Refusal::new("it is unknown which servers have the original data")
             .steps(ways_to_keep(&view.observed));

@@ -38,6 +38,8 @@ struct Case {
     claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
     markers: BTreeMap<PodName, Fact<bool>>,
     request: Request,
+    scan: Option<Scan>,
+    mounts: Mounts,
 }
 
 fn plan(
@@ -131,6 +133,8 @@ impl Case {
             servers: (0..3).map(server).collect(),
             details: (0..3).map(details).collect(),
             has_self_init: false,
+            scan: None,
+            mounts: Mounts::default(),
             claims: BTreeMap::new(),
             markers: BTreeMap::new(),
             request: Request {
@@ -214,6 +218,8 @@ impl Case {
             shares: BTreeMap::new(),
             has_tls_mismatch: false,
             blank: Vec::new(),
+            scan: self.scan.clone(),
+            mounts: self.mounts.clone(),
             removal: Removal::Required,
             nodes_off: self.request.options.nodes_off.clone(),
         };

@@ -288,6 +288,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             (FileOperation::Withdraw, Some(it)) if it.output == "unread" => {
                 repair = after_withdrawal(&repair);
             }
+            (FileOperation::CheckSource(_), Some(it)) => {
+                if let Some(migration) = &mut repair.migration {
+                    migration.is_outdated = it.output != "unchanged";
+                }
+            }
             (FileOperation::SetAside | FileOperation::Discard, Some(finished)) => {
                 if let Some(it) = repair.volumes.iter_mut().find(|it| it.pod == volume.pod) {
                     it.claim_uid = Some(finished.claim_uid);

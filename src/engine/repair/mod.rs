@@ -4,6 +4,7 @@
 mod act;
 mod helper;
 mod inspect;
+mod migrate;
 mod prepare;
 mod view;
 

@@ -14,7 +14,7 @@ use crate::{
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
-    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Step, Volume},
+    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Scan, Stage, Step, Volume},
     ports::{
         BaoNodes, Clock, Inspection, PortError, WriteMode,
         repair::{Deletion, RepairKube, RepairNodes, Signal},
@@ -36,7 +36,7 @@ pub(crate) struct Prepared {
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Observes the cluster, plans the repair and checks the plan, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
-        let (view, mut proposal) = Box::pin(self.propose()).await?;
+        let (view, mut proposal) = Box::pin(self.propose(None)).await?;
         let is_resumed = self.stored.borrow().is_some();
         let findings = match &mut proposal {
             Ok(it) => Box::pin(self.check(it.repair(), &view, is_resumed)).await,
@@ -58,7 +58,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         })
     }
 
-    async fn propose(&self) -> Result<(View, Result<Proposal, Refusal>), PortError> {
+    async fn propose(
+        &self,
+        scan: Option<Scan>,
+    ) -> Result<(View, Result<Proposal, Refusal>), PortError> {
         let recorded = self.api(self.kube.recorded()).await?;
         self.run.replace(recorded.run);
         self.stored.replace(recorded.repair.clone());
@@ -67,6 +70,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (mut view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
         if stored.is_none() {
             view.blank = self.blank_servers(&view).await;
+            view.scan = match scan {
+                None => Box::pin(self.scan_in_server(&view)).await,
+                scan => scan,
+            };
         }
         let mut plan = propose(self.settings.request, stored, id, &view);
         if let (Ok(plan), None) = (&mut plan, stored) {
@@ -107,7 +114,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             && repair
                 .remaining()
                 .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
-        if !is_resumed || will_upload && !repair.reinitializes() {
+        if repair.goal == Goal::Migrate {
+            findings
+                .unchecked
+                .extend(repair.migration.is_none().then(|| {
+                    "which data the volume holds, its version, and the free disk space".to_owned()
+                }));
+        } else if !is_resumed || will_upload && !repair.reinitializes() {
             self.measure_volumes(repair, view, &mut findings).await;
         }
         if will_upload {
@@ -171,6 +184,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     | Step::Replace { .. }
                     | Step::RollingRestart
                     | Step::Revive { .. }
+                    | Step::Migrate {
+                        stage: Stage::Start | Stage::Return,
+                        ..
+                    }
             )
         });
         let mut all = Vec::new();
@@ -274,7 +291,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         lease: &Ownership,
     ) -> Result<Repair, Failure> {
         self.recall_helpers(confirmed, lease).await;
-        let (view, proposal) = Box::pin(self.propose()).await?;
+        let is_new_migration = confirmed.goal == Goal::Migrate && self.stored.borrow().is_none();
+        let scan = if is_new_migration {
+            Some(Box::pin(self.scan_in_helper(confirmed, lease)).await?)
+        } else {
+            None
+        };
+        let (view, proposal) = Box::pin(self.propose(scan)).await?;
         let is_resumed = self.stored.borrow().is_some();
         let mut repair = proposal?.accepted()?.repair;
         let scope = |it: &Repair| {
@@ -290,10 +313,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 claims,
             )
         };
-        if scope(&repair) != scope(confirmed) {
+        let sources = confirmed.migration.as_ref().zip(repair.migration.as_ref());
+        if scope(&repair) != scope(confirmed) || sources.is_some_and(|(a, b)| a.source != b.source)
+        {
             return Err(Refusal::outdated_plan().into());
         }
-        if !is_resumed {
+        if !is_resumed && !is_new_migration {
             check_standstill(confirmed, &view)?;
             let inspections = repair
                 .volumes

@@ -6,7 +6,7 @@ use super::Repairer;
 use crate::{
     decide::{
         assessment::{assess, without},
-        facts::{cluster_ids, leadership},
+        facts::{cluster_ids, leadership, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
@@ -17,7 +17,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         raft::Membership,
-        repair::{Goal, Repair, Step},
+        repair::{Goal, Mounts, Repair, Step},
         workload::Workload,
     },
     ports::{
@@ -71,7 +71,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         // Reading the members sends the token to the leader, so do it only if the ID of the cluster
         // to keep is known. After a restore, for example, the ID is unknown.
-        let other_list = if id.is_some() {
+        let other_list = if id.is_some() && storage_type::other_than_raft(&observed).is_none() {
             Box::pin(self.members(&mut observed, repair)).await
         } else {
             None
@@ -107,7 +107,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         });
         let (markers, claims, shares) =
             futures::join!(join_all(lookups), join_all(claims), join_all(shares));
-        let view = View {
+        let mut view = View {
             markers: markers.into_iter().collect(),
             claims: claims.into_iter().collect(),
             shares: shares.into_iter().flatten().collect(),
@@ -118,6 +118,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             nodes_off: self.settings.request.options.nodes_off.clone(),
             details: self.kube.details(),
             blank: Vec::new(),
+            scan: None,
+            mounts: Mounts::default(),
             removal: Box::pin(self.removal(repair, &observed)).await,
             observed,
             foreign,
@@ -125,6 +127,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             servers,
             other_list,
         };
+        view.mounts = Box::pin(self.mounts(repair, &view)).await;
         (view, id)
     }
 

@@ -1,40 +1,8 @@
-# Changes the Raft files of one server, and deletes no data. It runs in a helper pod, except that
-# some operations also run in the server's. Arguments: the operation, the Raft path, the
-# subdirectory for the old files, peers.json, and the latest Unix time at which a helper may start.
-#
-# The script can be killed between any two commands. Repeating or undoing the operation recovers.
-#
+# Changes the Raft files of one server, and deletes no data. It runs after common.sh in a helper pod,
+# except that some operations also run in the server's. The input is peers.json.
+
 # A server opens vault.db before its Raft log. A directory of that name therefore blocks it
 # from starting, without a change to the StatefulSet.
-set -eu
-operation=$1 path=$2 aside=$3 deadline=${5:-}
-
-report() {
-	echo "$1"
-	[ -z "$deadline" ] || echo "$1" >"${RESULT:-/dev/termination-log}"
-}
-
-fail() {
-	echo "$1"
-	exit 1
-}
-
-# Without an argument, sync also waits for the mounts of other pods.
-flush() {
-	sync -f . 2>/dev/null || sync
-}
-
-keep() {
-	[ -e "$1" ] || return 0
-	mkdir -p "$aside"
-	target=$aside/$1 number=0
-	while [ -e "$target" ]; do
-		number=$((number + 1))
-		target=$aside/$1.$number
-	done
-	mv "$1" "$target"
-}
-
 block() {
 	# A restarting server can create a new vault.db between the two commands.
 	for _ in 1 2 3; do
@@ -46,10 +14,6 @@ block() {
 	keep raft
 	keep node-id
 }
-
-# A node that returns after an outage would otherwise act on a decision that no longer holds.
-[ -z "$deadline" ] || [ "$(date +%s)" -le "$deadline" ] ||
-	fail "it started too late, or the node's clock is ahead of the API server's"
 
 case $operation in
 probe-node)

@@ -205,17 +205,11 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         directory: &str,
         operation: &FileOperation,
     ) -> Result<String, PortError> {
-        let (pod, (name, peers)) = (volume.pod.as_str(), helper_pod::arguments(operation));
-        let command = [
-            "/bin/sh",
-            "-c",
-            helper_pod::SCRIPT,
-            "sh",
-            name,
-            &volume.path,
-            directory,
-            peers,
-        ];
+        let (pod, command) = (
+            volume.pod.as_str(),
+            helper_pod::command(operation, volume, &volume.path, directory),
+        );
+        let command: Vec<&str> = command.iter().map(String::as_str).collect();
         let output = match operation {
             FileOperation::Copy => self.exec_within(TRANSFER, pod, &command).await?,
             _ => self.exec(pod, &command).await?,

@@ -13,6 +13,7 @@ mod plugins;
 mod scripts;
 mod sources;
 mod syntax;
+mod values;
 mod volumes;
 
 #[cfg(test)]

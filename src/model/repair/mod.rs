@@ -1,5 +1,6 @@
 //! A repair or a restore: what the user asked for, and the record of its progress.
 
+mod migration;
 mod report;
 mod step;
 mod volume;
@@ -8,14 +9,16 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
+    migration::{FoundStore, Migration, Mounts, Scan},
     report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
-    step::{Restart, Step},
+    step::{Restart, Stage, Step},
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
 };
 use super::{
     command::Command,
     names::{ClusterRef, PodName, PodRef, is_name},
     record::SnapshotRecord,
+    store::Store,
     version::Version,
 };
 
@@ -39,6 +42,8 @@ pub(crate) enum Goal {
     },
     /// Create the missing pods that have claims.
     Start,
+    /// Copy the data of a standalone server to Raft storage.
+    Migrate,
     /// End the recorded repair, and undo it as far as that is safe.
     Cancel,
 }
@@ -69,6 +74,7 @@ impl Goal {
             Self::Restore { .. } => "restore",
             Self::Quorum { .. } => "quorum recovery",
             Self::Start => "start of missing servers",
+            Self::Migrate => "migration",
             Self::Cancel => "cancellation",
         }
     }
@@ -98,6 +104,7 @@ impl Goal {
                     .optional("--lost", (!lost.is_empty()).then(|| lost.join(",")))
             }
             Self::Start => Command::baoctl("repair start", cluster),
+            Self::Migrate => Command::baoctl("migrate", cluster),
             Self::Cancel => Command::baoctl("repair cancel", cluster),
         }
     }
@@ -135,6 +142,8 @@ pub(crate) struct Options {
     pub(crate) allows_init_script: bool,
     pub(crate) allows_slow_restore: bool,
     pub(crate) wants_new_volume: bool,
+    /// The value of `migrate --from`.
+    pub(crate) source: Option<Store>,
     /// The nodes that the user states to be powered off.
     pub(crate) nodes_off: Vec<String>,
     /// Whether a cancellation may skip a step whose volume or server it cannot reach.
@@ -234,6 +243,9 @@ pub(crate) struct Repair {
     /// The servers whose restart after a restore was skipped. They can still have the old policies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stale: Vec<PodName>,
+    /// Every recorded migration has this. A plan lacks it until the volume has been scanned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) migration: Option<Migration>,
 }
 
 /// The StatefulSet and the configuration that the user confirmed the plan for.
@@ -418,6 +430,12 @@ impl Repair {
             && self.id.bytes().all(|byte| byte.is_ascii_alphanumeric())
             && self.done <= self.steps.len()
             && self.volumes.iter().all(is_safe)
+            && self
+                .migration
+                .as_ref()
+                .map_or(self.goal != Goal::Migrate, |it| {
+                    it.source.has_plain_path() && self.volumes.len() == 1
+                })
     }
 }
 

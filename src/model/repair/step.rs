@@ -104,6 +104,23 @@ pub(crate) enum Step {
     Start {
         pods: Vec<PodName>,
     },
+    Migrate {
+        pod: PodName,
+        stage: Stage,
+    },
+}
+
+/// The steps that only a migration, or its cancellation, has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Stage {
+    Block,
+    Copy,
+    Start,
+    CheckSource,
+    CheckServer,
+    Clean,
+    Return,
 }
 
 impl Step {
@@ -134,6 +151,10 @@ impl Step {
             | Self::Unblock { pod }
             | Self::Recover { pod, .. }
             | Self::PutBack { pod }
+            | Self::Migrate {
+                pod,
+                stage: Stage::Block | Stage::Copy | Stage::CheckSource | Stage::Clean,
+            }
             | Self::Withdraw { pod } => Some(pod),
             _ => None,
         }
@@ -198,6 +219,18 @@ impl fmt::Display for Step {
             Self::CatchUp { pod } => {
                 write!(f, "Wait until every server except {pod} has all writes")
             }
+            Self::Migrate { pod, stage } => match stage {
+                Stage::Block => write!(f, "Keep {pod} from starting on an empty Raft directory"),
+                Stage::Copy => f.write_str("Copy the data to Raft storage"),
+                Stage::Start => write!(f, "Start {pod} on Raft storage"),
+                Stage::CheckServer => write!(f, "Check the cluster ID and the mounts of {pod}"),
+                Stage::CheckSource => write!(
+                    f,
+                    "Wait until {pod} is unsealed, and check that the old files are unchanged"
+                ),
+                Stage::Clean => f.write_str("Remove the temporary files"),
+                Stage::Return => write!(f, "Start {pod} on its old storage, unless it is running"),
+            },
             Self::Compare => f.write_str("Check that the servers have the same data"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }

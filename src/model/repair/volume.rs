@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::names::PodName;
+use crate::model::{names::PodName, store::Store};
 
 /// Where one server keeps its Raft files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +46,18 @@ pub(crate) enum FileOperation {
     Recover(String),
     /// Removes a `peers.json` that the server has not read, and reports whether it had.
     Withdraw,
+    /// Reports the stores under the path, and changes nothing.
+    Scan,
+    /// Copies a store into the blocked Raft path, and removes the block.
+    Migrate {
+        source: Store,
+        node_id: Option<String>,
+        cluster_address: String,
+    },
+    /// Reports `unchanged` if this store is as it was when `Migrate` copied it.
+    CheckSource(Store),
+    /// Removes the temporary files of `Migrate`.
+    Clean,
 }
 
 /// The result of [`FileOperation::Inspect`].

@@ -42,6 +42,8 @@ const REPAIR: &[PathNeed] = &[
     need("sys/storage/raft/promote", &["update"], "to promote a member that autopilot does not"),
     need("sys/storage/raft/snapshot", &["read", "update"], "to save and restore a snapshot"),
     need("sys/storage/raft/snapshot-force", &["update"], "for --different-seal-key"),
+    need("sys/mounts", &["read"], "to compare the secrets engines after a migration"),
+    need("sys/auth", &["read"], "to compare the auth methods after a migration"),
     need("sys/step-down", &["sudo", "update"], "to move the leadership before the leader restarts"),
     need("sys/wrapping/wrap", &["update"], "to create the marker that proves a restore"),
 ];

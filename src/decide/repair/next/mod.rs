@@ -5,6 +5,7 @@
 
 mod bootstrap;
 mod join;
+mod migrate;
 mod recover;
 mod renew;
 mod restore;
@@ -14,7 +15,7 @@ mod undo;
 
 use std::time::Duration;
 
-use super::{View, advice, held_back, loss, pins};
+use super::{View, advice, held_back, loss, migration, pins};
 use crate::{
     decide::{
         facts::{cluster_ids, leadership, unseal, versions},
@@ -204,7 +205,7 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
     let pinned = if is_discarding {
         pins::members(repair, set, view)
     } else {
-        pins::unchanged(repair, set, view)
+        migration::check_storage(repair, view).and_then(|()| pins::unchanged(repair, set, view))
     };
     match (pinned, pass.divergence()) {
         (Err(refusal), _) => Decision::Fail(refusal),
@@ -278,6 +279,7 @@ impl<'a> Pass<'a> {
             Step::Start { pods } => self.start(pods),
             Step::Renew { pod, claims } => self.renew(pod, claims),
             Step::Compare => self.compare(),
+            Step::Migrate { pod, stage } => self.migrate(pod, *stage),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Whether a repair may start, and its steps.
 
 mod member;
+mod migrate;
 mod quorum;
 mod restore;
 
@@ -18,7 +19,7 @@ use crate::{
         command::Command,
         names::PodName,
         observation::Observation,
-        repair::{Goal, Method, Repair, Request, Step, Volume},
+        repair::{Goal, Method, Migration, Repair, Request, Step, Volume},
         workload::Workload,
     },
 };
@@ -72,6 +73,7 @@ pub(crate) fn kept_cluster(
         Goal::Quorum { survivor, .. } => {
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
         }
+        Goal::Migrate => whole.original_id.clone(),
         Goal::Restore { .. } | Goal::Start | Goal::Cancel => None,
     }
 }
@@ -110,7 +112,8 @@ pub(crate) fn propose(
             });
         }
         Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
-        None => checks::cluster(cluster, view)?,
+        None if request.goal == Goal::Migrate => checks::cluster(cluster, view)?,
+        None => checks::uses_raft(view).and_then(|()| checks::cluster(cluster, view))?,
     }
     let mut draft = Draft {
         request,
@@ -118,6 +121,7 @@ pub(crate) fn propose(
         cluster,
         set,
         volumes: Vec::new(),
+        migration: None,
         warnings: Vec::new(),
         obstacles: Vec::new(),
     };
@@ -167,6 +171,7 @@ pub(crate) fn propose(
         backup: None,
         later_backups: Vec::new(),
         stale: Vec::new(),
+        migration: draft.migration,
     };
     draft.obstacles.extend(pins::node_ids(&repair, view).err());
     draft.warnings.extend(consequences(&repair, view));
@@ -185,6 +190,7 @@ struct Draft<'a> {
     cluster: &'a Cluster,
     set: &'a Workload,
     volumes: Vec<Volume>,
+    migration: Option<Migration>,
     obstacles: Vec<Refusal>,
     warnings: Vec<String>,
 }
@@ -203,6 +209,7 @@ impl Draft<'_> {
             } => self.reinitialize(),
             Goal::Quorum { survivor, lost } => self.quorum(survivor, lost),
             Goal::Start => self.start(),
+            Goal::Migrate => self.migrate(),
             Goal::Cancel => Err(Refusal::new(
                 "this cluster has no unfinished repair or restore",
             )),

@@ -6,11 +6,16 @@ use serde_json::{Value, json};
 
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
-    model::{names::PodName, repair::FileOperation},
+    model::{
+        names::PodName,
+        repair::{FileOperation, Volume},
+        store::Store,
+    },
     ports::repair::{HelperState, HelperTask},
 };
 
-pub(super) const SCRIPT: &str = include_str!("../files.sh");
+const SCRIPT: &str = concat!(include_str!("../common.sh"), include_str!("../files.sh"));
+const MIGRATION_SCRIPT: &str = concat!(include_str!("../common.sh"), include_str!("../migrate.sh"));
 /// The label of a helper pod. Its value is the name of the server whose volume the pod mounts.
 pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
@@ -25,20 +30,61 @@ pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }
 
-/// The script's name for an operation, and the content of `peers.json`.
-pub(super) fn arguments(operation: &FileOperation) -> (&'static str, &str) {
-    match operation {
-        FileOperation::ProbeNode => ("probe-node", ""),
-        FileOperation::ProbeLog => ("probe-log", ""),
-        FileOperation::Copy => ("copy", ""),
-        FileOperation::Inspect => ("inspect", ""),
-        FileOperation::SetAside => ("set-aside", ""),
-        FileOperation::Discard => ("discard", ""),
-        FileOperation::Unblock => ("unblock", ""),
-        FileOperation::PutBack => ("put-back", ""),
-        FileOperation::Recover(peers) => ("recover", peers.as_str()),
-        FileOperation::Withdraw => ("withdraw", ""),
-    }
+/// The command that performs an operation in a container that has the volume's Raft path at `path`.
+pub(super) fn command(
+    operation: &FileOperation,
+    volume: &Volume,
+    path: &str,
+    directory: &str,
+) -> Vec<String> {
+    let files = |name| (SCRIPT, name, String::new());
+    let input = |source: &Store, config: Value| {
+        format!(
+            "{} {} {config}",
+            source.kind.name(),
+            source.relative_to(&volume.path)
+        )
+    };
+    let (script, name, input) = match operation {
+        FileOperation::ProbeNode => files("probe-node"),
+        FileOperation::ProbeLog => files("probe-log"),
+        FileOperation::Copy => files("copy"),
+        FileOperation::Inspect => files("inspect"),
+        FileOperation::SetAside => files("set-aside"),
+        FileOperation::Discard => files("discard"),
+        FileOperation::Unblock => files("unblock"),
+        FileOperation::PutBack => files("put-back"),
+        FileOperation::Withdraw => files("withdraw"),
+
+        FileOperation::Recover(peers) => (SCRIPT, "recover", peers.clone()),
+        FileOperation::Scan => (MIGRATION_SCRIPT, "scan", String::new()),
+        FileOperation::Clean => (MIGRATION_SCRIPT, "clean", String::new()),
+        FileOperation::CheckSource(source) => {
+            (MIGRATION_SCRIPT, "check-source", input(source, Value::Null))
+        }
+        FileOperation::Migrate {
+            source,
+            node_id,
+            cluster_address,
+        } => {
+            let config = json!({
+                "storage_source": { source.kind.name(): { "path": "source" } },
+                "storage_destination": { "raft": {
+                    "path": "raft",
+                    "node_id": node_id.as_deref().unwrap_or_default(),
+                    // By default, the election before the copy takes up to 10 s.
+                    "performance_multiplier": "1",
+                    // The source has no limit on the size of an entry.
+                    "max_entry_size": "1073741824",
+                } },
+                "cluster_addr": cluster_address,
+            });
+            (MIGRATION_SCRIPT, "migrate", input(source, config))
+        }
+    };
+    ["/bin/sh", "-c", script, "sh", name, path, directory, &input]
+        .map(str::to_owned)
+        .into()
 }
 
 /// Builds the helper pod, which does nothing if it starts after `deadline`.
@@ -67,7 +113,17 @@ pub(super) fn manifest(
             .get_or_insert_with(|| level.to_owned());
     }
     let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
-    let (operation, peers) = arguments(task.operation);
+    // A migration runs `bao`, which needs the server's image and resources.
+    let (image, limits) = match task.operation {
+        FileOperation::Migrate { .. } => (
+            image,
+            json!(container(server).and_then(|it| it.resources?.limits)),
+        ),
+        _ => (
+            task.image.map(str::to_owned).or(image),
+            json!({ "cpu": "500m", "memory": "128Mi" }),
+        ),
+    };
     // Only pods on one node can share a ReadWriteOnce volume. Unlike `nodeName`, an affinity lets the
     // scheduler make room.
     let affinity = server.node_name.as_ref().map(|node| {
@@ -86,17 +142,8 @@ pub(super) fn manifest(
         .chain(cordon)
         .collect();
     let path = format!("/volume/{}", task.volume.directory);
-    let command = [
-        "/bin/sh",
-        "-c",
-        SCRIPT,
-        "sh",
-        operation,
-        &path,
-        task.directory,
-        peers,
-        &deadline.as_second().to_string(),
-    ];
+    let mut command = command(task.operation, task.volume, &path, task.directory);
+    command.push(deadline.as_second().to_string());
     json!({
         "apiVersion": "v1",
         "kind": "Pod",
@@ -129,13 +176,13 @@ pub(super) fn manifest(
             },
             "containers": [{
                 "name": HELPER,
-                "image": task.image.map(str::to_owned).or(image),
+                "image": image,
                 // Escape each `$`, because the kubelet expands `$(NAME)` and reads `$$` as `$`.
-                "command": command.map(|word| word.replace('$', "$$")),
+                "command": command.iter().map(|word| word.replace('$', "$$")).collect::<Vec<_>>(),
                 "terminationMessagePolicy": "FallbackToLogsOnError",
                 "resources": {
                     "requests": { "cpu": "0", "memory": "0" },
-                    "limits": { "cpu": "500m", "memory": "128Mi" },
+                    "limits": limits,
                 },
                 "securityContext": {
                     "allowPrivilegeEscalation": false,
@@ -175,5 +222,7 @@ pub(super) fn state(pod: Pod) -> HelperState {
     }
 }
 
+#[cfg(test)]
+mod migration_tests;
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use super::*;
 
-struct Scratch(std::path::PathBuf);
+pub(super) struct Scratch(pub(super) std::path::PathBuf);
 
 impl Drop for Scratch {
     fn drop(&mut self) {
@@ -24,7 +24,7 @@ fn volume(name: &str) -> Scratch {
 
 const FAR_FUTURE: &str = "99999999999";
 /// Ends the script before the command that would exceed `$LEFT` changes to the files.
-const KILLER: &str = r#"
+pub(super) const KILLER: &str = r#"
 spend() { [ "$LEFT" -gt 0 ] || exit 137; LEFT=$((LEFT - 1)); }
 for name in mv mkdir rmdir cp; do eval "$name() { spend; command $name \"\$@\"; }"; done
 sync() { spend; }

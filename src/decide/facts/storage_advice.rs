@@ -1,0 +1,193 @@
+//! The next steps for servers that do not use Raft storage.
+
+use super::leadership;
+use crate::model::{
+    assessment::{Assessment, Severity},
+    chart::TemplateOwner,
+    cluster::Cluster,
+    command::Command,
+    next_step::NextStep,
+    node::NodeView,
+    observation::Observation,
+    repair::{FoundStore, Goal},
+    server_config::{Server, ServerConfig},
+    storage::{Backing, Mount, innermost},
+    store::{Store, StoreKind},
+};
+
+/// `baoctl migrate`, if the cluster is a single server of the chart, and no run is unfinished.
+pub(crate) fn migrate(observed: &Observation) -> Option<Command> {
+    let cluster = observed.cluster.known()?;
+    let applies = cluster.chart.is_some()
+        && observed.voters.known()?.replicas == 1
+        && cluster.run.known()?.is_none();
+    applies.then(|| Goal::Migrate.command(&cluster.reference, ""))
+}
+
+/// How to upgrade the servers that use this type of storage.
+pub(crate) fn to_upgrade(storage: &str, observed: &Observation) -> Vec<NextStep> {
+    let description = match StoreKind::named(storage) {
+        Some(StoreKind::File) => {
+            "OpenBao 2.7 cannot start with file storage. To move the data to Raft"
+        }
+        Some(_) => "To move the data to Raft, so that baoctl can upgrade and back up the server",
+        None if storage == "postgresql" => return leader_last(observed),
+        None => return Vec::new(),
+    };
+    Vec::from_iter(migrate(observed).map(|it| NextStep::run(description, it)))
+}
+
+/// Like [`to_upgrade`], but suggests no restart while there is a problem, and repeats no command.
+pub(crate) fn unless_harmful(
+    storage: &str,
+    assessment: &Assessment,
+    observed: &Observation,
+) -> Vec<NextStep> {
+    let problems = || assessment.problems.iter();
+    let is_healthy = problems().all(|it| it.severity == Severity::Warning);
+    let mut steps = to_upgrade(storage, observed);
+    steps.retain(|step| {
+        step.command.as_ref().is_none_or(|command| {
+            (is_healthy || command.program == Command::BAOCTL)
+                && problems()
+                    .flat_map(|it| &it.next_steps)
+                    .all(|it| it.command != step.command)
+        })
+    });
+    steps
+}
+
+fn leader_last(observed: &Observation) -> Vec<NextStep> {
+    let (Some(cluster), Some(set)) = (observed.cluster.known(), observed.voters.known()) else {
+        return Vec::new();
+    };
+    let mut steps = vec![NextStep::note(
+        "Before an upgrade, back up the database with pg_dump. The upgrade to 2.7 is irreversible: once a 2.7 server has led, no older server can",
+    )];
+    let mut outdated: Vec<_> = set
+        .pods
+        .iter()
+        .filter(|it| it.revision != set.update_revision)
+        .collect();
+    let is_whole = set
+        .pod_names()
+        .all(|it| observed.node(&it).is_some_and(NodeView::is_unsealed));
+    let Some(leader) =
+        leadership::sole_claimant(observed).filter(|_| is_whole && !outdated.is_empty())
+    else {
+        steps.push(NextStep::note("While all servers are healthy, change the image, with the OnDelete update strategy. Then delete the pods one at a time, the leader last"));
+        return steps;
+    };
+    outdated.sort_by_key(|it| it.pod == leader.pod);
+    steps.extend(outdated.into_iter().map(|it| {
+        let description = if it.pod == leader.pod { "Replace the leader last, which interrupts writes" } else { "Once the template has the new image, replace this standby, and wait until it is unsealed" };
+        NextStep::run(description, Command::kubectl(&cluster.reference.namespace, "delete pod").arg(&it.pod.name))
+    }));
+    steps
+}
+
+/// The mount of the claim that holds the configured storage, and the claim's name.
+pub(crate) fn data_mount(config: &ServerConfig) -> Option<(&Mount, &String)> {
+    let mounts = config.mounts.iter().map(|it| (it, it.path.as_str(), ""));
+    let (mount, _) = innermost(config.path.as_deref()?, mounts)?;
+    match &mount.backing {
+        Backing::Claim(claim) => Some((mount, claim)),
+        _ => None,
+    }
+}
+
+/// A directory for Raft that contains none of the `found` stores.
+pub(crate) fn new_raft_store(config: &ServerConfig, found: &[FoundStore]) -> Option<Store> {
+    let root = &data_mount(config)?.0.path;
+    let names = ["raft".to_owned()]
+        .into_iter()
+        .chain((2..100).map(|it| format!("raft-{it}")));
+    let is_used = |new: &Store, old: &Store| {
+        new.contains(&old.path)
+            || old.kind == StoreKind::Raft && new.path == format!("{}/raft", old.path)
+    };
+    names
+        .map(|it| Store::new(StoreKind::Raft, &format!("{root}/{it}")))
+        .find(|new| found.iter().all(|it| !is_used(new, &it.store)))
+}
+
+/// The Helm release of a standalone server.
+#[derive(Clone, Copy)]
+pub(crate) struct Release<'a> {
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) server: &'a Server,
+}
+
+impl Release<'_> {
+    /// The steps that configure `store`, and also the image `tag` if there is one. `purpose` begins
+    /// the description of each.
+    pub(crate) fn configure(
+        self,
+        purpose: &str,
+        store: &Store,
+        tag: Option<&str>,
+    ) -> Vec<NextStep> {
+        let stanza = store.stanza();
+        let Some(helm) = self.helm(tag) else {
+            let tag = tag
+                .map(|it| format!(", and set server.image.tag to {it}"))
+                .unwrap_or_default();
+            return vec![NextStep::note(format!(
+                "{purpose}, replace the storage stanza in server.standalone.config with `{stanza}`{tag}. Then apply the values"
+            ))];
+        };
+        let label = match store.kind {
+            StoreKind::Raft => store.path.rsplit('/').next().unwrap_or_default(),
+            kind => kind.name(),
+        };
+        let file = format!("{}-{label}.yaml", self.cluster.reference.name);
+        let write = Goal::Migrate
+            .command(&self.cluster.reference, "")
+            .flag("--write-values", &file)
+            .flag("--storage", store.argument());
+        vec![
+            NextStep::run(
+                format!(
+                    "{purpose}, write Helm values that put `{stanza}` in server.standalone.config"
+                ),
+                write,
+            ),
+            NextStep::run(
+                format!(
+                    "{purpose}, apply them, and copy the change to your own values. CHART is your chart, such as openbao/openbao"
+                ),
+                helm.flag("-f", file),
+            ),
+        ]
+    }
+
+    pub(crate) fn set_tag(self, purpose: &str, tag: &str) -> NextStep {
+        NextStep {
+            description: format!("{purpose}, set server.image.tag to {tag}"),
+            command: self.helm(Some(tag)),
+        }
+    }
+
+    fn helm(self, tag: Option<&str>) -> Option<Command> {
+        let TemplateOwner::HelmRelease(release) = self.cluster.template_owner()? else {
+            return None;
+        };
+        // Without a version, Helm would also upgrade the chart, and with it the default image.
+        let chart = self.server.next_labels.get("helm.sh/chart");
+        let version = chart
+            .and_then(|it| it.strip_prefix("openbao-"))
+            .unwrap_or("VERSION");
+        Some(
+            Command::new(Command::HELM, "upgrade")
+                .arg(release)
+                .arg("CHART")
+                .flag("-n", &self.cluster.reference.namespace)
+                .flag("--version", version.replace('_', "+"))
+                .arg("--reuse-values")
+                .optional(
+                    "--set-string",
+                    tag.map(|it| format!("server.image.tag={it}")),
+                ),
+        )
+    }
+}

@@ -1,0 +1,238 @@
+//! The rules that the plan, the steps and the cancellation of a migration share.
+
+use super::{View, checks, pins};
+use crate::{
+    decide::{
+        facts::storage_advice::{self, Release},
+        run_choice::Refusal,
+    },
+    model::{
+        cluster::Cluster,
+        command::Command,
+        names::PodName,
+        next_step::NextStep,
+        repair::{Goal, Migration, Repair, Stage, Step, Volume},
+        store::{Store, StoreKind},
+        workload::Workload,
+    },
+};
+
+/// Removes its arguments, unless the user has returned to them: the server must be unsealed on Raft.
+const REMOVE: &str = r#"status=$(bao status -tls-skip-verify) && echo "$status" | grep "^Storage Type *raft" && rm -rf "$@""#;
+
+/// The data that a server runs on, according to the server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Running {
+    Down,
+    Empty,
+    On(StoreKind),
+    /// Another cluster than the one that is migrated, or a storage without a directory.
+    Other,
+    Unknown,
+}
+
+pub(super) fn running(pod: &PodName, view: &View) -> Running {
+    match view.health(pod) {
+        None if view.foreign.contains(pod) => Running::Other,
+        None if view.is_unreached(pod) => Running::Unknown,
+        None => Running::Down,
+        Some(health) if !health.initialized => Running::Empty,
+        Some(_) if view.index(pod).is_some() => Running::On(StoreKind::Raft),
+        Some(health) => health.storage.as_deref().map_or(Running::Unknown, |it| {
+            StoreKind::named(it).map_or(Running::Other, Running::On)
+        }),
+    }
+}
+
+/// The whole mount that holds the configured storage.
+pub(crate) fn volume_to_scan(view: &View) -> Option<Volume> {
+    let server = view.servers.known()?.first()?;
+    let (mount, claim) = storage_advice::data_mount(&server.next)?;
+    Some(Volume {
+        pod: server.pod.clone(),
+        claim: claim.clone(),
+        claim_uid: None,
+        directory: mount.sub_path.clone(),
+        path: mount.path.clone(),
+        node_id: None,
+        has_data: true,
+    })
+}
+
+pub(super) fn release(view: &View) -> Option<Release<'_>> {
+    Some(Release {
+        cluster: view.observed.cluster.known()?,
+        server: view.servers.known()?.first()?,
+    })
+}
+
+/// Refuses to continue if the server has, or would get, other data than the current step expects.
+pub(super) fn check_storage(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    let (Some(migration), Some(Release { cluster, server })) = (&repair.migration, release(view))
+    else {
+        return Ok(());
+    };
+    let has_stopped = repair.reached().any(|it| {
+        matches!(
+            it,
+            Step::Migrate {
+                stage: Stage::Copy,
+                ..
+            }
+        )
+    });
+    let expected = if has_stopped {
+        StoreKind::Raft
+    } else {
+        migration.source.kind
+    };
+    let pod = &server.pod;
+    let why = match running(pod, view) {
+        _ if migration.is_outdated => format!(
+            "the {} changed after the copy, so Raft can lack its latest writes",
+            migration.source
+        ),
+        Running::Other => {
+            format!("{pod} reports another cluster ID or storage than it had before the migration")
+        }
+        Running::On(kind) if kind != expected => format!(
+            "{pod} has started on {} storage during the migration, and the copy would lack its writes",
+            kind.name()
+        ),
+        _ if server.next.storage.as_deref() != Some("raft") => {
+            format!("the configuration of {pod} no longer has Raft storage")
+        }
+        _ => return Ok(()),
+    };
+    Err(Refusal::new(why).run(
+        "Cancel this migration before you start another",
+        Goal::Cancel.command(&cluster.reference, ""),
+    ))
+}
+
+/// The old image tag, if the pod template has another version.
+fn tag_to_restore<'a>(migration: &'a Migration, view: &View) -> Option<&'a str> {
+    let (tag, set) = (migration.tag.as_deref()?, view.observed.voters.known()?);
+    let is_kept = set.image.as_ref()?.ends_with(&format!(":{tag}"))
+        || checks::next_version(set, view).is_some_and(|it| it.to_string() == tag);
+    (!is_kept).then_some(tag)
+}
+
+/// The changes to the values that a server needs to start on the source. Empty if it needs none.
+fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
+    let tag = tag_to_restore(migration, view);
+    let release = release(view).filter(|it| {
+        tag.is_some() || Store::of(&it.server.next).as_ref() != Some(&migration.source)
+    });
+    release
+        .map(|it| it.configure(purpose, &migration.source, tag))
+        .unwrap_or_default()
+}
+
+/// The steps that restart a running server on the source.
+pub(super) fn to_return(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
+    let mut steps = revert(purpose, migration, view);
+    steps.extend(release(view).map(|it| NextStep::run(
+        format!("{purpose}, restart the server. The old files lack what it has written to its current storage"),
+        Command::kubectl(&it.cluster.reference.namespace, "delete pod").arg(&it.server.pod),
+    )));
+    steps
+}
+
+/// Refuses a cancellation that would leave the server without its data.
+pub(super) fn may_cancel(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    let (Some(migration), Some(Release { cluster, server })) = (&repair.migration, release(view))
+    else {
+        return Ok(());
+    };
+    if matches!(running(&server.pod, view), Running::On(_) | Running::Other) {
+        return Ok(());
+    }
+    let steps = revert("To return to the old storage", migration, view);
+    if steps.is_empty() {
+        return pins::old_seal(repair, set, view);
+    }
+    Err(Refusal::new(format!(
+        "{} does not serve its data, and the Helm values would not start it on {}",
+        server.pod, migration.source
+    ))
+    .steps(steps)
+    .run(
+        "Then cancel the migration",
+        Goal::Cancel.command(&cluster.reference, ""),
+    ))
+}
+
+/// The message and the next steps after a migration or its cancellation.
+pub(crate) fn after_migration(
+    repair: &Repair,
+    migration: &Migration,
+    cluster: &Cluster,
+    view: &View,
+) -> (String, Vec<NextStep>) {
+    const RETURN: &str = "Only to return to the old storage";
+    let (name, source, volume) = (&cluster.reference, &migration.source, &repair.volumes[0]);
+    let pod = &volume.pod;
+    let status = NextStep::run(
+        "To see the state of the server",
+        Command::baoctl("status", name),
+    );
+    if repair.goal == Goal::Cancel {
+        let (state, mut steps) = match running(pod, view) {
+            Running::On(kind) if kind == source.kind => (
+                format!("runs on {source}"),
+                revert("So that a restart returns to this storage", migration, view),
+            ),
+            Running::On(StoreKind::Raft) if migration.is_outdated => (
+                "runs on a Raft copy that can lack the latest writes to the old files".to_owned(),
+                to_return(
+                    "To return to those writes before you migrate again",
+                    migration,
+                    view,
+                ),
+            ),
+            Running::On(kind) => (
+                format!("runs on {} storage, which was not checked", kind.name()),
+                to_return(RETURN, migration, view),
+            ),
+            _ => (
+                "does not serve its data".to_owned(),
+                to_return("To return to the old storage", migration, view),
+            ),
+        };
+        steps.push(status);
+        return (
+            format!("the migration of {name} is cancelled, and {pod} {state}"),
+            steps,
+        );
+    }
+    let mut steps = vec![NextStep::run(
+        "To see the versions that you can upgrade to",
+        Command::baoctl("preflight", name).arg("--list-targets"),
+    )];
+    steps.extend(to_return(RETURN, migration, view));
+    let old = match source.kind {
+        StoreKind::File => Some(
+            Store::FILE_DIRECTORIES
+                .map(|it| format!("{}/{it}", source.path))
+                .to_vec(),
+        ),
+        _ => (!source.contains(&volume.path)).then(|| vec![source.path.clone()]),
+    };
+    steps.extend(old.map(|paths| {
+        NextStep::run(
+            "When you no longer need the old files, remove them. This fails unless the server runs on Raft",
+            Command::kubectl(&name.namespace, "exec")
+                .arg(pod)
+                .words("-- sh -c").arg(REMOVE).arg("sh")
+                .args(paths),
+        )
+    }));
+    (
+        format!(
+            "{pod} serves the data of {name} from Raft storage in {}. The {source} is unchanged",
+            volume.path
+        ),
+        steps,
+    )
+}

@@ -1,0 +1,385 @@
+//! The plan of `migrate`.
+
+use super::Draft;
+use crate::{
+    decide::{
+        facts::{
+            startup,
+            storage_advice::{self, Release},
+            storage_type, versions,
+        },
+        repair::{
+            checks, limits,
+            migration::{self, Running},
+        },
+        run_choice::{Refusal, swap_tag},
+    },
+    model::{
+        image,
+        next_step::NextStep,
+        repair::{FoundStore, Migration, Scan, Stage, Step, Volume},
+        server_config::{Gap, Server},
+        store::{Store, StoreKind},
+        version::Version,
+    },
+};
+
+const THEN: &str = "Then migrate";
+
+impl<'a> Draft<'a> {
+    pub(super) fn migrate(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, release) = (self.view, self.standalone()?);
+        let (server, pod) = (release.server, &release.server.pod);
+        let running = migration::running(pod, view);
+        if running == Running::Unknown {
+            return Err(self.status(format!(
+                "{pod} may be running, but does not report which storage it uses"
+            )));
+        }
+        let source = view
+            .scan
+            .as_ref()
+            .map(|scan| self.source(server, running, scan))
+            .transpose()?;
+        if running == Running::On(StoreKind::Raft) {
+            return Err(Refusal::new(format!("{pod} already uses Raft storage")));
+        }
+        let destination = self.destination(release);
+        if let Some((source, scan)) = source.zip(view.scan.as_ref()) {
+            let migration = self.migration_from(server, source);
+            self.check_version(release, source, &migration);
+            self.check(limits::check_room_to_migrate(source, scan));
+            self.migration = Some(migration);
+        }
+        self.check_start(server, running);
+        let (Some(destination), Some(root)) = (destination, migration::volume_to_scan(view)) else {
+            if let [refusal] = &mut self.obstacles[..] {
+                *refusal = refusal
+                    .clone()
+                    .run(THEN, self.request.command(&self.cluster.reference));
+            }
+            // The obstacles name the missing configuration, which every step depends on.
+            return Ok(Vec::new());
+        };
+        self.volumes.push(Volume {
+            directory: server
+                .next
+                .data_location()
+                .map(|it| it.directory)
+                .unwrap_or_default(),
+            path: destination.path,
+            has_data: false,
+            ..root
+        });
+        self.warnings.push(format!("{pod} is down from the deletion of its pod until it is unsealed again. Raft rejects new entries above its max_entry_size, 1 MiB by default"));
+        let mut steps = [
+            Stage::Block,
+            Stage::Copy,
+            Stage::Start,
+            Stage::CheckSource,
+            Stage::CheckServer,
+        ]
+        .map(|stage| Step::Migrate {
+            pod: pod.clone(),
+            stage,
+        })
+        .to_vec();
+        steps.insert(1, Step::replace(pod));
+        Ok(steps)
+    }
+
+    fn standalone(&self) -> Result<Release<'a>, Refusal> {
+        let (view, name) = (self.view, &self.cluster.reference);
+        let storage = storage_type::in_use(
+            &view.observed,
+            view.servers.known().map_or(&[], Vec::as_slice),
+        );
+        if let Some(storage) = storage.filter(|it| StoreKind::named(it).is_none()) {
+            return Err(self.status(format!(
+                "{name} uses {storage} storage, and baoctl migrates only file and pebbledb"
+            )));
+        }
+        if storage_advice::migrate(&view.observed).is_none() {
+            return Err(self.status(format!("baoctl migrates only a Helm chart cluster with one replica and no unfinished upgrade, and {name} is not one")));
+        }
+        let release = migration::release(view).ok_or_else(|| {
+            Refusal::new(format!(
+                "cannot read the configuration: {}",
+                view.servers.unknown().unwrap_or_default()
+            ))
+        })?;
+        let Server {
+            pod, running, next, ..
+        } = release.server;
+        let why = match (storage_advice::data_mount(next), &next.gap) {
+            (None, Some(gap)) | (_, Some(gap @ Gap::Unreadable(_))) => {
+                format!("cannot read the configuration of {pod}: {gap}")
+            }
+            (None, None) => {
+                format!("the configured storage of {pod} is not on a PersistentVolumeClaim")
+            }
+            (Some((mount, claim)), _)
+                if running
+                    .as_ref()
+                    .is_some_and(|it| !it.mounts.contains(mount)) =>
+            {
+                format!("the pod template changes where {pod} mounts claim {claim}")
+            }
+            _ => return Ok(release),
+        };
+        Err(Refusal::new(why)
+            .hint("The old and the new storage must be on the same claim, at the same mount path"))
+    }
+
+    /// Selects the store that a running server uses, or else the one that the user names, or else
+    /// the only one.
+    fn source(
+        &mut self,
+        server: &Server,
+        running: Running,
+        scan: &'a Scan,
+    ) -> Result<&'a FoundStore, Refusal> {
+        let (pod, wanted) = (&server.pod, self.request.options.source.as_ref());
+        let configured = server.running.as_ref().and_then(Store::of);
+        let may_be_current = |it: &Store| match running {
+            Running::On(kind) => it.kind == kind && configured.as_ref().is_none_or(|own| own == it),
+            _ => true,
+        };
+        let matching: Vec<&FoundStore> = scan
+            .stores
+            .iter()
+            .filter(|it| wanted.map_or(may_be_current(&it.store), |wanted| it.store == *wanted))
+            .collect();
+        let choices = scan
+            .stores
+            .iter()
+            .filter(|it| it.store.kind != StoreKind::Raft && it.store.has_plain_path())
+            .map(|it| {
+                NextStep::run(
+                    format!("Only if the data that you want is the {}", it.store),
+                    self.request
+                        .command(&self.cluster.reference)
+                        .flag("--from", it.store.argument()),
+                )
+            });
+        let why =
+            match matching[..] {
+                [found] if found.store.kind == StoreKind::Raft => {
+                    format!("the data of {pod} is already in {}", found.store)
+                }
+                [found] if !found.store.has_plain_path() => format!(
+                    "the path of the {} has other characters than letters, digits and /._-",
+                    found.store
+                ),
+                [found] if !may_be_current(&found.store) => {
+                    return Err(Refusal::new(format!(
+                        "{pod} is initialized with other data than the {}",
+                        found.store
+                    ))
+                    .steps(migration::to_return(
+                        "To return to that storage first",
+                        &self.migration_from(server, found),
+                        self.view,
+                    ))
+                    .run(
+                        "When you have checked its data",
+                        self.request.command(&self.cluster.reference),
+                    ));
+                }
+                [found] => {
+                    let others = scan.stores.iter().filter(|it| *it != found);
+                    self.warnings
+                        .push(format!("Only the {} is copied", found.store));
+                    self.warnings.extend(others.map(|it| {
+                        format!("The volume also holds {}, which is not copied", it.store)
+                    }));
+                    return Ok(found);
+                }
+                [] => match wanted.or(configured
+                    .as_ref()
+                    .filter(|_| matches!(running, Running::On(_))))
+                {
+                    Some(store) => {
+                        format!("the claim that {pod} is configured to use has no readable {store}")
+                    }
+                    None => format!(
+                        "the volume of {pod} has no readable data in file or pebbledb storage"
+                    ),
+                },
+                _ => {
+                    let all: Vec<String> = matching.iter().map(|it| it.store.to_string()).collect();
+                    format!(
+                        "it is unknown which of these has the current data of {pod}: {}",
+                        all.join(", ")
+                    )
+                }
+            };
+        Err(Refusal::new(why).steps(choices))
+    }
+
+    /// The version that last used a store.
+    fn version_of(&self, server: &Server, source: &FoundStore) -> Option<Version> {
+        let health = self.view.health(&server.pod).filter(|_| {
+            migration::running(&server.pod, self.view) == Running::On(source.store.kind)
+        });
+        // A sealed server may have a version that has never opened the data.
+        let reported = health
+            .filter(|it| !it.sealed || source.version.is_none())
+            .and_then(|it| it.version.clone());
+        reported.or_else(|| source.version.clone())
+    }
+
+    fn migration_from(&self, server: &Server, source: &FoundStore) -> Migration {
+        let (view, pod) = (self.view, &server.pod);
+        let tag = self.version_of(server, source).map(|version| {
+            let own = || {
+                view.health(pod)
+                    .filter(|it| it.version.as_ref() == Some(&version))?;
+                view.observed.pod(pod)?.image.clone()
+            };
+            let image = own().or_else(|| {
+                swap_tag(
+                    self.set.image.as_ref()?,
+                    &checks::next_version(self.set, view)?,
+                    &version,
+                )
+            });
+            let tag = image
+                .as_ref()
+                .and_then(|it| it.strip_prefix(image::repository(it))?.strip_prefix(':'));
+            // A tag such as `latest` may no longer have this version.
+            tag.filter(|it| it.contains(&version.release().to_string()))
+                .map_or_else(|| version.to_string(), str::to_owned)
+        });
+        Migration {
+            source: source.store.clone(),
+            tag,
+            mounts: view.mounts.clone().bounded(),
+            is_outdated: false,
+        }
+    }
+
+    /// The configured Raft directory, if the data can be copied into it.
+    fn destination(&mut self, release: Release<'_>) -> Option<Store> {
+        let Server { pod, next, .. } = release.server;
+        let found = self.view.scan.as_ref().map_or(&[][..], |it| &it.stores);
+        let overlaps = |new: &Store, old: &Store| {
+            let own: &[&str] = match old.kind {
+                StoreKind::File => &Store::FILE_DIRECTORIES,
+                StoreKind::Raft => &["raft"],
+                StoreKind::PebbleDb => &[],
+            };
+            new.contains(&old.path)
+                || own.iter().any(|it| {
+                    Store::new(old.kind, &format!("{}/{it}", old.path)).contains(&new.path)
+                })
+        };
+        let why = match Store::of(next).filter(|it| it.kind == StoreKind::Raft) {
+            None => format!("the configuration of {pod} does not have Raft storage yet"),
+            Some(new) => match found.iter().find(|it| overlaps(&new, &it.store)) {
+                Some(old) => format!(
+                    "the configured Raft path {} is not a new directory, because of the {}",
+                    new.path, old.store
+                ),
+                None => return Some(new),
+            },
+        };
+        let steps = storage_advice::new_raft_store(next, found)
+            .map(|it| release.configure("To prepare the migration", &it, None));
+        let in_ha_mode = next.service_registration.as_ref().map(|_| {
+            NextStep::note(
+                "With server.ha.enabled, put that stanza in server.ha.raft.config instead",
+            )
+        });
+        self.obstacles.push(Refusal::new(why).steps(steps.into_iter().flatten().chain(in_ha_mode))
+            .hint("If the server restarts before the migration, it is empty. Do not initialize it"));
+        None
+    }
+
+    fn check_version(&mut self, release: Release<'_>, source: &FoundStore, migration: &Migration) {
+        let (old, next) = (
+            self.version_of(release.server, source),
+            checks::next_version(self.set, self.view),
+        );
+        if old.is_some() && old == next {
+            return;
+        }
+        let image = self.set.image.as_deref().unwrap_or_default();
+        let why = match &old {
+            Some(old) => {
+                format!("the pod template has {image}, but the data was last used by {old}")
+            }
+            None => format!(
+                "the pod template has {image}, and the version that last used the data is unknown"
+            ),
+        };
+        let keep = migration.tag.as_ref().map(|it| {
+            release.set_tag(
+                "To keep the version, and upgrade later with every check",
+                it,
+            )
+        });
+        let again = NextStep::run(THEN, self.request.command(&self.cluster.reference));
+        let keep = keep.into_iter().flat_map(|it| [it, again.clone()]);
+        // pebbledb storage first appeared in 2.7.
+        let oldest =
+            old.or((source.store.kind == StoreKind::PebbleDb).then(|| Version::new(2, 7, 0)));
+        if next
+            .zip(oldest)
+            .is_some_and(|(next, oldest)| versions::is_one_way(&next, &oldest))
+        {
+            self.obstacles
+                .push(Refusal::new(format!("{why}. That image is too old for it")).steps(keep));
+        } else if self.request.options.accepts_new_version {
+            self.warnings.push(why);
+        } else {
+            let accept = self
+                .request
+                .command(&self.cluster.reference)
+                .arg("--accept-new-version");
+            self.obstacles.push(Refusal::new(why).steps(keep).run(
+                "Alternatively, to migrate and start that image, without the checks of an upgrade",
+                accept,
+            ));
+        }
+    }
+
+    /// Checks that the next pod can start, unseal and lead.
+    fn check_start(&mut self, server: &Server, running: Running) {
+        let (view, pod) = (self.view, &server.pod);
+        let mut on_raft = server.clone();
+        on_raft.next.storage = Some("raft".to_owned());
+        let fault = view
+            .details(pod)
+            .zip(checks::next_version(self.set, view))
+            .and_then(|(details, version)| {
+                startup::template_fault(&on_raft, details, &version, &view.observed)
+            });
+        let changes_seal = matches!(running, Running::On(_))
+            && (checks::keeps_seal(pod, view).is_err()
+                || server.running.as_ref().is_some_and(|it| {
+                    it.gap.is_none() && server.next.gap.is_none() && it.seal != server.next.seal
+                }));
+        let is_stable = |it: &str| !it.contains("POD_IP") && !it.contains(['$', '<', '{']);
+        let has_identity = server
+            .next
+            .cluster_address
+            .as_deref()
+            .is_some_and(is_stable)
+            && server.next.node_id.as_deref().is_none_or(is_stable);
+        let refusals = [
+            fault.map(|(why, _)| Refusal::new(format!("{pod} would not start: {why}")).hint("Correct the Helm values, or keep the current version")),
+            changes_seal.then(|| Refusal::new(format!("{pod} would restart with other settings of its seal")).hint("Undo that change until the migration is complete")),
+            (!has_identity).then(|| Refusal::new(format!("Raft stores the cluster address and the node ID of {pod}, which are not known to survive a restart")).hint("Remove server.ha.clusterAddr and node_id, so that the defaults apply")),
+            checks::gets_template(pod, self.set).is_err().then(|| Refusal::new(format!("the StatefulSet's partition keeps {pod} on an earlier pod template")).hint("Undo the change to the pod template until the migration is complete")),
+        ];
+        self.obstacles.extend(refusals.into_iter().flatten());
+        self.warnings.extend(
+            server
+                .next
+                .gap
+                .as_ref()
+                .map(|gap| format!("Part of the configuration was not checked: {gap}")),
+        );
+    }
+}

@@ -1,0 +1,175 @@
+//! Runs the migration's script on a directory. The real scenarios run it with the real `bao`.
+
+use std::{fs, process::Command};
+
+use super::{
+    tests::{KILLER, Scratch},
+    *,
+};
+use crate::model::repair::Scan;
+
+/// Like `bao operator migrate`, this locks its source. Its database is the list of the source's files.
+const BAO: &str = r#"
+bao() {
+    [ "$4" != -reset ] || return 0
+    : >source/core/_migration
+    mkdir raft/raft
+    rm source/core/_migration
+    (cd source && find . -type f | sort) >raft/vault.db
+    eval "$ENDING"
+}
+"#;
+const SUCCESS: &str = "echo Success";
+const KEYS: &str = "./core/_keyring\n./core/versions/_2.10.0\n./core/versions/_2.6.2\n./logical/a b/_c\n./other/_key\n";
+
+fn write(root: &Scratch, file: &str, text: &str) {
+    let path = root.0.join(file);
+    fs::create_dir_all(path.parent().expect("a parent")).expect("a directory");
+    fs::write(path, text).expect("a file");
+}
+
+/// A `file` store beside unrelated files and a blocked Raft directory.
+fn blocked(name: &str) -> Scratch {
+    let root =
+        Scratch(std::env::temp_dir().join(format!("baoctl-migrate-{name}-{}", std::process::id())));
+    for file in KEYS.lines().chain([
+        "audit.log",
+        "pebbledb/LOCK",
+        "pebbledb/000002.log",
+        "backup/core/_keyring",
+    ]) {
+        write(&root, file, "");
+    }
+    assert!(run(&root, &FileOperation::SetAside, 99, "").is_some());
+    root
+}
+
+/// Returns the output if the operation succeeds within this many changes to the files.
+fn run(root: &Scratch, operation: &FileOperation, changes: u32, ending: &str) -> Option<String> {
+    let directory = if *operation == FileOperation::Scan {
+        ""
+    } else {
+        "raft"
+    };
+    let volume = Volume {
+        pod: PodName::of("prod", 0),
+        claim: String::new(),
+        claim_uid: None,
+        directory: directory.to_owned(),
+        path: format!("/data/{directory}"),
+        node_id: None,
+        has_data: false,
+    };
+    let mut words = command(
+        operation,
+        &volume,
+        &root.0.join(directory).to_string_lossy(),
+        "baoctl-1",
+    );
+    words[2] = format!("{KILLER}{BAO}{}", words[2]);
+    let output = Command::new("sh")
+        .args(&words[1..])
+        .env("LEFT", changes.to_string())
+        .env("ENDING", ending)
+        .output()
+        .expect("a shell");
+    output
+        .status
+        .success()
+        .then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+fn source() -> Store {
+    "file:/data".parse().expect("a store")
+}
+
+fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
+    run(
+        root,
+        &FileOperation::Migrate {
+            source: source(),
+            node_id: None,
+            cluster_address: String::new(),
+        },
+        changes,
+        ending,
+    )
+    .is_some()
+}
+
+#[test]
+fn a_migration_that_is_killed_at_any_change_finishes_when_repeated() {
+    for changes in 0..12 {
+        let root = blocked("killed");
+        let has_finished = migrate(&root, changes, SUCCESS);
+        assert!(has_finished || changes < 11);
+        assert!(!root.0.join("core/_migration").exists());
+        if !root.0.join("raft/vault.db").exists() {
+            write(&root, "raft/vault.db", "created by a starting server");
+        }
+        assert!(migrate(&root, 99, SUCCESS), "{changes}");
+        assert_eq!(
+            fs::read_to_string(root.0.join("raft/vault.db")).expect("a database"),
+            KEYS
+        );
+        assert!(root.0.join("raft/raft").is_dir() && !root.0.join("raft/baoctl-1-work").exists());
+    }
+}
+
+#[test]
+fn an_incomplete_or_outdated_copy_leaves_the_server_blocked() {
+    for ending in [
+        "echo shutdown triggered",
+        "false",
+        "echo new >../../core/_keyring; echo Success",
+    ] {
+        let root = blocked("incomplete");
+        assert!(!migrate(&root, 99, ending), "{ending}");
+        assert!(root.0.join("raft/vault.db").is_dir(), "{ending}");
+    }
+}
+
+#[test]
+fn a_finished_copy_is_never_replaced_and_later_writes_to_the_source_are_detected() {
+    let root = blocked("finished");
+    let is_unchanged = || {
+        run(&root, &FileOperation::CheckSource(source()), 99, "").expect("a check") == "unchanged"
+    };
+    assert!(migrate(&root, 99, SUCCESS));
+    write(&root, "raft/vault.db", "new writes");
+    write(&root, "audit.log", "a request");
+    assert!(migrate(&root, 99, SUCCESS) && is_unchanged());
+    assert_eq!(
+        fs::read_to_string(root.0.join("raft/vault.db")).expect("a database"),
+        "new writes"
+    );
+    write(&root, "logical/_later", "");
+    assert!(!is_unchanged());
+}
+
+#[test]
+fn a_scan_lists_only_initialized_stores() {
+    let root = blocked("scan");
+    let scan = || -> Vec<String> {
+        let output = run(&root, &FileOperation::Scan, 0, "").expect("a scan");
+        assert_eq!(Scan::parse(&output[..output.len() - 1], "/data"), None);
+        let stores = Scan::parse(&output, "/data")
+            .expect("valid output")
+            .stores
+            .into_iter();
+        stores
+            .map(|it| {
+                it.store.argument() + &it.version.map(|it| format!(" {it}")).unwrap_or_default()
+            })
+            .collect()
+    };
+    write(&root, "raft-2/vault.db", "empty");
+    write(&root, "namespaces/1/core/_keyring", "");
+    assert_eq!(scan(), ["file:/data/backup", "file:/data 2.10.0"]);
+    write(&root, "raft-2/vault.db", "core/keyring");
+    write(&root, "pebbledb/000002.log", "an entry");
+    assert_eq!(
+        scan()[2..],
+        ["pebbledb:/data/pebbledb", "raft:/data/raft-2"]
+    );
+}

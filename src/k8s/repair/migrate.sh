@@ -1,0 +1,128 @@
+# Copies file or pebbledb storage to Raft, and never writes to the source. It runs after common.sh.
+# The input is the source's type, its path from the Raft path, and the migration's configuration.
+export LC_ALL=C
+kind=${4%% *} rest=${4#* }
+source=${rest%% *} config=${rest#* }
+work=$aside-work checksum=.$aside-checksum
+
+# Runs a command on the entries of a store. Its directory can also hold other stores and logs.
+with_entries() (
+	kind=$1 destination=$(pwd -P)
+	cd "$2"
+	shift 2
+	here=$(pwd -P) words=$#
+	for entry in *; do
+		case $kind/$entry in
+		pebbledb/[0-9]*.* | pebbledb/CURRENT | pebbledb/MANIFEST-* | pebbledb/OPTIONS-* | pebbledb/marker.*) ;;
+		pebbledb/* | file/lost+found | file/baoctl-*) continue ;;
+		file/auth | file/core | file/logical | file/namespaces | file/sys) ;;
+		*)
+			case $destination/ in "$here/$entry"/*) continue ;; esac
+			[ ! -e "$entry/core/_keyring" ] || continue
+			# The name of each key's file starts with an underscore.
+			[ -n "$(find "./$entry" -name 'baoctl-*-work' -prune -o -type f -name '_*' -print | head -n 1)" ] || continue
+			;;
+		esac
+		set -- "$@" "./$entry"
+	done
+	[ $# -gt "$words" ]
+	"$@"
+)
+
+# Modes and owners are left out, because the kubelet changes them when a pod starts.
+describe() {
+	find "$@" -type f -exec stat -c '%n %s %y' {} + | sort | sha256sum
+}
+
+size() {
+	du -skc "$@" 2>/dev/null | tail -n 1 | cut -f1
+}
+
+copy() {
+	cp -RL "$@" "$destination/$work/source"
+}
+
+stores() {
+	find . -maxdepth 6 \( -name 'baoctl-*' -o -name lost+found -o -name auth -o -name logical -o -name namespaces -o -name sys \) -prune \
+		-o -type f \( -path '*/core/_keyring' -o -name LOCK -o -name vault.db \) -print 2>/dev/null | sort |
+		while IFS= read -r file; do
+			directory=${file%/*} version= used=0
+			case $file in
+			*/vault.db)
+				kind=raft
+				grep -q core/keyring "$file" || [ $? -ne 1 ] || continue
+				;;
+			*/LOCK)
+				kind=pebbledb
+				[ -n "$(find "$directory" -maxdepth 1 \( -name '[0-9]*.sst' -o -name '[0-9]*.log' \) -size +0)" ] || continue
+				;;
+			*)
+				kind=file directory=${directory%/core}
+				version=$(ls "$directory/core/versions" 2>/dev/null | tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
+				;;
+			esac
+			[ $kind = raft ] || used=$(with_entries $kind "$directory" size)
+			printf '%s %s %s %s;' $kind "$(printf %s "$directory" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version"
+		done
+}
+
+convert() {
+	rm -rf "$work" "$checksum"
+	mkdir -p "$work/source" "$work/raft"
+	before=$(with_entries "$kind" "$source" describe)
+	# bao writes a lock into its source. If it were killed, the old server would refuse to start.
+	with_entries "$kind" "$source" copy
+	cd "$work"
+	printf '%s\n' "$config" >config.json
+	# bao also exits with 0 if a signal stops it halfway.
+	bao operator migrate -config=config.json -reset >log 2>&1 &&
+		bao operator migrate -config=config.json -log-level=error >log 2>&1 &&
+		grep -q '^Success' log ||
+		fail "bao operator migrate did not finish: $(tail -n 3 log)"
+	cd ..
+	[ "$(with_entries "$kind" "$source" describe)" = "$before" ] || fail "the old files changed during the copy, so a server still uses them"
+	echo "$before" >"$checksum"
+	for name in raft node-id; do
+		keep $name
+		[ ! -e "$work/raft/$name" ] || mv "$work/raft/$name" .
+	done
+	flush
+	rmdir vault.db
+}
+
+case $operation in
+scan)
+	cd "$path"
+	for tool in find sha256sum stat; do
+		command -v $tool >/dev/null || fail "the image has no $tool"
+	done
+	[ -w . ] || fail "user $(id -u) cannot write to the volume"
+	found=$(stores)
+	# shellcheck disable=SC2046
+	set -- $(df -Pk . | tail -n 1)
+	report "$4;${found}end"
+	;;
+migrate)
+	cd "$path"
+	[ ! -d vault.db ] || convert
+	[ -f "$checksum" ] || fail "the server is no longer blocked. Cancel the migration, and start it again"
+	if [ -f "$work/raft/vault.db" ]; then
+		# A server that starts just after the block was removed creates an empty database.
+		keep vault.db
+		mv -f "$work/raft/vault.db" .
+	fi
+	flush
+	rm -rf "$work"
+	;;
+check-source)
+	cd "$path"
+	before=$(cat "$checksum") now=$(with_entries "$kind" "$source" describe || true)
+	[ "$now" != "$before" ] || report unchanged
+	;;
+clean)
+	rm -rf "${path:?}/$work"
+	;;
+*)
+	fail "unknown operation $operation"
+	;;
+esac
