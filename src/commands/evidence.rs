@@ -7,7 +7,10 @@ use futures::future::join_all;
 use super::connect::session::Session;
 use crate::{
     bao::Transport,
-    decide::{assessment::lagging, facts::cluster_ids},
+    decide::{
+        assessment::lagging,
+        facts::{cluster_ids, storage_type},
+    },
     engine,
     model::{
         assessment::Evidence,
@@ -18,9 +21,13 @@ use crate::{
         node::NodeView,
         observation::Observation,
         seal_service::SealTest,
+        server_config::Server,
         survey::Survey,
     },
-    ports::{BaoNodes as _, Clock, PortError, Probes as _, repair::RepairKube as _, within},
+    ports::{
+        BaoNodes as _, Clock, Inspection, PortError, Probes as _, Workloads as _,
+        repair::RepairKube as _, within,
+    },
 };
 
 /// The time limit for reading all OpenBao namespaces. Each costs two requests, and a cluster can
@@ -30,6 +37,7 @@ const ALL_NAMESPACES: Duration = Duration::from_secs(30);
 pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
+    servers: Vec<Server>,
 ) -> Evidence {
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     Evidence {
@@ -44,8 +52,42 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
         markers: Box::pin(markers(session, observed))
             .await
             .unwrap_or_default(),
+        servers,
         ..evidence
     }
+}
+
+/// Reads the configuration of a chart cluster's servers, and asks those for their storage type that
+/// may not use Raft, or may be about to leave it.
+pub(super) async fn chart_storage<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<Vec<Server>> {
+    let (ports, cluster) = (
+        session.ports(),
+        observed.cluster.known().filter(|it| it.chart.is_some())?,
+    );
+    // Only the container knows the directory that it used before the ConfigMap changed.
+    let inspection = match storage_type::other_than_raft(observed) {
+        Some(_) => Inspection::Containers,
+        None => Inspection::Objects,
+    };
+    let mut servers = ports
+        .kube
+        .servers(cluster, observed.voters.known()?, inspection)
+        .await
+        .ok()?;
+    for server in &mut servers {
+        let health = observed.node(&server.pod).and_then(|it| it.health.known());
+        let is_unclear = health.is_some_and(|it| {
+            it.storage.is_none()
+                && (!it.initialized || server.next.storage.as_ref().is_some_and(|it| it != "raft"))
+        });
+        if let Some(pod) = observed.pod(&server.pod).filter(|_| is_unclear) {
+            server.reported = ports.nodes.seal_status(pod).await.ok();
+        }
+    }
+    Some(servers)
 }
 
 async fn markers<T: Transport, C: Clock + 'static>(
@@ -84,7 +126,10 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> NamespaceSeals {
-    let has_token = observed.membership.known().is_some_and(|it| !it.assumed);
+    let has_token = match storage_type::other_than_raft(observed) {
+        Some(_) => session.nodes.token_source().is_some(),
+        None => observed.membership.known().is_some_and(|it| !it.assumed),
+    };
     let leader = cluster_ids::leader_for_token(observed)
         .ok()
         .filter(|leader| {

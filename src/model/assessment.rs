@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::{
     backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, names::PodName,
-    next_step::NextStep, raft::Membership, repair::Claim, version::Version,
+    next_step::NextStep, raft::Membership, repair::Claim, server_config, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -195,6 +195,9 @@ problems! {
     NoLeader "no-leader" Critical true,
         "No leader has a majority, so writes fail.",
         "Fix the problems of the servers. Do not restart a server that responds.";
+    StorageChange "storage-change" Critical false,
+        "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
+        "Restart no pod. Revert the Helm values, or [migrate](migrate.md) a standalone server to Raft.";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
         "[Replace the member](#replace-a-member).";
@@ -305,6 +308,8 @@ pub(crate) struct Evidence {
     /// the current one.
     pub(crate) last_members: Option<Membership>,
     pub(crate) namespaces: NamespaceSeals,
+    /// The servers' configuration, which shows the storage of those that are empty or down.
+    pub(crate) servers: Vec<server_config::Server>,
     /// The type of an external seal. It is read only if the elected leader does not respond.
     pub(crate) external_seal: Option<String>,
     /// Whether the node of each unavailable pod is Ready. Empty if baoctl may not read nodes.

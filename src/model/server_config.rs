@@ -156,6 +156,8 @@ impl fmt::Display for ConfigChange {
 /// The seal of a server without a `seal` stanza.
 pub(crate) const SHAMIR: &str = "shamir";
 
+const RAFT_PATH: &str = "Raft path";
+
 impl ServerConfig {
     /// Where the Raft data is stored; `None` if the path is unknown.
     pub(crate) fn data_location(&self) -> Option<DataLocation> {
@@ -170,7 +172,7 @@ impl ServerConfig {
         let reads = self.standby_reads_disabled.then(|| "true".to_owned());
         [
             ("storage", self.storage.clone()),
-            ("Raft path", self.data_location().map(|at| at.to_string())),
+            (RAFT_PATH, self.data_location().map(|at| at.to_string())),
             ("node ID", self.node_id.clone()),
             ("seal", self.seal.clone()),
             ("plugins", listed(&self.plugins)),
@@ -227,7 +229,11 @@ impl Server {
                 from != to && is_known(from, running) && is_known(to, &self.next)
             })
             .map(|((setting, from), (_, to))| ConfigChange {
-                setting: setting.to_owned(),
+                setting: match (setting, running.storage.as_deref()) {
+                    (RAFT_PATH, Some("file" | "pebbledb")) => "storage path",
+                    _ => setting,
+                }
+                .to_owned(),
                 pod: self.pod.clone(),
                 from,
                 to,

@@ -128,7 +128,12 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let evidence = evidence::gather(session, &survey.observed).await;
+        let evidence = evidence::gather(
+            session,
+            &survey.observed,
+            survey.servers.known().cloned().unwrap_or_default(),
+        )
+        .await;
         let supplement = Supplement {
             evidence,
             servers: session.kubernetes.kube.server_details(),

@@ -37,9 +37,11 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        facts::limits::START_TIMEOUT,
+        facts::{limits::START_TIMEOUT, storage_type},
         preflight::Invoker,
-        run_choice::{Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose},
+        run_choice::{
+            Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
+        },
     },
     engine::learn_from_logs,
     error::Error,
@@ -51,6 +53,7 @@ use crate::{
         fleet::FleetStrategy,
         halt_cause::SharedCause,
         intent::{Intent, OrderChoice, StepDownVia},
+        observation::Observation,
         run_kind::RunKind,
         version_data::VersionData,
         waiver::Waiver,
@@ -123,7 +126,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
-    let proposal = Proposal::of(arguments, manifests, &first.observed)?;
+    let mut proposal = Proposal::of(arguments, manifests, &first.observed)?;
     let mut other_change = None;
     if let Some(proposal) = &proposal {
         other_change = proposal
@@ -132,7 +135,14 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }
-    let choice = choose(&goal(&first.beginning()), &first.beginning())?;
+    if proposal.is_none() && Box::pin(has_storage_to_check(session, &first.observed)).await {
+        proposal = Proposal::of_restart(&first.observed);
+        if let Some(restart) = &proposal {
+            restart.apply(&mut first.observed);
+        }
+    }
+    let goal = goal(&first.beginning());
+    let choice = choose_on_any_storage(&goal, goal.driver_change(), &first.beginning())?;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |mut findings: Vec<Finding>, from, to| {
         findings.retain(|finding| check_ids::is_asked_for(&finding.id, &arguments.only));
@@ -195,6 +205,26 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     check_ids::all_found(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
+}
+
+/// Whether the checks must run although every pod matches the template.
+async fn has_storage_to_check<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> bool {
+    if observed
+        .workloads()
+        .any(|set| set.pods.iter().any(|it| it.revision != set.update_revision))
+    {
+        return false;
+    }
+    let servers = super::evidence::chart_storage(session, observed)
+        .await
+        .unwrap_or_default();
+    storage_type::in_use(observed, &servers).is_some()
+        || servers
+            .iter()
+            .any(|it| storage_type::pending_change(it, observed).is_some())
 }
 
 /// Returns the upgrade to check. `--strategy` selects rolling or blue/green. Without that flag, the

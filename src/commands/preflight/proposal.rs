@@ -71,6 +71,14 @@ impl Proposal {
         }
     }
 
+    /// The current template, so that the checks show what a restart would do.
+    pub(super) fn of_restart(observed: &Observation) -> Option<Self> {
+        Some(Self {
+            workload: observed.voters.known()?.clone(),
+            objects: None,
+        })
+    }
+
     fn of_image(arguments: &PreflightArgs, observed: &Observation) -> Option<Self> {
         let set = observed.voters.known()?;
         let current = set.image.as_deref()?;

@@ -15,7 +15,7 @@ use super::{
     },
     output::carried_flags::CarriedFlags,
     platform::Conventions,
-    preflight::outdated_config::{OutdatedConfig, chart_servers},
+    preflight::outdated_config::OutdatedConfig,
     process::signals,
     shown,
 };
@@ -29,7 +29,10 @@ use crate::{
     decide::{
         assessment::{assess, rollout_problem, template_problem},
         diagnosis::login_advice,
-        facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
+        facts::{
+            absence::nobody_answers, image_version, leadership, storage_advice, storage_type,
+            versions,
+        },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         recovery::{self, Recovery},
         repair::to_end,
@@ -183,15 +186,15 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let kube = session.kubernetes.with_deadlines();
     let (observed, lease) = futures::join!(observed(session), kube.lease());
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
-    let evidence = super::evidence::gather(session, &observed).await;
+    let servers = Box::pin(super::evidence::chart_storage(session, &observed))
+        .await
+        .unwrap_or_default();
+    let evidence = super::evidence::gather(session, &observed, servers.clone()).await;
     let mut assessment = assess(&observed, &evidence);
     let hold = session.kubernetes.kube.chart_hold();
     assessment
         .problems
         .extend(rollout_problem(&observed, &hold));
-    let servers = Box::pin(chart_servers(&session.kubernetes, &observed))
-        .await
-        .unwrap_or_default();
     let details = session.kubernetes.kube.server_details();
     assessment
         .problems
@@ -200,6 +203,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
+    let storage = storage_type::in_use(&observed, &evidence.servers);
+    if let Some(storage) = storage {
+        status.without_raft(storage);
+    }
     correct_version(&mut status, &observed);
     if let Some(why) = unread {
         status.refuse(format!(
@@ -242,8 +249,15 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             live,
         ))
         .await;
-    } else if let Some(storage) = storage_type::other_than_raft(&observed) {
-        status.without_raft(storage);
+    } else if let Some(storage) = storage {
+        status.advise(storage_advice::unless_harmful(
+            storage,
+            &assessment,
+            &observed,
+        ));
+        if let Some(template) = &mut status.template {
+            template.downgrades_from = image_version::downgraded_from(&observed);
+        }
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
         template.downgrades_from = image_version::downgraded_from(&observed);
         if let Some(outdated) = OutdatedConfig::among(servers, &observed) {

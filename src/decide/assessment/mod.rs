@@ -6,6 +6,7 @@ mod infrastructure;
 mod repair;
 mod rollout;
 mod servers;
+mod storage;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -81,7 +82,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
-    if storage_type::other_than_raft(own).is_none() {
+    problems.extend(storage::pending_change(own, &evidence.servers));
+    let other_storage = storage_type::in_use(own, &evidence.servers);
+    if other_storage.is_none() {
         problems.extend(
             no_leader(&health)
                 .into_iter()
@@ -116,8 +119,12 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .iter()
         .find(may_return)
         .map(|it| it.pod.clone());
-    repair::add_steps(&mut assessment, own, returning.as_ref());
-    if split.as_ref().is_some_and(|it| !it.is_certain) {
+    storage::add_migration(&mut assessment, own, other_storage);
+    match other_storage {
+        Some(_) => storage::without_quorum(&mut assessment, own),
+        None => repair::add_steps(&mut assessment, own, returning.as_ref()),
+    }
+    if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
     }
     assessment

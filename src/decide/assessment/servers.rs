@@ -384,7 +384,7 @@ impl<'a> Context<'a> {
 
 fn empty(name: &PodName) -> Problem {
     let step = NextStep::note(
-        "If the cluster had data, do not initialize this server. Check that its Raft path and \
+        "If the cluster had data, do not initialize this server. Check that its storage and \
          volume are the previous ones",
     );
     Problem::new(

@@ -1,7 +1,7 @@
 //! Assesses the pod template of a Helm chart cluster.
 
 use crate::{
-    decide::facts::{image_version, plugin_advice, startup},
+    decide::facts::{image_version, plugin_advice, startup, storage_advice},
     model::{
         assessment::{Problem, ProblemId},
         command::Command,
@@ -30,6 +30,8 @@ pub(crate) fn template_problem(
         let stanza = plugin
             .iter()
             .flat_map(|it| plugin_advice::declare(it, &details.next.plugins, true));
+        let migrate = storage_advice::migrate(observed)
+            .filter(|_| server.next.storage.as_deref() == Some("file"));
         let check = Command::baoctl("preflight", &cluster.reference);
         Some(
             Problem::new(
@@ -40,6 +42,7 @@ pub(crate) fn template_problem(
                 "Restart no pod until you have corrected or reverted the Helm values",
             )])
             .steps(stanza)
+            .steps(migrate.map(|it| NextStep::run("To move the data to Raft", it)))
             .steps([NextStep::run("To check the rest of the change", check)]),
         )
     })

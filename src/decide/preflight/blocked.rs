@@ -101,7 +101,10 @@ pub(super) fn link(preflight: &Preflight<'_>, problems: &Problems, findings: &mu
         block(cause, &|id: &str| NEED_SERVERS.contains(&id));
     }
     if leadership::leader(observed).is_err() {
-        block(check_id::RAFT_ONE_LEADER, &|id: &str| {
+        // Without Raft, that check is skipped.
+        let cause = super::without_raft::storage(preflight)
+            .map_or(check_id::RAFT_ONE_LEADER, |_| check_id::BAO_UNSEALED);
+        block(cause, &|id: &str| {
             NEED_LEADER.contains(&id) || needs_login(id)
         });
     }

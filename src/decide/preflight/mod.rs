@@ -31,6 +31,7 @@ pub(super) mod services;
 mod storage;
 mod token;
 mod version;
+mod without_raft;
 mod workload;
 
 #[doc(hidden)]
@@ -118,7 +119,7 @@ pub(crate) struct Supplement {
 /// Evaluates every check.
 pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
     let assessment = assess(&preflight.survey.observed, &supplement.evidence);
-    let problems = Problems::new(preflight, assessment);
+    let problems = Problems::new(preflight, assessment.clone());
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
     token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
@@ -141,6 +142,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, supplement, &mut findings);
+    without_raft::adapt(preflight, &assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()

@@ -34,7 +34,10 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         }
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
         // Several checks report these conditions, each with the details that matter to a run.
-        ProblemId::Unavailable | ProblemId::TemplateCannotStart | ProblemId::NamespaceSealed => {
+        ProblemId::StorageChange
+        | ProblemId::Unavailable
+        | ProblemId::TemplateCannotStart
+        | ProblemId::NamespaceSealed => {
             return None;
         }
     })

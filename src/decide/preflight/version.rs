@@ -384,6 +384,7 @@ pub(super) fn is_not_waived_by_id(
             let to = &preflight.run.target.version;
             irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
+        check_id::WORKLOAD_STORAGE => super::without_raft::storage(preflight).is_some(),
         // If a resumed run cannot tell which claims are its own, it could delete the wrong ones.
         check_id::COLOURS_VOLUMES => preflight.resuming && finding.verdict == Verdict::Unknown,
         check_id::BACKUP_SNAPSHOT | check_id::CLUSTER_PAUSED_BY | check_id::CLUSTER_MIGRATION => {

@@ -30,10 +30,13 @@ pub(crate) use self::{
     blue_green::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
 };
 
-use super::{diagnosis::another_target, facts::storage_type};
+use super::{
+    diagnosis::another_target,
+    facts::{storage_advice, storage_type},
+};
 use crate::model::{
     command::Command, fact::Fact, intent::DriverChange, next_step::NextStep, platform::Platform,
-    record::RunRecord,
+    record::RunRecord, store::StoreKind,
 };
 
 /// Chooses the run for `goal`, based on the cluster's state.
@@ -57,8 +60,27 @@ pub(crate) fn choose_with(
             "{} uses {storage} storage, and baoctl upgrades only clusters with Raft storage",
             cluster.reference
         );
-        return Err(Refusal::new(why));
+        return Err(Refusal::new(why)
+            .steps(
+                storage_advice::migrate(beginning.observed)
+                    .filter(|_| StoreKind::named(storage).is_some())
+                    .map(|it| NextStep::run("To move the data to Raft", it)),
+            )
+            .run(
+                "To check the change, and see the next steps",
+                Command::baoctl("preflight", &cluster.reference),
+            ));
     }
+    choose_on_any_storage(goal, driver_change, beginning)
+}
+
+/// The run that preflight checks. Without Raft, that run cannot start.
+pub(crate) fn choose_on_any_storage(
+    goal: &Goal,
+    driver_change: DriverChange,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    let cluster = beginning.cluster;
     let stored = match &cluster.run {
         Fact::Known(stored) => stored.as_ref(),
         Fact::Unknown(why) if cluster.has_unfinished_repair() => {

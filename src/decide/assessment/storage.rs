@@ -1,0 +1,71 @@
+//! The problems of a server's storage, and the assessment of servers that do not use Raft.
+
+use crate::{
+    decide::facts::{leadership, storage_advice, storage_type},
+    model::{
+        assessment::{Assessment, Problem, ProblemId},
+        next_step::NextStep,
+        observation::Observation,
+        server_config::Server,
+        store::StoreKind,
+    },
+};
+
+pub(super) fn pending_change(observed: &Observation, servers: &[Server]) -> Option<Problem> {
+    let changes = || {
+        servers
+            .iter()
+            .filter_map(|it| Some((it.pod.clone(), storage_type::pending_change(it, observed)?)))
+    };
+    let problem = Problem {
+        pods: changes().map(|it| it.0).collect(),
+        ..Problem::new(ProblemId::StorageChange, changes().next()?.1)
+    };
+    let is_local = storage_type::in_use(observed, servers)
+        .and_then(StoreKind::named)
+        .is_some();
+    let migrate = storage_advice::migrate(observed).filter(|_| is_local);
+    Some(problem
+        .steps([NextStep::note("Restart no pod. To keep the current storage, revert that change in the Helm values")])
+        .steps(migrate.map(|it| NextStep::run("To move the data to Raft instead", it))))
+}
+
+/// One active server is enough without Raft, because the servers do not vote.
+pub(super) fn without_quorum(assessment: &mut Assessment, observed: &Observation) {
+    let health = &mut assessment.health;
+    health.quorum = 1;
+    health.leader = leadership::sole_claimant(observed).map(|it| it.pod.name.clone());
+    if health.is_down() && health.serving > 0 {
+        let step =
+            NextStep::note("Read the servers' logs, and check their connection to the storage");
+        assessment.problems.push(
+            Problem::new(ProblemId::NoLeader, "no server is active, so requests fail")
+                .steps([step]),
+        );
+    }
+}
+
+/// Suggests a migration for a single server whose data can be in another directory of its volume.
+/// `storage` is `None` for Raft.
+pub(super) fn add_migration(
+    assessment: &mut Assessment,
+    observed: &Observation,
+    storage: Option<&str>,
+) {
+    let migrate = storage_advice::migrate(observed)
+        .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
+    for problem in &mut assessment.problems {
+        let description = match problem.id {
+            ProblemId::Empty | ProblemId::Blocked => {
+                "If it used file or pebbledb storage, that data can be intact on its volume. To find it, and move it to Raft"
+            }
+            ProblemId::StartFailing if storage == Some("file") => {
+                "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move it to Raft"
+            }
+            _ => continue,
+        };
+        problem
+            .next_steps
+            .extend(migrate.clone().map(|it| NextStep::run(description, it)));
+    }
+}

@@ -1,0 +1,121 @@
+//! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
+//! of its own run do not apply.
+
+use super::Preflight;
+use crate::{
+    decide::facts::{storage_advice, storage_type, versions::is_one_way},
+    model::{
+        assessment::{Assessment, ProblemId},
+        check_id,
+        command::Command,
+        finding::{Finding, Verdict},
+        server_config::Server,
+        store::Store,
+    },
+};
+
+/// The checks that concern only a run of baoctl, in addition to `check_id::OF_RAFT`.
+const OF_A_RUN: &[&str] = &[
+    check_id::KUBE_PERMISSIONS,
+    check_id::KUBE_ADMISSION,
+    check_id::AUTH_LIFETIME,
+    check_id::AUTH_CAPABILITIES,
+    check_id::AUTH_IDLE_ENTRY,
+    check_id::BAO_STANDBY_READS,
+    check_id::BACKUP_SNAPSHOT,
+    check_id::BACKUP_SPACE,
+    check_id::WORKLOAD_DOWNTIME,
+    check_id::WORKLOAD_DISRUPTION_BUDGET,
+    check_id::CHART_STRATEGY,
+    check_id::CHART_BEHIND,
+];
+
+fn servers<'a>(preflight: &Preflight<'a>) -> &'a [Server] {
+    preflight.survey.servers.known().map_or(&[], Vec::as_slice)
+}
+
+pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
+    storage_type::in_use(&preflight.survey.observed, servers(preflight))
+}
+
+pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings: &mut [Finding]) {
+    let Some(storage) = storage(preflight) else {
+        return;
+    };
+    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    for finding in &mut *findings {
+        let id = finding.id.as_str();
+        *finding = match id {
+            _ if OF_A_RUN.contains(&id) || check_id::OF_RAFT.contains(&id) => {
+                Finding::skipped(id, format!("the servers use {storage} storage"))
+            }
+            check_id::VERSION_ONE_WAY_PAIR if is_one_way(from, to) => Finding::warn(
+                id,
+                format!(
+                    "the upgrade is irreversible once a {to} server becomes active, because no {from} server can after that"
+                ),
+            ),
+            check_id::VERSION_NO_DOWNGRADE if finding.verdict.stops() => {
+                Finding::fail(id, &finding.message).remedy(
+                    "An older version needs a backup of the storage from before the upgrade",
+                )
+            }
+            check_id::BAO_AUTO_UNSEAL if finding.verdict == Verdict::Fail => {
+                Finding::warn(id, &finding.message)
+            }
+            _ => continue,
+        };
+    }
+    let is_safe = findings
+        .iter()
+        .all(|it| it.verdict != Verdict::Fail || it.id == check_id::WORKLOAD_STORAGE);
+    if let Some(finding) = findings
+        .iter_mut()
+        .find(|it| it.id == check_id::WORKLOAD_STORAGE)
+    {
+        *finding = unsupported(preflight, storage, assessment, is_safe);
+    }
+}
+
+/// `is_safe` is false if another check shows that a restarted server would fail.
+fn unsupported(
+    preflight: &Preflight<'_>,
+    storage: &str,
+    assessment: &Assessment,
+    is_safe: bool,
+) -> Finding {
+    const ID: &str = check_id::WORKLOAD_STORAGE;
+    if let Some(change) = assessment
+        .problems
+        .iter()
+        .find(|it| it.id == ProblemId::StorageChange)
+    {
+        return Finding::fail(ID, &change.message).steps(change.next_steps.clone());
+    }
+    let mut locations = servers(preflight)
+        .iter()
+        .filter(|it| Store::of(&it.next).is_some())
+        .filter_map(|it| it.next.data_location());
+    if let Some(at) = locations.find(|it| !it.backing.is_persistent()) {
+        return Finding::fail(
+            ID,
+            format!("the data is at {at}, so replacing the pod deletes it"),
+        )
+        .remedy("Do not delete the pod before you have copied that directory");
+    }
+    let mut steps = storage_advice::unless_harmful(storage, assessment, &preflight.survey.observed);
+    steps.retain(|it| {
+        is_safe
+            || it
+                .command
+                .as_ref()
+                .is_none_or(|it| it.program == Command::BAOCTL)
+    });
+    Finding::fail(
+        ID,
+        format!(
+            "the servers use {storage} storage, and baoctl upgrades only clusters with Raft storage"
+        ),
+    )
+    .steps(steps)
+}
