@@ -2,6 +2,7 @@
 //! real scenarios.
 
 mod guards;
+mod migrate;
 
 use std::time::Duration;
 

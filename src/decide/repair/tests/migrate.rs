@@ -1,0 +1,312 @@
+//! Migrations, and the assessment of servers without Raft.
+
+use super::*;
+use crate::{
+    decide::facts::storage_advice,
+    model::{
+        chart::{Chart, TemplateOwner},
+        next_step::{self, NextStep},
+        repair::Stage,
+        store::Store,
+    },
+};
+
+/// A server on `file` storage, whose next pod has Raft.
+fn standalone() -> Case {
+    let mut case = Case::of(Goal::Migrate);
+    case.world = Example::of("2.6.2", 1);
+    case.request.snapshot = None;
+    case.servers.truncate(1);
+    case.use_chart();
+    case.run_on("file:/data");
+    case.configure("raft:/data/raft");
+    case.find("file . 100 2.6.2");
+    case
+}
+
+fn set_store(config: &mut ServerConfig, store: &str) {
+    let store: Store = store.parse().expect("a store");
+    (config.storage, config.path) = (Some(store.kind.name().to_owned()), Some(store.path));
+}
+
+fn commands(steps: &[NextStep]) -> String {
+    next_step::commands(steps).join("\n")
+}
+
+impl Case {
+    fn use_chart(&mut self) {
+        self.world.observed.membership = Fact::Unknown("no Raft".to_owned());
+        self.world.cluster().chart = Some(Chart {
+            selector: String::new(),
+            headless_service: String::new(),
+            owner: Some(TemplateOwner::HelmRelease("prod".to_owned())),
+            mixed_tls: false,
+        });
+    }
+
+    fn run_on(&mut self, store: &str) {
+        let config = self.servers[0].running.as_mut().expect("a pod");
+        set_store(config, store);
+        self.health(0).storage = config.storage.clone();
+        self.raft(0).applied_index = store.starts_with("raft").then_some(1);
+    }
+
+    fn configure(&mut self, store: &str) {
+        set_store(&mut self.servers[0].next, store);
+    }
+
+    fn find(&mut self, stores: &str) {
+        self.scan = Scan::parse(&format!("100000;{stores};end"), "/data");
+    }
+
+    fn stop(&mut self) {
+        self.world.down(0);
+        self.world.voters_mut().pods[0].container = ContainerState::Absent;
+    }
+
+    fn at_stage(&self, stage: Stage) -> Repair {
+        let repair = self.plan(None).expect("a plan");
+        let done = repair
+            .steps
+            .iter()
+            .position(|it| *it == Step::Migrate { pod: pod(0), stage })
+            .expect("the stage");
+        Repair { done, ..repair }
+    }
+
+    fn assessed(&self) -> Assessment {
+        assess(
+            &self.world.observed,
+            &Evidence {
+                servers: self.servers.clone(),
+                ..Evidence::default()
+            },
+        )
+    }
+}
+
+#[test]
+fn an_unsafe_migration_is_refused() {
+    assert_refusals(
+        standalone,
+        &[
+            ("does not have Raft storage yet", |it| {
+                it.configure("pebbledb:/data/pebbledb");
+            }),
+            ("not a new directory", |it| it.configure("raft:/data")),
+            ("not a new directory", |it| {
+                it.configure("raft:/data/core/raft");
+            }),
+            ("not a new directory", |it| {
+                it.find("file . 100 2.6.2;raft ./raft 0 ");
+            }),
+            ("not on a PersistentVolumeClaim", |it| {
+                it.configure("raft:/tmp/raft");
+            }),
+            ("no readable file storage in /data", |it| {
+                it.find("file ./backup 100 2.6.2");
+            }),
+            ("MiB free", |it| it.find("file . 10000 2.6.2")),
+            ("last used by 2.6.2", |it| {
+                it.world.voters_mut().image = Some(image("2.7.2"));
+            }),
+            ("last used by 2.6.2", |it| {
+                it.world.voters_mut().image = Some(image("latest"));
+            }),
+            ("settings of its seal", |it| it.servers[0].next.seal = None),
+            ("survive a restart", |it| {
+                it.servers[0].next.cluster_address = Some("https://POD_IP:8201".to_owned());
+            }),
+            ("one replica", |it| it.world.voters_mut().replicas = 2),
+            ("only file and pebbledb", |it| {
+                it.health(0).storage = Some("postgresql".to_owned());
+            }),
+            ("already in raft storage", |it| {
+                it.run_on("raft:/data/raft");
+                it.find("file . 100 2.6.2;raft ./raft 0 ");
+            }),
+            ("unknown which", |it| {
+                it.stop();
+                it.find("file . 100 2.6.2;raft ./raft-2 0 ");
+            }),
+            ("too old", |it| {
+                it.stop();
+                it.find("pebbledb ./db 100 ");
+                it.request.options.accepts_new_version = true;
+            }),
+            ("initialized with other data", |it| {
+                it.run_on("pebbledb:/data/db");
+                it.request.options.source = "file:/data".parse().ok();
+            }),
+        ],
+    );
+}
+
+#[test]
+fn the_suggested_directory_avoids_the_data_of_an_earlier_migration() {
+    let mut case = standalone();
+    case.find("file . 100 2.6.2;raft ./raft 0 ");
+    let refusal = case.plan(None).expect_err("the directory is in use");
+    assert!(
+        commands(&refusal.next_steps).contains("--storage raft:/data/raft-2"),
+        "{refusal:?}"
+    );
+}
+
+#[test]
+fn a_server_that_returned_to_its_old_files_halts_every_later_stage() {
+    for stage in [
+        Stage::Copy,
+        Stage::Start,
+        Stage::CheckServer,
+        Stage::CheckSource,
+    ] {
+        let case = standalone();
+        let repair = case.at_stage(stage);
+        assert!(
+            matches!(case.next(&repair, &Memory::default()), Decision::Fail(_)),
+            "{stage:?}"
+        );
+        assert!(case.plan(Some(&repair)).is_err(), "{stage:?}");
+    }
+}
+
+#[test]
+fn an_outdated_copy_can_only_be_cancelled() {
+    let mut case = standalone();
+    let mut repair = case.at_stage(Stage::CheckServer);
+    case.run_on("raft:/data/raft");
+    assert_eq!(
+        case.plan(Some(&repair)).map(|it| it.done),
+        Ok(repair.done - 1),
+        "the source is checked again"
+    );
+    repair.migration.as_mut().expect("a migration").is_outdated = true;
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Fail(_)
+    ));
+    assert!(!commands(&to_continue(&repair, &case.world.cluster().reference)).contains("migrate"));
+}
+
+#[test]
+fn the_new_server_needs_the_same_cluster_id_and_mounts() {
+    let decide = |change: Change| {
+        let mut case = standalone();
+        case.mounts = Mounts {
+            listed: Some(["kv/".to_owned()].into()),
+            failed: Some(["old/".to_owned()].into()),
+        };
+        let repair = case.at_stage(Stage::CheckServer);
+        case.run_on("raft:/data/raft");
+        change(&mut case);
+        let mut view = case.view().0;
+        view.foreign
+            .extend((case.health(0).cluster_id != repair.cluster_id).then(|| pod(0)));
+        view.observed = without(&view.observed, &view.foreign);
+        next(
+            repair.step().expect("a step"),
+            &repair,
+            &view,
+            &Memory::default(),
+        )
+    };
+    assert_eq!(decide(|_| {}), Decision::Done);
+    assert!(matches!(
+        decide(|it| it.mounts.listed = None),
+        Decision::Warn(..)
+    ));
+    assert!(matches!(
+        decide(|it| it.health(0).cluster_id = Some("other".to_owned())),
+        Decision::Fail(_)
+    ));
+    assert!(
+        matches!(decide(|it| it.mounts.listed = Some([].into())), Decision::Allow(_, why) if why.ends_with("kv/"))
+    );
+    assert!(
+        matches!(decide(|it| it.mounts.failed = Some(["auth/ldap/".to_owned()].into())), Decision::Allow(_, why) if why.ends_with("ldap/"))
+    );
+}
+
+#[test]
+fn cancelling_with_a_stopped_server_needs_the_old_storage_and_version() {
+    let mut case = standalone();
+    let repair = case.at_stage(Stage::Copy);
+    case.stop();
+    assert!(
+        commands(&case.cancelled(&repair).expect_err("Raft").next_steps)
+            .contains("--storage file:/data")
+    );
+    case.configure("file:/data");
+    assert!(case.cancelled(&repair).is_ok());
+    case.world.voters_mut().image = Some(image("2.7.2"));
+    assert!(
+        commands(&case.cancelled(&repair).expect_err("2.7").next_steps)
+            .contains("server.image.tag=2.6.2")
+    );
+}
+
+#[test]
+fn a_pending_change_of_the_storage_type_or_directory_is_critical() {
+    for (next, is_changed) in [
+        ("file:/data/", false),
+        ("file:/data/new", true),
+        ("pebbledb:/data", true),
+    ] {
+        let mut case = standalone();
+        case.configure(next);
+        let assessment = case.assessed();
+        let ids: Vec<_> = assessment.problems.iter().map(|it| it.id).collect();
+        assert_eq!(
+            (ids, assessment.is_at_risk()),
+            (
+                Vec::from_iter(is_changed.then_some(ProblemId::StorageChange)),
+                is_changed
+            ),
+            "{next}"
+        );
+    }
+}
+
+#[test]
+fn an_empty_server_without_raft_gets_a_migration_instead_of_a_quorum_recovery() {
+    let mut case = standalone();
+    case.run_on("pebbledb:/data/db");
+    case.seal(0);
+    let health = case.health(0);
+    (health.initialized, health.storage) = (false, None);
+    let steps: Vec<_> = case
+        .assessed()
+        .problems
+        .into_iter()
+        .flat_map(|it| it.next_steps)
+        .collect();
+    let refusal = survivor_choice(&case.view().0, &case.world.cluster().reference);
+    for text in [commands(&steps), commands(&refusal.next_steps)] {
+        assert!(
+            text.contains("baoctl migrate")
+                && !text.contains("repair")
+                && !text.contains("restore"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn postgresql_servers_are_replaced_leader_last_and_only_while_all_are_healthy() {
+    let mut case = Case::of(Goal::Migrate);
+    case.world.lead(1);
+    case.use_chart();
+    case.world.voters_mut().update_revision = "new".to_owned();
+    let order = |case: &Case| -> Vec<String> {
+        let steps = storage_advice::to_upgrade("postgresql", &case.world.observed);
+        assert!(steps[0].description.contains("irreversible"));
+        steps
+            .into_iter()
+            .filter_map(|it| it.command?.args.pop())
+            .collect()
+    };
+    assert_eq!(order(&case), ["prod-0", "prod-2", "prod-1"]);
+    case.seal(2);
+    assert!(order(&case).is_empty());
+}
