@@ -19,7 +19,7 @@ _EXECUTOR_CLIENT = "2.6.2"
 _OWNER = (100, 1000)
 _APPLETS = (
     "sh ash cat ls cp mv rm mkdir chmod chown sleep date echo env grep sed head tail touch test true false kill ps "
-    "id tr cut sort wc stat df du find sync nc wget nslookup vi pidof"
+    "id tr cut sort wc stat df du find sync nc wget nslookup vi pidof sha256sum rmdir"
 ).split()
 # What the official image has there also changes owners, which the chart tells it not to do.
 _ENTRYPOINT = b'#!/bin/sh\nexec "$@"\n'
