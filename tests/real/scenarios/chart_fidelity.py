@@ -7,7 +7,7 @@ from typing import Any
 
 from fixture import chart_imitation, chart_release
 from fixture.chart_imitation import Manifest
-from fixture.chart_values import Values
+from fixture.chart_values import Values, standalone_config
 from stack.scenarios_run import Context
 
 from .base import NAME, NAMESPACE, Scenario, check, image_of
@@ -17,6 +17,7 @@ _VARIANTS: list[dict[str, Any]] = [
     {},
     {"tls": False, "shamir": True},
     {"replicas": 1},
+    {"replicas": 1, "tls": False, "standalone": True, "standalone_config": standalone_config("pebbledb")},
     {"replicas": 2},
     {"replicas": 4},
     {"replicas": 5, "policy": "Parallel"},
