@@ -51,12 +51,12 @@ def chart() -> Path | None:
     return Path(os.environ[_CHART]) if _CHART in os.environ else None
 
 
-def run(kubeconfig: Path, workdir: Path, *arguments: str, stdin: str) -> str:
+def run(kubeconfig: Path, workdir: Path, *arguments: str, stdin: str, cwd: Path | None = None) -> str:
     """Run helm without the caller's Helm settings and plugins, and return its output."""
     command = [os.environ[_HELM], f"--kubeconfig={kubeconfig}", *arguments]
     environment = {"PATH": os.environ["PATH"], "HOME": str(workdir / "helm")}
     done = subprocess.run(
-        command, input=stdin, env=environment, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS
+        command, input=stdin, cwd=cwd, env=environment, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS
     )
     if done.returncode:
         raise StackError(f"helm {' '.join(arguments)} failed: {done.stderr.strip()}")
