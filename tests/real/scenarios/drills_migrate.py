@@ -1,0 +1,135 @@
+"""Drills in which a standalone server must end on Raft with its data."""
+
+from __future__ import annotations
+
+import secrets
+from concurrent.futures import ThreadPoolExecutor
+
+from fixture.chart_values import standalone_config
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, check, image_of
+from .chart_case import GROUP, Entry, verdicts
+from .drill_case import NEWER, VERSION, Document, problems
+from .migrate_case import OLD_IMAGE, REFUSED, Migration, printed, suggested
+from .repair_case import advice
+from .secrecy import leaks
+
+_CRITICAL, _NO_SERVER_RESPONDS = 6, 10
+
+
+def _upgrade_chart(case: Migration) -> None:
+    """Change the storage and the image as chart 0.30 does."""
+    case.cluster.helm_upgrade(image_of(NEWER), standalone_config=standalone_config("pebbledb"))
+
+
+def _diagnosed(case: Migration, exit_code: int) -> Document:
+    """Check that `status` and `preflight` suggest the migration and no Raft repair. Return the status."""
+    status = case.status("--check", expect=exit_code)
+    check(status.get("storage"), "status does not report the storage")
+    preflight = case.start("preflight", *case.on, *case.flags).finish(REFUSED, seconds=60)
+    check("fail" in verdicts(preflight, "workload.storage"), f"workload.storage did not fail: {preflight.result}")
+    raft = {it["verdict"] for it in preflight.result["findings"] if it["id"].startswith("raft.")}
+    check(raft == {"skipped"}, f"the Raft checks have the verdicts {raft}")
+    for result in (status, preflight.result):
+        suggested(result, "migrate")
+        wrong = [it for it in printed(result) if {"repair", "restore", "raft", "rolling", "init"} & set(it)]
+        check(not wrong, f"a server without Raft gets the advice {wrong}")
+    return status
+
+
+def _migrate_running(case: Migration, status: Document) -> Document:
+    """Migrate without a change of version, and check that the old files stay as the server left them."""
+    with ThreadPoolExecutor(1) as pool:
+        files = pool.submit(case.files_after_stop, case.cluster.node(0).uid)
+        result = case.complete([suggested(status, "migrate")])
+    case.check_unchanged(files.result())
+    return result
+
+
+def _migrate_broken(case: Migration, files: dict[str, str], exit_code: int) -> Document:
+    """Migrate a server that no longer serves its data, and accept the new version."""
+    status = _diagnosed(case, exit_code)
+    with KeyHolder(case.cluster):
+        result = case.complete([suggested({"assessment": status["assessment"]}, "migrate")], declining=OLD_IMAGE)
+    case.check_unchanged(files)
+    case.serves("raft", NEWER)
+    check(not (left := problems(case.status(expect=0))), f"status still reports {left}")
+    return result
+
+
+def pending(ctx: Context) -> Entry:
+    """The server has not restarted yet. The user keeps its version for the migration, and then upgrades."""
+    case = Migration(ctx)
+    # The policy for repairs does not cover upgrades.
+    case.token = case.cluster.token()
+    _diagnosed(case, 0)
+    _upgrade_chart(case)
+    status = _diagnosed(case, _CRITICAL)
+    found = {it["id"]: it["severity"] for it in problems(status)}
+    check(found == {"storage-change": "critical"}, f"status reports {found}")
+    with KeyHolder(case.cluster, after=8):
+        result = _migrate_running(case, status)
+        check("bao operator unseal" in case.runs[-1].stderr, "baoctl did not print the unseal command")
+        case.serves("raft", VERSION)
+        targets = case.complete([suggested(result, "--list-targets")])
+        check(NEWER in str(targets), f"{NEWER} is not a target: {targets}")
+        case.cluster.helm_upgrade(image_of(NEWER))
+        case.complete([suggested({"nextSteps": advice(case.status()) + advice(result)}, "rolling")])
+    return case.serves("raft", NEWER)
+
+
+def empty(ctx: Context) -> Entry:
+    """The server has restarted on the new, empty storage. At the end, the user removes the old files."""
+    case = Migration(ctx)
+    _upgrade_chart(case)
+    files = case.restart()
+    until(lambda: not case.cluster.node(0).health()["initialized"], 60, "the server starts empty")
+    _remove_old_files(case, _migrate_broken(case, files, _CRITICAL))
+    # A running server would not notice that its own files are gone.
+    case.restart()
+    with KeyHolder(case.cluster):
+        return case.serves("raft", NEWER)
+
+
+def crashing(ctx: Context) -> Entry:
+    """The new version has no file storage. The user has no token."""
+    case = Migration(ctx)
+    case.token, case.flags = "", ()
+    case.cluster.helm_upgrade(image_of(NEWER))
+    files = case.restart()
+
+    def restarts() -> int:
+        return int(case.cluster.object("pods", "prod-0")["status"]["containerStatuses"][0]["restartCount"])
+
+    until(restarts, 60, "the server crashes")
+    _migrate_broken(case, files, _NO_SERVER_RESPONDS)
+    return case.serves("raft", NEWER)
+
+
+def pebbledb(ctx: Context) -> Entry:
+    """The configuration contains the key of a static seal, which only the values file may repeat."""
+    key = secrets.token_hex(32)
+    case = Migration(ctx, "pebbledb", key)
+    status = _diagnosed(case, 0)
+    case.start(*case.words("migrate"), "-vv", output="human").finish(REFUSED, seconds=60)
+    _remove_old_files(case, _migrate_running(case, status))
+    found = [it for it in leaks(ctx, case.cluster, [key]) if not it.startswith(("configmaps/prod-config", "the audit"))]
+    check(not found, f"the seal key was exposed: {found}")
+    case.restart()
+    return case.serves("raft", NEWER)
+
+
+def _remove_old_files(case: Migration, result: Document) -> None:
+    case.execute_all(printed(result, "remove"))
+    check(not case.source_files(), f"the printed commands left old files: {printed(result)}")
+
+
+SCENARIOS = [
+    Scenario("drill-migrate-pending", GROUP, "a standalone server with a pending change of storage", pending),
+    Scenario("drill-migrate-empty", GROUP, "a standalone server that has restarted empty", empty),
+    Scenario("drill-migrate-crashing", GROUP, "a standalone server with file storage on 2.7", crashing),
+    Scenario("drill-migrate-pebbledb", GROUP, "a standalone server with pebbledb and a static seal", pebbledb),
+]
