@@ -1,0 +1,105 @@
+"""Migrations to Raft that are killed, cancelled or undone."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+from fixture.key_holder import KeyHolder
+from stack.scenarios_run import Context
+
+from .base import Scenario, check
+from .chart_case import GROUP, Entry
+from .drill_case import TEXT, VERSION
+from .migrate_case import REFUSED, Migration, printed, suggested
+from .printed_role import printed_role
+from .repair_case import HALTED
+
+_LATER = "written later"
+_COPY_STEP, _START_STEP = "Copy the data", "Start prod-0 on Raft"
+
+
+def killed(ctx: Context) -> Entry:
+    """baoctl has only the printed Role, and is killed after each write."""
+    case = Migration(ctx)
+    case.apply_raft_values()
+    uid = case.cluster.node(0).uid
+    case.run("migrate", "--dry-run")
+    check([it.uid for it in case.cluster.nodes() if not it.leaving] == [uid], "the dry run deleted the pod")
+    check(case.record() is None and not (case.volume / "raft").exists(), "the dry run started the migration")
+    with (
+        printed_role(ctx, "--for", "repair") as case.kubeconfig,
+        KeyHolder(case.cluster),
+        ThreadPoolExecutor(1) as pool,
+    ):
+        files = pool.submit(case.files_after_stop, uid)
+        case.run_killed("migrate")
+    check(case.kills, "baoctl reported no write")
+    case.check_unchanged(files.result())
+    return case.serves("raft", VERSION)
+
+
+def outdated_copy(ctx: Context, restarts: bool) -> Entry:
+    """The server runs on the old storage again between the copy and the end of the migration."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    case.apply_raft_values()
+    raft = cluster.values.standalone_config
+    case.kill(case.run_until(_START_STEP, "migrate"))
+    cluster.helm_upgrade(standalone_config="")
+    case.restart()
+    with KeyHolder(cluster):
+        case.write(_LATER)
+        storage = cluster.node(0).ask("GET", "sys/seal-status").body["storage_type"]
+        check(storage == "file", f"the secret was written to {storage}")
+        cluster.helm_upgrade(standalone_config=raft)
+        if restarts:
+            case.restart()
+            check(case.read() == TEXT, "the server does not run on the copy")
+        halt = case.run("migrate", "--step-timeout", "45s", expect=HALTED)
+        case.execute_all(printed(case.complete([suggested(halt, "cancel")])))
+        case.serves("file", VERSION, _LATER)
+        case.complete([suggested(case.status(), "migrate")])
+        return case.serves("raft", VERSION, _LATER)
+
+
+def cancelled(ctx: Context) -> Entry:
+    """The user cancels while the server is stopped, and migrates later."""
+    case = Migration(ctx)
+    case.apply_raft_values()
+    case.interrupt(case.run_until(_COPY_STEP, "migrate"))
+    check(not any(it.health() for it in case.cluster.nodes()), "the server runs during the copy")
+    with KeyHolder(case.cluster):
+        case.complete(printed(case.run("repair cancel", expect=REFUSED)))
+        return _migrate_again(case)
+
+
+def returned(ctx: Context) -> Entry:
+    """The user returns to the old storage after the migration, and migrates again later."""
+    case = Migration(ctx)
+    with KeyHolder(case.cluster):
+        result = case.complete([["baoctl", *case.words("migrate")]])
+        case.serves("raft", VERSION)
+        case.write("only on Raft")
+        case.execute_all(printed(result, "return"))
+        case.cluster.wait(60)
+        removal = ctx.stack.kubectl(*printed(result, "remove")[0][1:], check=False)
+        check(removal.returncode and case.source_files(), "the printed command removed files that are in use")
+        return _migrate_again(case)
+
+
+def _migrate_again(case: Migration) -> Entry:
+    """Check that the server is on its old storage, and that another migration does not reuse the first copy."""
+    case.serves("file", VERSION)
+    case.write(_LATER)
+    case.complete([["baoctl", *case.words("migrate")]])
+    return case.serves("raft", VERSION, _LATER)
+
+
+SCENARIOS = [
+    Scenario("migrate-killed", GROUP, "a migration is killed after each write", killed),
+    Scenario("migrate-outdated-copy", GROUP, "a write follows the copy", partial(outdated_copy, restarts=False)),
+    Scenario("migrate-outdated-raft", GROUP, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)),
+    Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
+    Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
+]
