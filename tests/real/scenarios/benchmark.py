@@ -21,6 +21,7 @@ _FIRST_WRITE_RATIO = 4
 _RECOVERY_RATIO = 1.3
 _UPLOAD_GAP_RATIO = 1
 _SILENCE_SECONDS = 5
+_DOWNTIME_RATIO = 1.5
 
 
 @dataclass(frozen=True)
@@ -55,6 +56,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     pinned = [entry["pinned"] for entry in passed if "pinned" in entry]
     quorum = [entry["quorum"] for entry in passed if "quorum" in entry]
     restore = [entry["restore"] for entry in passed if "restore" in entry]
+    migrate = [entry["migrate"] for entry in passed if "migrate" in entry]
     manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
     rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
         ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
@@ -83,6 +85,9 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("restore: write gap / bare upload", median, _samples(restore, "gap_ratio"), _UPLOAD_GAP_RATIO),
         ("restore: sum of write gaps over 500 ms (ms)", median, _samples(restore, "all_gaps_ms"), None),
         ("restore: longest silence (s)", max, _samples(restore, "silence_s"), _SILENCE_SECONDS),
+        ("migrate: downtime (s)", max, _samples(migrate, "downtime_s"), None),
+        ("migrate: downtime of the bare steps (s)", max, _samples(migrate, "bare_downtime_s"), None),
+        ("migrate: downtime / bare steps", max, _samples(migrate, "downtime_ratio"), _DOWNTIME_RATIO),
         ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
     ]
     return [
