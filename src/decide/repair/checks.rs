@@ -8,6 +8,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        chart_hold::ALL_PODS,
         cluster::Cluster,
         command::Command,
         fact::Fact,
@@ -252,7 +253,7 @@ pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a Str
 /// Refuses to create a pod that the partition keeps on an earlier template.
 pub(super) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal> {
     match set.strategy {
-  UpdateStrategy::RollingUpdate { partition, .. } if set.current_revision != set.update_revision && set.pod_names().take(partition as usize).any(|it| it == *pod) => Err(Refusal::new(format!("baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an earlier template")).hint("Fix the pod that is not Ready, so that Kubernetes creates it")),
+  UpdateStrategy::RollingUpdate { partition, .. } if set.current_revision != set.update_revision && set.pod_names().take(partition as usize).any(|it| it == *pod) => Err(Refusal::new(format!("baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an earlier template")).hint("Revert the template, or fix the pod that is not Ready so that Kubernetes creates this one")),
   _ => Ok(()),
  }
 }
@@ -315,10 +316,12 @@ pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(),
     }
 }
 
-/// The OpenBao version of the pod template's image, from a server that runs it or else from its
-/// tag.
+/// The OpenBao version of a recreated pod, from a server that runs its image or else from the tag.
 pub(super) fn next_version(set: &Workload, view: &View) -> Option<Version> {
-    let image = set.image.as_deref()?;
+    let image = match set.partition() {
+        Some(ALL_PODS) => next_image(&PodName::of(&set.name, 0), set),
+        _ => set.image.as_ref(),
+    }?;
     let reported = image_version::by_server(image, &view.observed).cloned();
     reported.or_else(|| image_version::by_tag(image, &view.observed))
 }

@@ -200,10 +200,10 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
                 }
         )
     });
-    // Under a hold, a replaced member starts from the leader's template, not from the pinned one.
+    // Under a hold, a restarted server starts from the leader's template, not from the pinned one.
     let is_held = |leader: &Pod| {
         let pinned = view.observed.voters.known().zip(repair.pins.as_ref());
-        !repair.goal.replaced().is_empty()
+        !repair.reinitializes()
             && pinned.is_some_and(|(set, pins)| {
                 set.partition() == Some(ALL_PODS)
                     && set.update_revision == pins.revision

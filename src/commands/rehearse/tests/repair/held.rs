@@ -15,7 +15,7 @@ fn a_repair_under_a_hold_keeps_the_running_version() {
     for (name, has_new_template) in [
         ("member", true),
         ("quorum", true),
-        ("restore", false),
+        ("restore", true),
         ("reinitialize", false),
     ] {
         let setup = setups::named(name);
