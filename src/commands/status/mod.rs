@@ -191,10 +191,11 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         .unwrap_or_default();
     let evidence = super::evidence::gather(session, &observed, servers.clone()).await;
     let mut assessment = assess(&observed, &evidence);
+    let storage = storage_type::in_use(&observed, &evidence.servers);
     let hold = session.kubernetes.kube.chart_hold();
     assessment
         .problems
-        .extend(rollout_problem(&observed, &hold));
+        .extend(rollout_problem(&observed, &hold, storage.is_none()));
     let details = session.kubernetes.kube.server_details();
     assessment
         .problems
@@ -203,7 +204,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
-    let storage = storage_type::in_use(&observed, &evidence.servers);
+
     if let Some(storage) = storage {
         status.without_raft(storage);
     }

@@ -4,7 +4,7 @@ use crate::{
     decide::facts::pod_failure,
     model::{
         assessment::{Problem, ProblemId},
-        chart_hold::ChartHold,
+        chart_hold::{ChartHold, switch_to_on_delete},
         command::Command,
         fact::Fact,
         names::ClusterRef,
@@ -15,11 +15,15 @@ use crate::{
 };
 
 /// Reports a hold, or a rollout without one. An unfinished run or repair has its own next steps.
-pub(crate) fn rollout_problem(observed: &Observation, hold: &ChartHold) -> Option<Problem> {
+pub(crate) fn rollout_problem(
+    observed: &Observation,
+    hold: &ChartHold,
+    has_raft: bool,
+) -> Option<Problem> {
     let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
     let (reference, set) = (&cluster.reference, observed.voters.known()?);
     let is_idle = cluster.run == Fact::Known(None);
-    if is_idle && set.is_rolling() {
+    if is_idle && has_raft && set.is_rolling() {
         let message = match set.pods.iter().find(|pod| pod_failure::class(pod).is_some()) {
             Some(pod) => format!("a rollout by Kubernetes is stuck, because {} does not start", pod.pod.name),
             None => "Kubernetes is replacing the pods without waiting for Raft or stepping the leader down".to_owned(),
@@ -36,6 +40,13 @@ pub(crate) fn rollout_problem(observed: &Observation, hold: &ChartHold) -> Optio
     };
     let steps = if !is_idle {
         vec![NextStep::note("Finish the run or repair first")]
+    } else if is_rollout_pending(set, hold) && !has_raft {
+        vec![
+            switch_to_on_delete(reference),
+            NextStep::note(
+                "Or revert the template. `baoctl resume` restores the strategy once every pod matches it",
+            ),
+        ]
     } else if is_rollout_pending(set, hold) {
         finish_rollout(reference, set)
     } else {

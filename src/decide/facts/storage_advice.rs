@@ -72,8 +72,8 @@ fn leader_last(observed: &Observation) -> Vec<NextStep> {
     let is_whole = set
         .pod_names()
         .all(|it| observed.node(&it).is_some_and(NodeView::is_unsealed));
-    let Some(leader) =
-        leadership::sole_claimant(observed).filter(|_| is_whole && !outdated.is_empty())
+    let Some(leader) = leadership::sole_claimant(observed)
+        .filter(|_| is_whole && set.partition().is_none() && !outdated.is_empty())
     else {
         steps.push(NextStep::note("While all servers are healthy, change the image, with the OnDelete update strategy. Then delete the pods one at a time, the leader last"));
         return steps;

@@ -15,6 +15,7 @@ use crate::{
         run_choice::{Refusal, swap_tag},
     },
     model::{
+        chart_hold::switch_to_on_delete,
         image,
         next_step::NextStep,
         repair::{FoundStore, Migration, Scan, Stage, Step, Volume},
@@ -371,7 +372,7 @@ impl<'a> Draft<'a> {
             fault.map(|(why, _)| Refusal::new(format!("{pod} would not start: {why}")).hint("Correct the Helm values, or keep the current version")),
             changes_seal.then(|| Refusal::new(format!("{pod} would restart with other settings of its seal")).hint("Undo that change until the migration is complete")),
             (!has_identity).then(|| Refusal::new(format!("Raft stores the cluster address and the node ID of {pod}, which are not known to survive a restart")).hint("Remove server.ha.clusterAddr and node_id, so that the defaults apply")),
-            checks::gets_template(pod, self.set).is_err().then(|| Refusal::new(format!("the StatefulSet's partition keeps {pod} on an earlier pod template")).hint("Undo the change to the pod template until the migration is complete")),
+            checks::gets_template(pod, self.set).is_err().then(|| Refusal::new(format!("the StatefulSet's partition keeps {pod} on an earlier pod template")).steps([switch_to_on_delete(&self.cluster.reference)]).run(THEN, self.request.command(&self.cluster.reference))),
         ];
         self.obstacles.extend(refusals.into_iter().flatten());
         self.warnings.extend(

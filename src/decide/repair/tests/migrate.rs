@@ -306,6 +306,11 @@ fn postgresql_servers_are_replaced_leader_last_and_only_while_all_are_healthy() 
             .filter_map(|it| it.command?.args.pop())
             .collect()
     };
+    assert!(
+        order(&case).is_empty(),
+        "a partition decides which template a pod gets"
+    );
+    case.world.voters_mut().strategy = UpdateStrategy::OnDelete;
     assert_eq!(order(&case), ["prod-0", "prod-2", "prod-1"]);
     case.seal(2);
     assert!(order(&case).is_empty());
