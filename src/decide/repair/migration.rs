@@ -210,6 +210,21 @@ pub(crate) fn after_migration(
         "To see the versions that you can upgrade to",
         Command::baoctl("preflight", name).arg("--list-targets"),
     )];
+    let rolls = view
+        .observed
+        .voters
+        .known()
+        .is_some_and(|it| it.partition().is_some());
+    steps.extend(rolls.then(|| {
+        NextStep::run(
+            "Before an upgrade, hold the rollout",
+            Command::baoctl("pause", name),
+        )
+    }));
+    steps.push(NextStep::run(
+        "To upgrade, change server.image.tag with Helm, and then run",
+        Command::baoctl("upgrade rolling", name),
+    ));
     steps.extend(to_return(RETURN, migration, view));
     let old = match source.kind {
         StoreKind::File => Some(
