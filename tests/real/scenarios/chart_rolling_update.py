@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -107,6 +108,29 @@ def rolled_back(ctx: Context) -> Entry:
     return entry(FROM, FROM, [first, last], beside)
 
 
+def in_a_fleet(ctx: Context) -> Entry:
+    """A fleet upgrade applies the held template, and ends the hold."""
+    cluster = _installed(ctx, leader=0)
+    (ctx.workdir / "token").write_text(cluster.token())
+    wave = {
+        "name": "only",
+        "waivers": ["acceptOneWay", "allowNoSnapshot"],
+        "access": {"tokenFile": "token", "allowPlainHttp": True},
+        "clusters": [{"namespace": cluster.namespace, "name": cluster.name}],
+    }
+    file = ctx.workdir / "fleet.yaml"
+    file.write_text(
+        json.dumps({"apiVersion": "baoctl.openbao.org/v1", "kind": "Fleet", "name": "all", "to": TO, "waves": [wave]})
+    )
+    with _one_pod_at_a_time(cluster):
+        _pause(ctx)
+        cluster.helm_upgrade(image_of(TO))
+        Baoctl(ctx, "fleet", "upgrade", file, "--yes", output="json").finish()
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    _check_restored(cluster)
+    return entry(FROM, TO, exit_code=0)
+
+
 def stuck(ctx: Context) -> Entry:
     """Without a pause, a wrong tag leaves Kubernetes stuck. The commands from `status` finish the rollout."""
     cluster = _installed(ctx, leader=0)
@@ -173,6 +197,7 @@ SCENARIOS = [
         "rolling-update-killed", GROUP, "RollingUpdate, killed halfway", partial(upgraded, leader=0, is_killed=True)
     ),
     Scenario("rolling-update-rollback", GROUP, "RollingUpdate, reverted with Helm", rolled_back),
+    Scenario("rolling-update-fleet", GROUP, "RollingUpdate in a fleet", in_a_fleet),
     Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),
     Scenario("rolling-update-roles", GROUP, "pausing with and without the permission to hold", roles),
     Scenario("rolling-update-repair", GROUP, "a repair and a restore under a hold", repaired),

@@ -4,7 +4,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                chart_disturbed, chart_fidelity, chart_healthy, chart_image, chart_keys, chart_login, chart_tokenless,
                chart_rolling_update, chart_unsafe, chart_versions,
                claim_retention, claims, colours_killed, configurations, disturbed, drills, drills_configuration,
-               drills_migrate, drills_operator, drills_storage, fleet_jobs, fleet_terminal, going_back,
+               drills_migrate, drills_operator, drills_postgresql, drills_storage, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, migrate, migrate_speed,
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
@@ -31,7 +31,7 @@ def all_scenarios():
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
             *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
             *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS, *reinitialize.SCENARIOS,
-            *migrate.SCENARIOS, *drills_migrate.SCENARIOS, *migrate_speed.SCENARIOS,
+            *migrate.SCENARIOS, *drills_migrate.SCENARIOS, *migrate_speed.SCENARIOS, *drills_postgresql.SCENARIOS,
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS]
