@@ -93,8 +93,9 @@ class Migration(Case):
         for _ in range(_MOST_ATTEMPTS):
             # The key holder unseals the server.
             chosen = [it for it in commands if declining not in " ".join(it) and "unseal" not in it]
-            # The user chooses the version before the next attempt.
-            chosen.sort(key=lambda it: not it[-1].startswith(OLD_IMAGE))
+            if any(NEW_VERSION in it for it in chosen):
+                # That command is the alternative to the plain migration.
+                chosen = [it for it in chosen if "migrate" not in it or {NEW_VERSION, "--write-values"} & set(it)]
             result = next(filter(None, map(self.execute, chosen)), None)
             if result is None:
                 raise AssertionError(f"the steps do not end with a baoctl command: {commands}")
