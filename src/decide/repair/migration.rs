@@ -133,7 +133,7 @@ fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
 pub(super) fn to_return(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
     let mut steps = revert(purpose, migration, view);
     steps.extend(release(view).map(|it| NextStep::run(
-        format!("{purpose}, restart the server. The old files lack what it has written to its current storage"),
+        format!("{purpose}, restart the server. That storage lacks what the server has written to its current one"),
         Command::kubectl(&it.cluster.reference.namespace, "delete pod").arg(&it.server.pod),
     )));
     steps

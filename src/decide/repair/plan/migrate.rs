@@ -132,8 +132,8 @@ impl<'a> Draft<'a> {
             .hint("The old and the new storage must be on the same claim, at the same mount path"))
     }
 
-    /// Selects the store that a running server uses, or else the one that the user names, or else
-    /// the only one.
+    /// Selects the only store, or the one that the user names. A running server does not settle the
+    /// choice, because it may have returned to old files, or have been initialized again.
     fn source(
         &mut self,
         server: &Server,
@@ -163,59 +163,76 @@ impl<'a> Draft<'a> {
                         .flag("--from", it.store.argument()),
                 )
             });
-        let why =
-            match matching[..] {
-                [found] if found.store.kind == StoreKind::Raft => {
-                    format!("the data of {pod} is already in {}", found.store)
-                }
-                [found] if !found.store.has_plain_path() => format!(
-                    "the path of the {} has other characters than letters, digits and /._-",
+        let why = match matching[..] {
+            [found] if found.store.kind == StoreKind::Raft => {
+                format!("the data of {pod} is already in {}", found.store)
+            }
+            [found] if wanted.is_none() && scan.stores.len() > 1 => format!(
+                "{pod} runs on the {}, but its volume holds other data, which may be the right one",
+                found.store
+            ),
+            [found] if !found.store.has_plain_path() => format!(
+                "the path of the {} has other characters than letters, digits and /._-",
+                found.store
+            ),
+            [found] if !may_be_current(&found.store) => {
+                return Err(Refusal::new(format!(
+                    "{pod} is initialized with other data than the {}",
                     found.store
-                ),
-                [found] if !may_be_current(&found.store) => {
-                    return Err(Refusal::new(format!(
-                        "{pod} is initialized with other data than the {}",
-                        found.store
-                    ))
-                    .steps(migration::to_return(
-                        "To return to that storage first",
-                        &self.migration_from(server, found),
-                        self.view,
-                    ))
-                    .run(
-                        "When you have checked its data",
-                        self.request.command(&self.cluster.reference),
-                    ));
-                }
-                [found] => {
-                    let others = scan.stores.iter().filter(|it| *it != found);
-                    self.warnings
-                        .push(format!("Only the {} is copied", found.store));
-                    self.warnings.extend(others.map(|it| {
+                ))
+                .steps(migration::to_return(
+                    "To return to that storage first",
+                    &self.migration_from(server, found),
+                    self.view,
+                ))
+                .run(
+                    "When you have checked its data",
+                    self.request.command(&self.cluster.reference),
+                ));
+            }
+            [found] => {
+                let others = scan.stores.iter().filter(|it| *it != found);
+                self.warnings
+                    .push(format!("Only the {} is copied", found.store));
+                self.warnings.extend(
+                    others.map(|it| {
                         format!("The volume also holds {}, which is not copied", it.store)
-                    }));
-                    return Ok(found);
+                    }),
+                );
+                return Ok(found);
+            }
+            [] => match wanted.or(configured
+                .as_ref()
+                .filter(|_| matches!(running, Running::On(_))))
+            {
+                Some(store) => {
+                    format!("the claim that {pod} is configured to use has no readable {store}")
                 }
-                [] => match wanted.or(configured
-                    .as_ref()
-                    .filter(|_| matches!(running, Running::On(_))))
-                {
-                    Some(store) => {
-                        format!("the claim that {pod} is configured to use has no readable {store}")
-                    }
-                    None => format!(
-                        "the volume of {pod} has no readable data in file or pebbledb storage"
-                    ),
-                },
-                _ => {
-                    let all: Vec<String> = matching.iter().map(|it| it.store.to_string()).collect();
-                    format!(
-                        "it is unknown which of these has the current data of {pod}: {}",
-                        all.join(", ")
-                    )
+                None => {
+                    format!("the volume of {pod} has no readable data in file or pebbledb storage")
                 }
-            };
-        Err(Refusal::new(why).steps(choices))
+            },
+            _ => {
+                let all: Vec<String> = matching.iter().map(|it| it.store.to_string()).collect();
+                format!(
+                    "it is unknown which of these has the current data of {pod}: {}",
+                    all.join(", ")
+                )
+            }
+        };
+        let unused = scan.stores.iter().filter(|it| {
+            it.store.kind == StoreKind::Raft
+                && it.store.has_plain_path()
+                && running != Running::On(StoreKind::Raft)
+        });
+        let returns = unused.flat_map(|it| {
+            migration::to_return(
+                &format!("Only to use the {} instead", it.store),
+                &self.migration_from(server, it),
+                self.view,
+            )
+        });
+        Err(Refusal::new(why).steps(choices).steps(returns))
     }
 
     /// The version that last used a store.

@@ -97,7 +97,7 @@ fn an_unsafe_migration_is_refused() {
             ("not a new directory", |it| {
                 it.configure("raft:/data/core/raft");
             }),
-            ("not a new directory", |it| {
+            ("holds other data", |it| {
                 it.find("file . 100 2.6.2;raft ./raft 0 ");
             }),
             ("not on a PersistentVolumeClaim", |it| {
@@ -146,6 +146,12 @@ fn an_unsafe_migration_is_refused() {
 fn the_suggested_directory_avoids_the_data_of_an_earlier_migration() {
     let mut case = standalone();
     case.find("file . 100 2.6.2;raft ./raft 0 ");
+    let choices = commands(&case.plan(None).expect_err("two stores").next_steps);
+    assert!(
+        choices.contains("--from file:/data") && choices.contains("delete pod"),
+        "{choices}"
+    );
+    case.request.options.source = "file:/data".parse().ok();
     let refusal = case.plan(None).expect_err("the directory is in use");
     assert!(
         commands(&refusal.next_steps).contains("--storage raft:/data/raft-2"),
