@@ -119,11 +119,12 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .iter()
         .find(may_return)
         .map(|it| it.pod.clone());
-    storage::add_migration(&mut assessment, own, other_storage);
+
     match other_storage {
         Some(_) => storage::without_quorum(&mut assessment, own),
         None => repair::add_steps(&mut assessment, own, returning.as_ref()),
     }
+    storage::add_migration(&mut assessment, own, other_storage);
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
     }
@@ -222,7 +223,9 @@ fn no_leader(health: &ClusterHealth) -> Option<Problem> {
     let message = format!(
         "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum requires {quorum}"
     );
-    let step = if up < quorum {
+    let step = if up == 0 && voters == 1 {
+        "Fix the problem of the only voter"
+    } else if up < quorum {
         "Bring the other voters back"
     } else {
         "An election can take 20 seconds. If it takes longer, read the servers' logs before you \

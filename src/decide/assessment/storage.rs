@@ -54,18 +54,35 @@ pub(super) fn add_migration(
 ) {
     let migrate = storage_advice::migrate(observed)
         .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
+    // Before 2.7, a server exits if its Raft directory does not exist.
+    let lacks_directory = |it: &Problem| {
+        it.evidence.iter().any(|line| {
+            ["node-id", "vault.db"]
+                .iter()
+                .any(|file| line.contains(&format!("{file}: no such file")))
+        })
+    };
+    let mut first = None;
     for problem in &mut assessment.problems {
         let description = match problem.id {
-            ProblemId::Empty | ProblemId::Blocked => {
-                "If it used file or pebbledb storage, that data can be intact on its volume. To find it, and move it to Raft"
-            }
             ProblemId::StartFailing if storage == Some("file") => {
                 "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move it to Raft"
             }
+            ProblemId::StartFailing if !lacks_directory(problem) => continue,
+            ProblemId::StartFailing | ProblemId::Empty | ProblemId::Blocked => {
+                "If the server used file or pebbledb storage, that data can be intact on its volume. To find it, and move it to Raft"
+            }
             _ => continue,
         };
-        problem
-            .next_steps
-            .extend(migrate.clone().map(|it| NextStep::run(description, it)));
+        first = migrate.clone().map(|it| NextStep::run(description, it));
+        problem.next_steps.extend(first.clone());
+    }
+    // Looking for the data comes before any step that treats it as lost.
+    if let Some(problem) = assessment
+        .problems
+        .iter_mut()
+        .find(|it| it.id == ProblemId::NoLeader)
+    {
+        problem.next_steps.splice(0..0, first);
     }
 }

@@ -304,13 +304,11 @@ impl<'a> Draft<'a> {
         };
         let steps = storage_advice::new_raft_store(next, found)
             .map(|it| release.configure("To prepare the migration", &it, None));
-        let in_ha_mode = next.service_registration.as_ref().map(|_| {
-            NextStep::note(
-                "With server.ha.enabled, put that stanza in server.ha.raft.config instead",
-            )
-        });
-        self.obstacles.push(Refusal::new(why).steps(steps.into_iter().flatten().chain(in_ha_mode))
-            .hint("If the server restarts before the migration, it is empty. Do not initialize it"));
+        let rolls = self.set.partition() == Some(0);
+        let restart = rolls.then(|| NextStep::note("With RollingUpdate and server.configAnnotation or Reloader, the Helm step stops the server until you have migrated it"));
+        self.obstacles.push(Refusal::new(why).steps(restart).steps(steps.into_iter().flatten())
+.hint("With server.ha.enabled, put that stanza in server.ha.raft.config instead")
+.hint("If the server restarts before the migration, it is empty or does not start. Do not initialize it"));
         None
     }
 

@@ -299,6 +299,23 @@ fn an_empty_server_without_raft_gets_a_migration_instead_of_a_quorum_recovery() 
 }
 
 #[test]
+fn a_server_without_its_raft_directory_gets_the_migration_first() {
+    let mut case = standalone();
+    case.stop();
+    case.world.voters_mut().pods[0].container = ContainerState::Waiting {
+        reason: "CrashLoopBackOff".to_owned(),
+        message: None,
+    };
+    let line = "error initializing storage of type raft: open /data/raft/node-id: no such file or directory";
+    let evidence = Evidence {
+        logs: [(pod(0), vec![line.to_owned()])].into(),
+        ..Evidence::default()
+    };
+    let text = commands(&assess(&case.world.observed, &evidence).problems[0].next_steps);
+    assert!(text.starts_with("baoctl migrate"), "{text}");
+}
+
+#[test]
 fn postgresql_servers_are_replaced_leader_last_and_only_while_all_are_healthy() {
     let mut case = Case::of(Goal::Migrate);
     case.world.lead(1);
