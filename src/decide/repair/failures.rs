@@ -59,6 +59,10 @@ impl Refusal {
         }
     }
 
+    pub(crate) fn copy_failed(error: &str) -> Self {
+        Self::new(error).hint("The old files are unchanged. If the helper ran out of memory, raise server.resources.limits.memory in the Helm values, and continue")
+    }
+
     /// The refusal for a volume that a helper pod cannot inspect.
     pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
         Self::new(format!("cannot inspect claim {}: {error}", volume.claim))

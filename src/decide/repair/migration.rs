@@ -210,6 +210,13 @@ pub(crate) fn after_migration(
         "To see the versions that you can upgrade to",
         Command::baoctl("preflight", name).arg("--list-targets"),
     )];
+    let resume = cluster.pause_requested.as_ref().map(|_| {
+        NextStep::run(
+            "First end the pause, which also restores the update strategy",
+            Command::baoctl("resume", name),
+        )
+    });
+    steps.splice(0..0, resume);
     let rolls = view
         .observed
         .voters

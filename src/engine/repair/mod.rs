@@ -33,7 +33,7 @@ use crate::{
         halt::Halt,
         next_step::NextStep,
         record::RunRecord,
-        repair::{Event, Repair, Request, Step},
+        repair::{Event, FileOperation, Repair, Request, Step},
     },
     ports::{
         BaoNodes, Clock, PortError, of_requests,
@@ -486,6 +486,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         }
         Err(match act {
             Act::Upload => Refusal::upload_failed(&error.to_string()).into(),
+            Act::Files(_, FileOperation::Migrate { .. })
+                if matches!(error, PortError::Invalid(_)) =>
+            {
+                Refusal::copy_failed(&error.to_string()).into()
+            }
             _ => error.into(),
         })
     }
