@@ -136,10 +136,16 @@ impl Proposal {
     pub(super) fn apply(&self, observed: &mut Observation) {
         if let Fact::Known(set) = &mut observed.voters {
             let next = self.workload.clone();
+            // Applying `RollingUpdate` again keeps the partition.
+            let keeps_strategy = set.partition().is_some() && next.partition() == Some(0);
             *set = Workload {
                 image: next.image,
                 update_revision: "proposed".to_owned(),
-                strategy: next.strategy,
+                strategy: if keeps_strategy {
+                    set.strategy
+                } else {
+                    next.strategy
+                },
                 grace_seconds: next.grace_seconds,
                 spares_sealed: next.spares_sealed,
                 startup_seconds: next.startup_seconds,

@@ -4,7 +4,7 @@ use crate::{
     decide::facts::pod_failure,
     model::{
         assessment::{Problem, ProblemId},
-        chart_hold::{ChartHold, switch_to_on_delete},
+        chart_hold::{ALL_PODS, ChartHold, switch_to_on_delete},
         command::Command,
         fact::Fact,
         names::ClusterRef,
@@ -38,8 +38,19 @@ pub(crate) fn rollout_problem(
     let ChartHold::Set { .. } = hold else {
         return None;
     };
+    if is_idle && set.partition().is_some_and(|it| it < ALL_PODS) {
+        let message = "the partition of baoctl's hold was reset, so a new template replaces the pods without checks";
+        return Some(
+            Problem::new(ProblemId::RolloutUnchecked, message).steps([NextStep::run(
+                "To hold the rollout again",
+                Command::baoctl("pause", reference),
+            )]),
+        );
+    }
     let steps = if !is_idle {
-        vec![NextStep::note("Finish the run or repair first")]
+        vec![NextStep::note(
+            "Finish the run or repair first, and drain no node. A recreated pod gets the previous version, which may be unable to lead",
+        )]
     } else if is_rollout_pending(set, hold) && !has_raft {
         vec![
             switch_to_on_delete(reference),

@@ -2,7 +2,7 @@
 
 use crate::model::{
     chart::TemplateOwner,
-    chart_hold::ChartHold,
+    chart_hold::{ALL_PODS, ChartHold},
     check_id,
     cluster::Cluster,
     command::Command,
@@ -87,7 +87,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
     match hold {
 ChartHold::Unneeded if supplement.is_proposal => Finding::fail(ID, "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without checks")
 .remedy("Change server.updateStrategyType separately, while every pod matches the template"),
-ChartHold::Absent if supplement.is_proposal => Finding::warn(ID, "the StatefulSet uses RollingUpdate, and the rollout is not held")
+_ if supplement.is_proposal && partition < ALL_PODS => Finding::warn(ID, "the StatefulSet uses RollingUpdate, and the rollout is not held")
 .run("Before you apply the change, run", Command::baoctl("pause", cluster)),
 _ if preflight.resuming || supplement.is_proposal => Finding::pass(ID, "RollingUpdate, held with the partition"),
 _ if set.is_rolling() => Finding::fail(ID, "Kubernetes is already replacing the pods, without checks").steps(take_over_rollout(cluster, set)),

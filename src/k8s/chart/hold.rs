@@ -15,7 +15,7 @@ use crate::{
         workload::statefulsets,
     },
     model::{
-        chart_hold::ChartHold,
+        chart_hold::{ALL_PODS, ChartHold},
         names::{Pool, ResourceVersion},
         sanitize::sanitized,
         workload::Workload,
@@ -47,9 +47,12 @@ fn strategy(set: &StatefulSet) -> Option<&StatefulSetUpdateStrategy> {
     set.spec.as_ref()?.update_strategy.as_ref()
 }
 
-/// An unreadable annotation stands for the chart's own strategy, so that the hold can still end.
+/// A lost or unreadable annotation stands for the chart's own strategy, so that the hold can still end.
 fn saved(set: &StatefulSet) -> Option<StatefulSetUpdateStrategy> {
-    let text = set.annotations().get(SAVED_STRATEGY)?;
+    let Some(text) = set.annotations().get(SAVED_STRATEGY) else {
+        let partition = strategy(set)?.rolling_update.as_ref()?.partition?;
+        return (u32::try_from(partition) == Ok(ALL_PODS)).then(StatefulSetUpdateStrategy::default);
+    };
     Some(serde_json::from_str(text).unwrap_or_default())
 }
 
@@ -84,9 +87,10 @@ impl<C: Clock + 'static> Kube<C> {
         let set = self.same_set(workload).await?;
         let mut body =
             json!({ "metadata": { "resourceVersion": workload.resource_version.0 }, "spec": spec });
-        if saved(&set).is_none() {
+        if !set.annotations().contains_key(SAVED_STRATEGY) {
+            let original = saved(&set).or_else(|| strategy(&set).cloned());
             body["metadata"]["annotations"] =
-                json!({ SAVED_STRATEGY: json!(strategy(&set)).to_string() });
+                json!({ SAVED_STRATEGY: json!(original).to_string() });
         }
         self.patch_set(workload, Patch::Merge, &body, mode)
             .await

@@ -357,3 +357,26 @@ fn a_new_leader_that_returns_on_the_old_version_is_upgraded_again() {
         assert_eq!(cluster.world.lock().strikes().len(), 1, "{when}");
     }
 }
+
+#[test]
+fn status_reports_a_hold_that_another_client_has_damaged() {
+    let mut cluster = idle("");
+    cluster.request_pause();
+    cluster.patch(
+        SET,
+        json!({ "spec": { "updateStrategy": { "rollingUpdate": null } } }),
+        "drift",
+    );
+    cluster.wait(MINUTE);
+    assert_eq!(problems(&mut cluster), [ProblemId::RolloutUnchecked]);
+    cluster.request_pause();
+    cluster.patch(
+        SET,
+        json!({ "metadata": { "annotations": { "baoctl.openbao.org/update-strategy": null } } }),
+        "drift",
+    );
+    cluster.wait(MINUTE);
+    assert_eq!(problems(&mut cluster), [ProblemId::RolloutHeld]);
+    assert_eq!(cluster.paste(UPGRADE), DONE, "{}", cluster.report());
+    assert_eq!(strategy(&cluster), json!({ "type": "RollingUpdate" }));
+}
