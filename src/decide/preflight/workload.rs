@@ -1,6 +1,7 @@
 //! Checks of the StatefulSets.
 
 use super::{Preflight, Problems, disruption_budget, if_applicable, judge, print_role};
+use crate::decide::steps::chart_partition;
 use crate::{
     decide::safety::gates,
     model::{
@@ -92,8 +93,18 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         )
         .remedy("Wait for the scaling to finish");
     }
-    // On a Helm chart cluster, baoctl releases one pod at a time, so `podManagementPolicy` does
-    // not matter.
+    // While the partition is lowered for one pod, it also exposes the upgraded pods above it. Only
+    // `OrderedReady` makes Kubernetes wait for that pod before it replaces them again.
+    if !workload.ordered_ready
+        && workload.replicas > 1
+        && !preflight.resuming
+        && chart_partition::descends(preflight.run, workload)
+        && super::without_raft::storage(preflight).is_none()
+    {
+        return Finding::fail(ID, "with RollingUpdate and Parallel pod management, a change of the template during the run can stop a second pod")
+.remedy(format!("Make sure that neither Reloader, Helm nor a sync changes the template until the run ends, and pass --ignore-check {ID}"))
+.needs(&format!("--ignore-check {ID}"));
+    }
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
             ID,

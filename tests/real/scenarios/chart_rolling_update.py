@@ -26,6 +26,7 @@ from .typed import type_in
 
 FROM, TO = "2.6.2", "2.7.2"
 _CONSENT = ("--accept-one-way", "--snapshot", "before.snap")
+_PARALLEL = ("--ignore-check", "workload.statefulset")
 
 
 def _installed(ctx: Context, **values: Any) -> ChartCluster:
@@ -75,8 +76,12 @@ def upgraded(ctx: Context, leader: int, is_killed: bool = False) -> Entry:
         _pause(ctx)
         cluster.helm_upgrade(image_of(TO))
         Baoctl(ctx, "resume", *ON, output="json").finish(expect=3)
+        if is_killed:
+            refusal = roll(ctx, cluster, *_CONSENT).finish(expect=3).result["error"]
+            check(" ".join(_PARALLEL) in refusal["hint"], f"Parallel is not refused: {refusal}")
+        flags = (*_CONSENT, *(_PARALLEL if is_killed else ()))
         kill_at = done("release", "prod-1") if is_killed else None
-        runs = [run_on(ctx, cluster, "upgrade", "rolling", "--yes", *_CONSENT, kill_at=kill_at)]
+        runs = [run_on(ctx, cluster, "upgrade", "rolling", "--yes", *flags, kill_at=kill_at)]
         if is_killed:
             runs[0].killed()
             # Apply the same manifests again, as drift correction does.
@@ -175,7 +180,7 @@ def repaired(ctx: Context) -> Entry:
     case.run("repair member", "prod-2")
     check(set(cluster.versions().values()) == {FROM}, f"the servers run {cluster.versions()}")
     cluster.wait()
-    roll(ctx, cluster, *_CONSENT, "--until-point-of-no-return").finish(expect=7)
+    roll(ctx, cluster, *_CONSENT, *_PARALLEL, "--until-point-of-no-return").finish(expect=7)
     cluster.helm_upgrade(image_of(FROM), environment=(("REVERTED", "true"),))
     incident = Incident(case)
     incident.run(incident.chosen(case.run("restore", file, "--reinitialize", expect=3)))
