@@ -256,18 +256,14 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &assessment,
             &observed,
         ));
-        if let Some(template) = &mut status.template {
-            template.downgrades_from = image_version::downgraded_from(&observed);
-        }
-    } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
-        template.downgrades_from = image_version::downgraded_from(&observed);
-        if let Some(outdated) = OutdatedConfig::among(servers, &observed) {
-            template.outdated_config = outdated.pods;
-            // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
-            // cluster worse.
-            if assessment.problems.is_empty() {
-                status.advise(vec![outdated.restart]);
-            }
+    } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none())
+        && let Some(outdated) = OutdatedConfig::among(servers, &observed)
+    {
+        template.outdated_config = outdated.pods;
+        // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
+        // cluster worse.
+        if assessment.problems.is_empty() {
+            status.advise(vec![outdated.restart]);
         }
     }
     report_login(&mut status, session, &observed);
@@ -291,8 +287,16 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
 
 /// If no responding voter runs the recorded `current_version`, report the oldest version that a
 /// voter does run. Skip this during an upgrade, because `current_version` is then the version
-/// that the upgrade started from.
+/// that the upgrade started from. Also reports a template that would downgrade the servers.
 fn correct_version(status: &mut UpgradeStatus, observed: &Observation) {
+    let is_idle = status.run.is_none()
+        && !observed
+            .cluster
+            .known()
+            .is_some_and(Cluster::has_unfinished_repair);
+    if let Some(template) = status.template.as_mut().filter(|_| is_idle) {
+        template.downgrades_from = image_version::downgraded_from(observed);
+    }
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(observed);
     if let Some(running) = reported.clone().min()
