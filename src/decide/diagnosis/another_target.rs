@@ -183,13 +183,16 @@ pub(crate) fn as_asked_for(
 pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
+    let can_lead = |version: &Version| irreversible::shut_by(version, run, observed).is_none();
+    let (newest, from) = (newest(run), &run.from);
     if run.kind().target_source() == TargetSource::Spec {
         "Then run".to_owned()
-    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked, observed)) {
+    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked, observed) && can_lead(&asked)) {
         "To continue with the current template".to_owned()
-    } else {
-        let (newest, from) = (newest(run), &run.from);
+    } else if can_lead(from) {
         format!("Set the template to {newest} or newer, or back to {from}, then run")
+    } else {
+        format!("{from} can no longer lead. Set the template to {newest} or newer, then run")
     }
 }
 
