@@ -177,7 +177,7 @@ impl<'a> Context<'a> {
         self.kubectl("logs").arg(name)
     }
 
-    fn restart(self, name: &PodName) -> NextStep {
+    pub(super) fn restart(self, name: &PodName) -> NextStep {
         NextStep::run("Then restart the pod", self.kubectl("delete pod").arg(name))
     }
 
@@ -340,14 +340,16 @@ impl<'a> Context<'a> {
             let message = format!("{name} rejects requests: {}", cause.what);
             Problem::new(ProblemId::AuditFailing, message).steps([NextStep::note(fix)])
         } else {
-            let fix = if cause.what == server_log::TOO_OLD_TO_LEAD {
-                "Give the pod the version that the leader runs"
+            let steps = if cause.what == server_log::TOO_OLD_TO_LEAD {
+                self.upgrade_standby(name)
             } else {
-                "Fix the error in the log"
+                vec![
+                    NextStep::note("Fix the error in the log"),
+                    self.restart(name),
+                ]
             };
             let message = format!("{name} cannot become leader: {}", cause.what);
-            Problem::new(ProblemId::CannotLead, message)
-                .steps([NextStep::note(fix), self.restart(name)])
+            Problem::new(ProblemId::CannotLead, message).steps(steps)
         };
         Some(problem.evidence(self.quoted(name, Some(cause))))
     }

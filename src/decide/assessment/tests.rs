@@ -649,4 +649,14 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
     case.expect(&ids, &[delete], &[set]);
     case.health(2).version = Some(Version::new(2, 7, 2));
     case.expect(&ids, &["delete pod prod-0 prod-1"], &[delete]);
+
+    for (partition, present, absent) in
+        [(0, &[][..], &["OnDelete"][..]), (1000, &["OnDelete"], &[])]
+    {
+        case.world.voters_mut().strategy = crate::model::workload::UpdateStrategy::RollingUpdate {
+            partition,
+            max_unavailable_above_one: false,
+        };
+        case.expect(&ids, present, absent);
+    }
 }

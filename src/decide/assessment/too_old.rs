@@ -5,6 +5,7 @@ use crate::{
     decide::facts::{image_version, leadership, server_log, versions::is_one_way},
     model::{
         assessment::{Problem, ProblemId},
+        chart_hold::switch_to_on_delete,
         command::Command,
         image::repository,
         names::PodName,
@@ -47,10 +48,11 @@ impl Context<'_> {
         } else if cluster.chart.is_some() {
             let recreate = NextStep::run(
                 "Once the pod template has the newer version, recreate the old pods",
-                self.kubectl("delete pod").args(old),
+                self.kubectl("delete pod").args(old.iter().copied()),
             );
             problem
                 .steps(self.set_newer_image(set, version))
+                .steps(old.iter().find_map(|it| self.bypass_partition(it)))
                 .steps([recreate])
         } else {
             let upgrade =
@@ -60,6 +62,33 @@ impl Context<'_> {
                 upgrade,
             )])
         })
+    }
+
+    /// The steps for one standby that is too old, while another server leads.
+    pub(super) fn upgrade_standby(self, name: &PodName) -> Vec<NextStep> {
+        if self.observed.recorded_run().is_some() {
+            return vec![NextStep::note(
+                "Finish the upgrade, which replaces this pod",
+            )];
+        }
+        let mut steps = vec![NextStep::note(
+            "Give the pod the version that the leader runs",
+        )];
+        steps.extend(self.bypass_partition(name));
+        steps.push(self.restart(name));
+        steps
+    }
+
+    /// Below the partition, a deleted pod would return with the previous template.
+    fn bypass_partition(self, name: &PodName) -> Option<NextStep> {
+        let cluster = self
+            .observed
+            .cluster
+            .known()
+            .filter(|it| it.chart.is_some())?;
+        let partition = self.observed.set_of(name)?.partition()?;
+        (self.observed.pod(name)?.ordinal < partition)
+            .then(|| switch_to_on_delete(&cluster.reference))
     }
 
     /// The step that gives the pod template a version that can lead, unless it has one.
