@@ -268,7 +268,7 @@ problems! {
         "A namespace with its own seal is sealed, so its clients get 503.",
         "Ask its key holders to unseal it.";
     RolloutUnchecked "rollout-unchecked" Warning true,
-        "On a chart cluster with `RollingUpdate`, Kubernetes is replacing the pods, or is stuck doing so.",
+        "On a chart cluster with `RollingUpdate`, Kubernetes is replacing the pods or is stuck doing so, or the partition of a hold was reset.",
         "Wait, or [take over](helm-chart.md#take-over-a-rollout).";
     RolloutHeld "rollout-held" Warning false,
         "baoctl holds the rollout of a chart cluster, which also blocks restarts for a new certificate.",

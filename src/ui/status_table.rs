@@ -238,7 +238,7 @@ fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let what = if is_held {
         "baoctl holds their rollout"
     } else if template.rolls_by_itself {
-        "Kubernetes replaces these pods automatically, without stepping the leader down first"
+        "unless a partition excludes them, Kubernetes replaces these pods without stepping the leader down"
     } else {
         "these pods are not replaced automatically, but a recreated pod gets that template"
     };
