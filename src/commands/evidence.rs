@@ -67,10 +67,16 @@ pub(super) async fn chart_storage<T: Transport, C: Clock + 'static>(
         session.ports(),
         observed.cluster.known().filter(|it| it.chart.is_some())?,
     );
-    // Only the container knows the directory that it used before the ConfigMap changed.
-    let inspection = match storage_type::other_than_raft(observed) {
-        Some(_) => Inspection::Containers,
-        None => Inspection::Objects,
+    // Only the container knows the directory that it used before the ConfigMap changed. If a
+    // server does not respond, its node may be down, and the read would only delay the diagnosis.
+    let inspection = if observed
+        .nodes
+        .values()
+        .all(|it| it.health.known().is_some())
+    {
+        Inspection::Containers
+    } else {
+        Inspection::Objects
     };
     let mut servers = ports
         .kube

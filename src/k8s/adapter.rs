@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
-    collections::VecDeque,
+    collections::{BTreeMap, VecDeque},
     rc::Rc,
 };
 
@@ -87,6 +87,8 @@ pub struct Kube<C> {
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
     pub(crate) supplement: SharedSupplement,
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
+    /// The configuration file of each server container that was read, by pod UID and restart count.
+    pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
     /// Whether `exec` avoids WebSockets, which the simulated API server does not support.
     #[cfg(test)]
@@ -126,6 +128,7 @@ impl<C: Clock + 'static> Kube<C> {
             notes: RefCell::default(),
             supplement: SharedSupplement::default(),
             server_details: RefCell::default(),
+            config_copies: RefCell::default(),
             endpoints: OnceCell::new(),
             #[cfg(test)]
             has_plain_exec: Cell::new(false),

@@ -129,7 +129,7 @@ impl<C: Clock + 'static> Kube<C> {
                 && inspection == Inspection::Containers
                 && found.as_ref().is_some_and(|found| found.needs_copy)
             {
-                let copy = Box::pin(self.read_copy(now.name)).await;
+                let copy = Box::pin(self.read_copy(now)).await;
                 let copy = Some(&copy);
                 found = Some(Launch { copy, ..*now }.describe(sources));
             }
@@ -171,9 +171,28 @@ impl<C: Clock + 'static> Kube<C> {
     /// Reads the configuration file that a running server started with, by running `cat` in its
     /// container. Once `helm upgrade` has overwritten the ConfigMap, this is the only way to find
     /// the server's Raft path, because no API reports it.
-    async fn read_copy(&self, pod: &str) -> Result<String, String> {
-        let read = self.exec(pod, &["cat", CHART_COPY]).await;
-        read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
+    async fn read_copy(&self, server: &Launch<'_>) -> Result<String, String> {
+        // The file changes only when the container starts, so `status --watch` reads it once.
+        let start = server.pod.and_then(|pod| {
+            let containers = pod.status.as_ref()?.container_statuses.as_ref()?;
+            let container = containers
+                .iter()
+                .find(|it| it.name == server.container.name)?;
+            Some((pod.metadata.uid.clone()?, container.restart_count))
+        });
+        let known = start
+            .as_ref()
+            .and_then(|it| self.config_copies.borrow().get(it).cloned());
+        if let Some(copy) = known {
+            return Ok(copy);
+        }
+        let read = self.exec(server.name, &["cat", CHART_COPY]).await;
+        let copy = read
+            .map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))?;
+        self.config_copies
+            .borrow_mut()
+            .extend(start.map(|it| (it, copy.clone())));
+        Ok(copy)
     }
 }
 
