@@ -355,22 +355,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
-                    let (mut message, mut steps) =
-                        after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
-                    steps.extend(restart_read_replicas(&repair, &view).into_iter().flatten());
-                    if let Some(migration) = &repair.migration {
-                        (message, steps) = after_migration(
-                            &repair,
-                            migration,
-                            &self.session.cluster,
-                            &self.engine.view(Some(&repair)).await,
-                        );
-                    } else if repair.goal == Goal::Cancel {
-                        let left = self.engine.view(Some(&repair)).await;
-                        steps.extend(after_cancellation(&repair, cluster, &left));
-                    } else if repair.goal == Goal::Start {
-                        steps.extend(remaining_problems(&self.engine.view(None).await));
-                    }
+                    let (message, steps) = Box::pin(self.succeeded(&repair, &view)).await;
                     let mut result = UpgradeResult::new(ExitCode::Ok);
                     result.message = Some(message);
                     result.advise(self.steps(steps));
@@ -678,6 +663,29 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
                     ..
                 }
         )
+    }
+
+    /// The message and the next steps of a finished repair. `before` is the view that it was planned with.
+    async fn succeeded(&self, repair: &Repair, before: &View) -> (String, Vec<NextStep>) {
+        let cluster = &self.session.cluster;
+        if let Some(migration) = &repair.migration {
+            let view = self.engine.view(Some(repair)).await;
+            let hold = self.session.kubernetes.kube.chart_hold();
+            return after_migration(repair, migration, cluster, &hold, &view);
+        }
+        let (message, mut steps) = after_success(
+            repair,
+            &cluster.reference,
+            self.engine.interrupted_run().as_ref(),
+        );
+        steps.extend(restart_read_replicas(repair, before).into_iter().flatten());
+        if repair.goal == Goal::Cancel {
+            let left = self.engine.view(Some(repair)).await;
+            steps.extend(after_cancellation(repair, &cluster.reference, &left));
+        } else if repair.goal == Goal::Start {
+            steps.extend(remaining_problems(&self.engine.view(None).await));
+        }
+        (message, steps)
     }
 
     async fn halted(&self, failure: Failure) -> (UpgradeResult, Option<Repair>) {

@@ -7,6 +7,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        chart_hold::ChartHold,
         cluster::Cluster,
         command::Command,
         names::PodName,
@@ -168,6 +169,7 @@ pub(crate) fn after_migration(
     repair: &Repair,
     migration: &Migration,
     cluster: &Cluster,
+    hold: &ChartHold,
     view: &View,
 ) -> (String, Vec<NextStep>) {
     const RETURN: &str = "Only to return to the old storage";
@@ -217,11 +219,7 @@ pub(crate) fn after_migration(
         )
     });
     steps.splice(0..0, resume);
-    let rolls = view
-        .observed
-        .voters
-        .known()
-        .is_some_and(|it| it.partition().is_some());
+    let rolls = *hold != ChartHold::Unneeded;
     steps.extend(rolls.then(|| {
         NextStep::run(
             "Before an upgrade, hold the rollout",
