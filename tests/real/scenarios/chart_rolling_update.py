@@ -11,6 +11,7 @@ from threading import Event
 from typing import Any
 
 from fixture.chart import ChartCluster
+from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, check, entry, image_of
@@ -19,6 +20,7 @@ from .chart_case import GROUP, Entry, check_secret, installed
 from .chart_disturbed import released, roll
 from .drill_case import Document, Incident, diagnosed, problems
 from .events import done
+from .migrate_case import printed, suggested
 from .printed_role import printed_role
 from .repair_case import Case, advice
 from .rest import pod_uids
@@ -37,7 +39,8 @@ def _pause(ctx: Context, **how: Any) -> Document:
     return dict(Baoctl(ctx, "pause", *ON, "--wait", output="json", **how).finish().result)
 
 
-def _check_restored(cluster: ChartCluster) -> None:
+def check_strategy_restored(cluster: ChartCluster) -> None:
+    """Check that the StatefulSet has the strategy that the chart renders, and no trace of a hold."""
     found = cluster.object("statefulsets", cluster.name)
     strategy, annotations = found["spec"]["updateStrategy"], found["metadata"]["annotations"]
     check(strategy == {"type": "RollingUpdate"}, f"the strategy is {strategy}")
@@ -93,7 +96,7 @@ def upgraded(ctx: Context, leader: int, is_killed: bool = False) -> Entry:
             runs.append(type_in(ctx, runs[-1], "baoctl resume", environment=token(cluster)).finish())
     order = [pod for run in runs for pod in released(run)]
     check(order == ["prod-2", "prod-1", "prod-0"], f"the pods were replaced in the order {order}")
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     check_secret(cluster)
     ctx.say(f"  write gaps at the leader changes: {beside.gaps_at_moves()} ms")
     return entry(FROM, TO, runs, beside, leader_ordinal=leader)
@@ -109,8 +112,69 @@ def rolled_back(ctx: Context) -> Entry:
         cluster.helm_upgrade(image_of(FROM))
         last = run_on(ctx, cluster, "resume", "--yes").finish()
     check(released(last) == ["prod-2", "prod-1"], f"the rollback replaced {released(last)}")
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     return entry(FROM, FROM, [first, last], beside)
+
+
+def pod_lost(ctx: Context) -> Entry:
+    """After the point of no return, baoctl is killed and the leader returns on the old version."""
+    cluster = _installed(ctx, leader=0)
+    _pause(ctx)
+    cluster.helm_upgrade(image_of(TO))
+    roll(ctx, cluster, *_CONSENT, "--until-point-of-no-return").finish(expect=7)
+    case = Case(ctx, cluster)
+    case.token = cluster.token()
+    run_on(ctx, cluster, "resume", "--yes", kill_at=done("stepDown")).killed()
+    leader = until(lambda: next((it for it in (1, 2) if cluster.node(it).leads()), None), 30, "a new server leads")
+    cluster.delete_pod(leader)
+    until(lambda: cluster.node(leader).health()["version"] == FROM, 60, "the pod returns on the old version")
+
+    def advised() -> Document | None:
+        result = dict(case.start("status", *case.on, *case.flags).finish().result)
+        return result if printed(result) else None
+
+    status = until(advised, 60, "the Lease of the killed run expires", every=2)
+    check(not any("delete" in it for it in printed(status)), f"status suggests {printed(status)}")
+    case.start(*suggested(status, "resume")[1:], "--yes").finish()
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    check_strategy_restored(cluster)
+    check_secret(cluster)
+    return entry(FROM, TO, exit_code=0)
+
+
+def too_old(ctx: Context) -> Entry:
+    """An unchecked rollout is held after the new version has led, and then every pod returns on the old one."""
+    cluster = _installed(ctx, leader=0, policy="Parallel")
+    case = Case(ctx, cluster)
+    _pause(ctx)
+    cluster.helm_upgrade(image_of(TO))
+    patch = {"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}
+    ctx.stack.kubectl("-n", cluster.namespace, "patch", "statefulset", cluster.name, "-p", json.dumps(patch))
+    until(lambda: cluster.node(1).health()["version"] == TO, 90, "two pods are upgraded")
+    cluster.wait()
+    _pause(ctx)
+    cluster.delete_pod(0)
+    until(lambda: any(cluster.node(it).leads() for it in (1, 2)), 60, "a new server leads")
+    for ordinal in (1, 2):
+        cluster.delete_pod(ordinal)
+    until(lambda: all(cluster.node(it).health()["version"] == FROM for it in range(3)), 90, "every pod is old")
+    status = diagnosed(case, "no-leader", "cannot-lead", "rollout-held")
+    for word in ("patch", "delete"):
+        ctx.stack.kubectl(*suggested(status, word)[1:])
+    cluster.wait()
+    Incident(case).resolve(diagnosed(case, "rollout-held"))
+    check_strategy_restored(cluster)
+    check_secret(cluster)
+    return entry(FROM, TO, exit_code=0)
+
+
+def moved_path(ctx: Context) -> Entry:
+    """A hold does not cover the ConfigMap, so `status` reports a new Raft path."""
+    cluster = _installed(ctx)
+    _pause(ctx)
+    cluster.helm_upgrade(raft_path="/openbao/data/moved")
+    diagnosed(Case(ctx, cluster), "storage-change", "rollout-held")
+    return entry(FROM, FROM, exit_code=0)
 
 
 def in_a_fleet(ctx: Context) -> Entry:
@@ -132,7 +196,7 @@ def in_a_fleet(ctx: Context) -> Entry:
         cluster.helm_upgrade(image_of(TO))
         Baoctl(ctx, "fleet", "upgrade", file, "--yes", output="json").finish()
     check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     return entry(FROM, TO, exit_code=0)
 
 
@@ -150,7 +214,7 @@ def stuck(ctx: Context) -> Entry:
     cluster.wait()
     run = Baoctl(ctx, *upgrade, "--yes", environment=token(cluster)).finish()
     check(not set(before.values()) & set(pod_uids(cluster).values()), "a pod was not replaced")
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     return entry(FROM, FROM, [run])
 
 
@@ -160,12 +224,12 @@ def roles(ctx: Context) -> Entry:
     with printed_role(ctx, "--kind", "statefulset") as kubeconfig:
         result = _pause(ctx, kubeconfig=kubeconfig)
     check(result["warnings"], f"pause does not warn: {result}")
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     flags = [word for word in advice(result)[0]["command"]["args"] if word not in ("rbac", *ON)]
     with printed_role(ctx, *flags) as kubeconfig, _one_pod_at_a_time(cluster):
         check(not _pause(ctx, kubeconfig=kubeconfig).get("warnings"), "the rollout is not held")
         run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes", kubeconfig=kubeconfig).finish()
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     return entry(FROM, FROM, [run])
 
 
@@ -187,7 +251,7 @@ def repaired(ctx: Context) -> Entry:
     case.run("restore", file, "--reinitialize")
     case.check_whole("in the snapshot")
     incident.resolve(diagnosed(case, "rollout-held"))
-    _check_restored(cluster)
+    check_strategy_restored(cluster)
     return entry(FROM, FROM, exit_code=0)
 
 
@@ -202,6 +266,9 @@ SCENARIOS = [
         "rolling-update-killed", GROUP, "RollingUpdate, killed halfway", partial(upgraded, leader=0, is_killed=True)
     ),
     Scenario("rolling-update-rollback", GROUP, "RollingUpdate, reverted with Helm", rolled_back),
+    Scenario("rolling-update-pod-lost", GROUP, "an upgraded pod is lost under a hold", pod_lost),
+    Scenario("rolling-update-too-old", GROUP, "no server under a hold can lead", too_old),
+    Scenario("rolling-update-path", GROUP, "the Raft path changes under a hold", moved_path),
     Scenario("rolling-update-fleet", GROUP, "RollingUpdate in a fleet", in_a_fleet),
     Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),
     Scenario("rolling-update-roles", GROUP, "pausing with and without the permission to hold", roles),

@@ -8,9 +8,10 @@ from functools import partial
 from fixture.key_holder import KeyHolder
 from stack.scenarios_run import Context
 
-from .base import Scenario, check
+from .base import Scenario, check, image_of
 from .chart_case import GROUP, Entry
-from .drill_case import TEXT, VERSION
+from .chart_rolling_update import check_strategy_restored
+from .drill_case import NEWER, TEXT, VERSION
 from .migrate_case import REFUSED, Migration, printed, suggested
 from .printed_role import printed_role
 from .repair_case import HALTED
@@ -88,6 +89,40 @@ def returned(ctx: Context) -> Entry:
         return _migrate_again(case)
 
 
+def reverted(ctx: Context) -> Entry:
+    """Old Helm values take a migrated server back to its files. The printed commands return to Raft."""
+    case = Migration(ctx)
+    with KeyHolder(case.cluster):
+        case.complete([["baoctl", *case.words("migrate")]])
+        case.write(_LATER)
+        case.cluster.helm_upgrade(standalone_config="")
+        case.restart()
+        case.serves("file", VERSION)
+        case.execute_all(printed(case.run("migrate", expect=REFUSED), "instead"))
+        return case.serves("raft", VERSION, _LATER)
+
+
+def rolling_update(ctx: Context) -> Entry:
+    """With `RollingUpdate`, the printed commands keep Kubernetes from restarting the server on its own."""
+    case = Migration(ctx, update_strategy="RollingUpdate", config_annotation=True)
+    cluster, uid = case.cluster, case.cluster.node(0).uid
+    case.token = cluster.token()
+    case.execute(suggested(case.run("migrate", expect=REFUSED), "pause"))
+    case.apply_raft_values()
+    refusal = case.run("migrate", expect=REFUSED)
+    check([it.uid for it in cluster.nodes() if not it.leaving] == [uid], "the new values restarted the server")
+    with KeyHolder(cluster):
+        result = case.complete(printed(refusal))
+        case.complete([suggested(result, "resume")])
+        check_strategy_restored(cluster)
+        case.complete([suggested(result, "pause")])
+        cluster.helm_upgrade(image_of(NEWER))
+        case.serves("raft", VERSION)
+        case.complete([suggested(result, "rolling")])
+        check_strategy_restored(cluster)
+        return case.serves("raft", NEWER)
+
+
 def _migrate_again(case: Migration) -> Entry:
     """Check that the server is on its old storage, and that another migration does not reuse the first copy."""
     case.serves("file", VERSION)
@@ -102,4 +137,6 @@ SCENARIOS = [
     Scenario("migrate-outdated-raft", GROUP, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)),
     Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
+    Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),
+    Scenario("migrate-rolling-update", GROUP, "a standalone server with RollingUpdate", rolling_update),
 ]

@@ -7,6 +7,7 @@ import os
 import stat
 import subprocess
 from pathlib import Path
+from typing import Any
 
 from fixture import chart_release
 from fixture.chart import ChartCluster
@@ -47,11 +48,11 @@ class Migration(Case):
 
     cluster: ChartCluster
 
-    def __init__(self, ctx: Context, source: str = "file", seal_key: str = "") -> None:
+    def __init__(self, ctx: Context, source: str = "file", seal_key: str = "", **values: Any) -> None:
         config = standalone_config(source, seal_key) if seal_key or source != "file" else ""
         version = VERSION if source == "file" else NEWER
         server = installed(
-            ctx, version, NEWER, standalone=True, replicas=1, shamir=not seal_key, standalone_config=config
+            ctx, version, NEWER, standalone=True, replicas=1, shamir=not seal_key, standalone_config=config, **values
         )
         super().__init__(ctx, server)
         self.source = source
@@ -78,7 +79,7 @@ class Migration(Case):
             mode = (directory / words[words.index("--write-values") + 1]).stat().st_mode
             check(stat.S_IMODE(mode) == 0o600, f"the values file has the mode {mode:o}")
         else:
-            consent = () if {"--yes", "status", "preflight"} & set(words) else ("--yes",)
+            consent = () if {"--yes", "status", "preflight", "pause"} & set(words) else ("--yes",)
             return dict(self.start(*words, *consent).finish((0, REFUSED, *HALTED), _COMMAND_SECONDS).result)
         return None
 
