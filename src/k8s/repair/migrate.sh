@@ -42,11 +42,15 @@ copy() {
 	cp -RL "$@" "$destination/$work/source"
 }
 
+has_namespaces() {
+	[ -n "$(find "$1/namespaces" -type f 2>/dev/null | head -n 1)" ]
+}
+
 stores() {
 	find . -maxdepth 6 \( -name 'baoctl-*' -o -name lost+found -o -name auth -o -name logical -o -name namespaces -o -name sys \) -prune \
 		-o -type f \( -path '*/core/_keyring' -o -name LOCK -o -name vault.db \) -print 2>/dev/null | sort |
 		while IFS= read -r file; do
-			directory=${file%/*} version= used=0
+			directory=${file%/*} version= used=0 features=
 			case $file in
 			*/vault.db)
 				kind=raft
@@ -59,14 +63,18 @@ stores() {
 			*)
 				kind=file directory=${directory%/core}
 				version=$(ls "$directory/core/versions" 2>/dev/null | tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
+				! has_namespaces "$directory" || features=" namespaces"
+				! ls "$directory"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
 				;;
 			esac
 			[ $kind = raft ] || used=$(with_entries $kind "$directory" size)
-			printf '%s %s %s %s;' $kind "$(printf %s "$directory" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version"
+			printf '%s %s %s %s;' $kind "$(printf %s "$directory" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version$features"
 		done
 }
 
 convert() {
+	[ "$kind" != file ] || ! has_namespaces "$source" ||
+		fail "a namespace was created after the plan, and OpenBao cannot move it to Raft. Cancel the migration"
 	rm -rf "$work" "$checksum"
 	mkdir -p "$work/source" "$work/raft"
 	before=$(with_entries "$kind" "$source" describe)

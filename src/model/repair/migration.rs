@@ -54,6 +54,10 @@ pub(crate) struct FoundStore {
     pub(crate) used_kib: u64,
     /// The newest version that has used the data. Only `file` storage reveals it.
     pub(crate) version: Option<Version>,
+    /// Whether `file` storage has OpenBao namespaces.
+    pub(crate) has_namespaces: bool,
+    /// Whether `file` storage has a custom issuer for identity tokens.
+    pub(crate) has_issuer: bool,
 }
 
 impl Scan {
@@ -70,6 +74,8 @@ impl Scan {
                 ),
                 used_kib: words.next()?.parse().ok()?,
                 version: words.next().and_then(|it| it.parse().ok()),
+                has_namespaces: words.clone().any(|it| it == "namespaces"),
+                has_issuer: words.any(|it| it == "issuer"),
             })
         });
         Some(Self {

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from fixture.key_holder import KeyHolder
+from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import Scenario, check, image_of
@@ -102,6 +103,24 @@ def reverted(ctx: Context) -> Entry:
         return case.serves("raft", VERSION, _LATER)
 
 
+def namespaces(ctx: Context) -> Entry:
+    """File storage with a namespace is refused until the namespace is deleted."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    case.apply_raft_values()
+    cluster.admin("POST", "sys/namespaces/team")
+    with KeyHolder(cluster):
+        case.execute_all(printed(case.run("migrate", expect=REFUSED), "stay"))
+        case.restart()
+        case.serves("file", VERSION)
+        cluster.admin("DELETE", "sys/namespaces/team")
+        until(lambda: not (case.volume / "namespaces").exists(), 30, "the namespace is deleted")
+        case.complete([["baoctl", *case.words("migrate")]])
+        # The first start on Raft converts the mount tables, and only the second one reads the result.
+        case.restart()
+        return case.serves("raft", VERSION)
+
+
 def rolling_update(ctx: Context) -> Entry:
     """With `RollingUpdate`, the printed commands keep Kubernetes from restarting the server on its own."""
     case = Migration(ctx, update_strategy="RollingUpdate", config_annotation=True)
@@ -137,6 +156,7 @@ SCENARIOS = [
     Scenario("migrate-outdated-raft", GROUP, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)),
     Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
+    Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
     Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),
     Scenario("migrate-rolling-update", GROUP, "a standalone server with RollingUpdate", rolling_update),
 ]

@@ -45,6 +45,9 @@ impl<'a> Draft<'a> {
         if running == Running::On(StoreKind::Raft) {
             return Err(Refusal::new(format!("{pod} already uses Raft storage")));
         }
+        if let Some(source) = source {
+            self.check_contents(server, source)?;
+        }
         let destination = self.destination(release);
         if let Some((source, scan)) = source.zip(view.scan.as_ref()) {
             let migration = self.migration_from(server, source);
@@ -233,6 +236,28 @@ impl<'a> Draft<'a> {
             )
         });
         Err(Refusal::new(why).steps(choices).steps(returns))
+    }
+
+    /// Checks for data that OpenBao copies without an error, but cannot read from Raft.
+    fn check_contents(&mut self, server: &Server, source: &FoundStore) -> Result<(), Refusal> {
+        if source.has_namespaces {
+            let is_configured = Store::of(&server.next).as_ref() == Some(&source.store)
+                && checks::next_version(self.set, self.view) == self.version_of(server, source);
+            let back = (!is_configured).then(|| {
+                migration::to_return(
+                    "To stay on that storage",
+                    &self.migration_from(server, source),
+                    self.view,
+                )
+            });
+            let why = format!(
+                "the {} has OpenBao namespaces. OpenBao converts their mount tables incorrectly, so on Raft it would lose their mounts, or crash at its second start",
+                source.store
+            );
+            return Err(Refusal::new(why).steps(back.into_iter().flatten()).hint("To migrate, export the contents of the namespaces through the API, delete the namespaces, and create them again on Raft"));
+        }
+        self.warnings.extend(source.has_issuer.then(|| "OpenBao loses the issuer of identity tokens in the migration. Note the issuer in identity/oidc/config, and write it again afterwards".to_owned()));
+        Ok(())
     }
 
     /// The version that last used a store.

@@ -106,6 +106,9 @@ fn an_unsafe_migration_is_refused() {
             ("no readable file storage in /data", |it| {
                 it.find("file ./backup 100 2.6.2");
             }),
+            ("has OpenBao namespaces", |it| {
+                it.find("file . 100 2.6.2 namespaces issuer");
+            }),
             ("MiB free", |it| it.find("file . 10000 2.6.2")),
             ("last used by 2.6.2", |it| {
                 it.world.voters_mut().image = Some(image("2.7.2"));
@@ -337,4 +340,23 @@ fn postgresql_servers_are_replaced_leader_last_and_only_while_all_are_healthy() 
     assert_eq!(order(&case), ["prod-0", "prod-2", "prod-1"]);
     case.seal(2);
     assert!(order(&case).is_empty());
+}
+
+#[test]
+fn a_custom_issuer_causes_a_warning() {
+    for (stores, expected) in [
+        ("file . 100 2.6.2", false),
+        ("file . 100 2.6.2 issuer", true),
+    ] {
+        let mut case = standalone();
+        case.find(stores);
+        let plan = propose(&case.request, None, None, &case.view().0)
+            .expect("a proposal")
+            .accepted()
+            .expect("a plan");
+        assert_eq!(
+            plan.warnings.concat().contains("identity/oidc/config"),
+            expected
+        );
+    }
 }

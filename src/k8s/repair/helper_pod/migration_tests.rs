@@ -173,3 +173,23 @@ fn a_scan_lists_only_initialized_stores() {
         ["pebbledb:/data/pebbledb", "raft:/data/raft-2"]
     );
 }
+
+#[test]
+fn namespaces_and_a_custom_issuer_are_found_and_namespaces_stop_the_copy() {
+    let root = blocked("namespaces");
+    let features = || {
+        let output = run(&root, &FileOperation::Scan, 99, "").expect("a scan");
+        let stores = Scan::parse(&output, "/data").expect("stores").stores;
+        let found = stores
+            .iter()
+            .find(|it| it.store == source())
+            .expect("the source");
+        (found.has_namespaces, found.has_issuer)
+    };
+    assert_eq!(features(), (false, false));
+    write(&root, "logical/1/oidc_tokens/_config", "");
+    assert_eq!(features(), (false, true));
+    write(&root, "namespaces/1/core/_mounts", "");
+    assert_eq!(features(), (true, true));
+    assert!(!migrate(&root, 99, SUCCESS));
+}
