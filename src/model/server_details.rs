@@ -33,6 +33,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) initializes_itself: bool,
     /// Whether there is a `retry_join` stanza.
     pub(crate) joins_itself: bool,
+    /// A setting with which a server cannot use Raft as its storage.
+    pub(crate) raft_conflict: Option<&'static str>,
     pub(crate) audit_formats: BTreeSet<String>,
     pub(crate) plugins: PluginSettings,
     /// Why OpenBao would reject one of the files.

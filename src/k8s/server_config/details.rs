@@ -98,6 +98,11 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         let value = |(name, _): &(&'static str, _)| Some((*name, text_of(body, name)?));
         seal.0 = SEAL_SETTINGS.iter().filter_map(value).collect();
     }
+    let ha_storage = ["ha_storage", "ha_backend"]
+        .into_iter()
+        .find(|it| labelled(file, it).next().is_some());
+    let unclustered = Some("disable_clustering").filter(|it| is_true(file, it));
+    details.raft_conflict = details.raft_conflict.or(ha_storage).or(unclustered);
     super::plugins::merge(file, &mut details.plugins);
     details.initializes_itself |= labelled(file, "initialize").next().is_some();
     let devices = labelled(file, "audit")

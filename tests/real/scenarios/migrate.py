@@ -5,6 +5,7 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
+from fixture.chart_values import standalone_config
 from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -104,9 +105,14 @@ def reverted(ctx: Context) -> Entry:
 
 
 def namespaces(ctx: Context) -> Entry:
-    """File storage with a namespace is refused until the namespace is deleted."""
+    """A migration is refused until conflicting settings and a namespace are removed."""
     case = Migration(ctx)
     cluster = case.cluster
+    for setting in ("disable_clustering = true", 'ha_storage "raft" { path = "/openbao/data" }'):
+        cluster.helm_upgrade(standalone_config=f"{standalone_config('file')}\n{setting}")
+        why = case.run("migrate", expect=REFUSED)["error"]["message"]
+        check(setting.split()[0] in why, f"the refusal is: {why}")
+    cluster.helm_upgrade(standalone_config="")
     case.apply_raft_values()
     cluster.admin("POST", "sys/namespaces/team")
     with KeyHolder(cluster):

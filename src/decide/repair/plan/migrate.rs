@@ -115,6 +115,12 @@ impl<'a> Draft<'a> {
         let Server {
             pod, running, next, ..
         } = release.server;
+        if let Some(setting) = view.details(pod).and_then(|it| it.next.raft_conflict) {
+            return Err(Refusal::new(format!(
+                "the configuration of {pod} has {setting}, with which it cannot start on Raft"
+            ))
+            .hint("Remove that setting from the Helm values, and run this command again"));
+        }
         let why = match (storage_advice::data_mount(next), &next.gap) {
             (None, Some(gap)) | (_, Some(gap @ Gap::Unreadable(_))) => {
                 format!("cannot read the configuration of {pod}: {gap}")
