@@ -8,7 +8,7 @@ work=$aside-work checksum=.$aside-checksum
 # Runs a command on the entries of a store. Its directory can also hold other stores and logs.
 with_entries() (
 	kind=$1 destination=$(pwd -P)
-	cd "$2"
+	cd "$2" || exit
 	shift 2
 	here=$(pwd -P) words=$#
 	for entry in *; do
@@ -25,7 +25,7 @@ with_entries() (
 		esac
 		set -- "$@" "./$entry"
 	done
-	[ $# -gt "$words" ]
+	[ $# -gt "$words" ] || exit
 	"$@"
 )
 
@@ -79,8 +79,10 @@ convert() {
 	mkdir -p "$work/source" "$work/raft"
 	before=$(with_entries "$kind" "$source" describe)
 	# bao writes a lock into its source. If it were killed, the old server would refuse to start.
-	with_entries "$kind" "$source" copy
+	errors=$(with_entries "$kind" "$source" copy 2>&1) || fail "$(echo "$errors" | head -n 1)"
 	cd "$work"
+	# A server that was killed while it wrote a key leaves incomplete JSON, which bao cannot copy.
+	find source -type f -name '_*.temp' ! -exec grep -q '[}]$' {} \; -exec rm {} +
 	printf '%s\n' "$config" >config.json
 	# bao also exits with 0 if a signal stops it halfway.
 	bao operator migrate -config=config.json -reset >log 2>&1 &&

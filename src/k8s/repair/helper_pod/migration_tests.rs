@@ -193,3 +193,14 @@ fn namespaces_and_a_custom_issuer_are_found_and_namespaces_stop_the_copy() {
     assert_eq!(features(), (true, true));
     assert!(!migrate(&root, 99, SUCCESS));
 }
+
+#[test]
+fn a_half_written_key_is_not_copied() {
+    let root = blocked("partial");
+    write(&root, "sys/_partial.temp", "{\"Val");
+    write(&root, "sys/_whole.temp", "{\"Value\":\"\"}\n");
+    assert!(migrate(&root, 99, SUCCESS));
+    let copied = fs::read_to_string(root.0.join("raft/vault.db")).expect("a database");
+    assert_eq!(copied, format!("{KEYS}./sys/_whole.temp\n"));
+    assert!(root.0.join("sys/_partial.temp").exists());
+}
