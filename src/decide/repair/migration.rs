@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Removes its arguments, unless the user has returned to them: the server must be unsealed on Raft.
-const REMOVE: &str = r#"status=$(bao status -tls-skip-verify) && echo "$status" | grep "^Storage Type *raft" && rm -rf "$@""#;
+const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && rm -rf "$@""#;
 
 /// The data that a server runs on, according to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

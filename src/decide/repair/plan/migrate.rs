@@ -16,6 +16,7 @@ use crate::{
     },
     model::{
         chart_hold::switch_to_on_delete,
+        command::Command,
         image,
         next_step::NextStep,
         repair::{FoundStore, Migration, Scan, Stage, Step, Volume},
@@ -336,7 +337,12 @@ impl<'a> Draft<'a> {
         let steps = storage_advice::new_raft_store(next, found)
             .map(|it| release.configure("To prepare the migration", &it, None));
         let rolls = self.set.partition() == Some(0);
-        let restart = rolls.then(|| NextStep::note("With RollingUpdate and server.configAnnotation or Reloader, the Helm step stops the server until you have migrated it"));
+        let restart = rolls.then(|| {
+            NextStep::run(
+                "With RollingUpdate, the Helm step can stop the server. To prevent that",
+                Command::baoctl("pause", &self.cluster.reference),
+            )
+        });
         self.obstacles.push(Refusal::new(why).steps(restart).steps(steps.into_iter().flatten())
 .hint("With server.ha.enabled, put that stanza in server.ha.raft.config instead")
 .hint("If the server restarts before the migration, it is empty or does not start. Do not initialize it"));
