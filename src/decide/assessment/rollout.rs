@@ -114,6 +114,11 @@ pub(crate) fn finish_rollout(cluster: &ClusterRef, set: &Workload) -> Vec<NextSt
             )
         })
         .collect();
+    let held = set.outdated().find(|pod| {
+        pod.revision == set.current_revision
+            && pod_failure::own(pod) == Some(pod_failure::Class::CrashLoop)
+    });
+    steps.extend(held.map(|pod| NextStep::note(format!("{} has the previous template, but reads the current ConfigMap. If that makes it fail, revert the Helm values until it is Ready", pod.pod.name))));
     steps.push(NextStep::run(
         "To replace the pods and end the hold",
         Command::baoctl("upgrade rolling", cluster),

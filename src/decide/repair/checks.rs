@@ -8,7 +8,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        chart_hold::ALL_PODS,
+        chart_hold::{ALL_PODS, switch_to_on_delete},
         cluster::Cluster,
         command::Command,
         fact::Fact,
@@ -256,6 +256,35 @@ pub(super) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal
   UpdateStrategy::RollingUpdate { partition, .. } if set.current_revision != set.update_revision && set.pod_names().take(partition as usize).any(|it| it == *pod) => Err(Refusal::new(format!("baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an earlier template")).hint("Revert the template, or fix the pod that is not Ready so that Kubernetes creates this one")),
   _ => Ok(()),
  }
+}
+
+/// Refuses while a partition withholds the template that belongs to a changed configuration. A
+/// restarted server could lack a volume or a variable that the configuration needs.
+pub(super) fn template_fits_config(
+    goal: &Goal,
+    set: &Workload,
+    view: &View,
+) -> Result<(), Refusal> {
+    let cluster = view
+        .observed
+        .cluster
+        .known()
+        .filter(|it| it.chart.is_some());
+    // A migration always changes the configuration, and checks the partition itself.
+    let servers = view
+        .servers
+        .known()
+        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Cancel));
+    let mut held = servers
+        .into_iter()
+        .flatten()
+        .filter(|it| gets_template(&it.pod, set).is_err());
+    match cluster.zip(held.find_map(|it| it.changed_since_start.first())) {
+        Some((cluster, source)) => Err(Refusal::new(format!("a restarted server would read the changed {source}, but the StatefulSet's partition keeps it on the previous pod template"))
+            .hint("Revert the Helm values, or let the pods get the new template as follows. Then run this command again")
+            .steps([switch_to_on_delete(&cluster.reference)])),
+        None => Ok(()),
+    }
 }
 
 /// Refuses to recreate a pod with an image other than that of the pod `reference`. If the new pod

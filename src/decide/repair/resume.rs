@@ -168,6 +168,7 @@ fn continuation(
     }
     pins::paths(stored, view)?;
     pins::node_ids(stored, view)?;
+    checks::template_fits_config(&stored.goal, set, view)?;
     match pins::seal(stored, set, view) {
         Err(refusal) if may_change_seal => warnings.push(refusal.message),
         result => result?,

@@ -168,6 +168,24 @@ def too_old(ctx: Context) -> Entry:
     return entry(FROM, TO, exit_code=0)
 
 
+def changed_config(ctx: Context) -> Entry:
+    """A repair waits until the pods can get the template that belongs to a changed ConfigMap."""
+    cluster = _installed(ctx, leader=0)
+    case = Case(ctx, cluster)
+    _pause(ctx)
+    cluster.helm_upgrade(plugin_volume=True, extra_config='log_level = "debug"')
+    ctx.stack.kubectl(*suggested(case.run("repair member", "prod-2", expect=3), "patch")[1:])
+    result = case.run("repair member", "prod-2")
+    case.start(*suggested(diagnosed(case, "rollout-held"), "pause")[1:]).finish()
+    before = pod_uids(cluster)
+    cluster.helm_upgrade()
+    refusal = case.start(*suggested(result, "resume")[1:]).finish(3).result
+    check(pod_uids(cluster) == before, "Helm replaced a pod")
+    run = Baoctl(ctx, *suggested(refusal, "rolling")[1:], "--yes", environment=token(cluster)).finish()
+    check_strategy_restored(cluster)
+    return entry(FROM, FROM, [run])
+
+
 def moved_path(ctx: Context) -> Entry:
     """A hold does not cover the ConfigMap, so `status` reports a new Raft path."""
     cluster = _installed(ctx)
@@ -268,6 +286,7 @@ SCENARIOS = [
     Scenario("rolling-update-rollback", GROUP, "RollingUpdate, reverted with Helm", rolled_back),
     Scenario("rolling-update-pod-lost", GROUP, "an upgraded pod is lost under a hold", pod_lost),
     Scenario("rolling-update-too-old", GROUP, "no server under a hold can lead", too_old),
+    Scenario("rolling-update-config", GROUP, "a repair while a changed configuration is held", changed_config),
     Scenario("rolling-update-path", GROUP, "the Raft path changes under a hold", moved_path),
     Scenario("rolling-update-fleet", GROUP, "RollingUpdate in a fleet", in_a_fleet),
     Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),

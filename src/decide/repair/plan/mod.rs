@@ -174,6 +174,9 @@ pub(crate) fn propose(
         migration: draft.migration,
     };
     draft.obstacles.extend(pins::node_ids(&repair, view).err());
+    draft
+        .obstacles
+        .extend(checks::template_fits_config(&repair.goal, set, view).err());
     draft.warnings.extend(consequences(&repair, view));
     Ok(Proposal {
         plan: Plan {
