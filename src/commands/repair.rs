@@ -34,6 +34,7 @@ use crate::{
     error::Error,
     k8s::Kube,
     model::{
+        chart_hold::ChartHold,
         command::Command,
         exit_code::ExitCode,
         halt::HaltReason,
@@ -668,9 +669,9 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
     /// The message and the next steps of a finished repair. `before` is the view that it was planned with.
     async fn succeeded(&self, repair: &Repair, before: &View) -> (String, Vec<NextStep>) {
         let cluster = &self.session.cluster;
+        let hold = self.session.kubernetes.kube.chart_hold();
         if let Some(migration) = &repair.migration {
             let view = self.engine.view(Some(repair)).await;
-            let hold = self.session.kubernetes.kube.chart_hold();
             return after_migration(repair, migration, cluster, &hold, &view);
         }
         let (message, mut steps) = after_success(
@@ -685,6 +686,15 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
         } else if repair.goal == Goal::Start {
             steps.extend(remaining_problems(&self.engine.view(None).await));
         }
+        let resume = Command::baoctl("resume", &cluster.reference);
+        let has_run = self.engine.interrupted_run().is_some() && !repair.has_reinitialized();
+        if matches!(hold, ChartHold::Set { .. }) && !has_run {
+            steps.push(NextStep::run(
+                "To end the pause, and restore the update strategy",
+                resume,
+            ));
+        }
+
         (message, steps)
     }
 

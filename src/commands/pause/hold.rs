@@ -79,10 +79,13 @@ async fn write<C: Clock + Clone + 'static>(
     let (holder, _) = driver(Fact::Known(kube.lease().await?), kubernetes.clock.wall());
     // A running upgrade may have released a pod, and sets the hold itself when it stops.
     let is_running = cluster.run != Fact::Known(None) && holder != Fact::Known(None);
-    let Some(partition) = set.partition().filter(|_| !is_running) else {
+    // A pause also undoes the user's temporary switch to `OnDelete`, unless a repair relies on it.
+    let is_switched = matches!(kubernetes.kube.chart_hold(), ChartHold::Set { .. })
+        && !cluster.has_unfinished_repair();
+    if is_running || set.partition().is_none() && !is_switched {
         return Ok(None);
-    };
-    if partition < ALL_PODS {
+    }
+    if set.partition() < Some(ALL_PODS) {
         kube.hold(&set, Hold::Partition(ALL_PODS), WriteMode::Real)
             .await?;
     }

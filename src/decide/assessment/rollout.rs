@@ -5,6 +5,7 @@ use crate::{
     model::{
         assessment::{Problem, ProblemId},
         chart_hold::{ALL_PODS, ChartHold, switch_to_on_delete},
+        cluster::Cluster,
         command::Command,
         fact::Fact,
         names::ClusterRef,
@@ -47,6 +48,9 @@ pub(crate) fn rollout_problem(
             )]),
         );
     }
+    if set.partition().is_none() {
+        return Some(switched(cluster, set, hold, has_raft));
+    }
     let steps = if !is_idle {
         vec![NextStep::note(
             "Finish the run or repair first, and drain no node. A recreated pod gets the previous version, which may be unable to lead",
@@ -69,6 +73,28 @@ pub(crate) fn rollout_problem(
     let message =
         "baoctl holds the rollout, so a new template or a restart by Reloader replaces no pod";
     Some(Problem::new(ProblemId::RolloutHeld, message).steps(steps))
+}
+
+/// The problem of a hold that the user has replaced with `OnDelete`.
+fn switched(cluster: &Cluster, set: &Workload, hold: &ChartHold, has_raft: bool) -> Problem {
+    let reference = &cluster.reference;
+    let is_pending = is_rollout_pending(set, hold);
+    let mut steps = match &cluster.run {
+        Fact::Known(None) if !is_pending => vec![NextStep::run(
+            "To restore the strategy",
+            Command::baoctl("resume", reference),
+        )],
+        Fact::Known(None) if has_raft => finish_rollout(reference, set),
+        _ => Vec::new(),
+    };
+    if is_pending && !cluster.has_unfinished_repair() {
+        steps.push(NextStep::run(
+            "Before you run Helm or sync, hold the rollout again",
+            Command::baoctl("pause", reference),
+        ));
+    }
+    let message = "the update strategy is temporarily OnDelete, so Helm or a sync either fails or replaces every outdated pod without checks";
+    Problem::new(ProblemId::RolloutHeld, message).steps(steps)
 }
 
 /// Whether ending the hold could make Kubernetes replace a pod.
