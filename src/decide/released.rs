@@ -164,7 +164,7 @@ pub mod quorum {
 
 pub mod restore_path {
     use super::*;
-    use crate::decide::diagnosis::restore_path::next_steps;
+    use crate::decide::diagnosis::restore_path::{Downgrade, next_steps};
 
     /// The steps to restore a snapshot, one line each.
     #[must_use]
@@ -173,7 +173,7 @@ pub mod restore_path {
         snapshot: Option<&SnapshotRecord>,
         cluster: &ClusterRef,
     ) -> Vec<String> {
-        next_step::lines(&next_steps(older, snapshot, cluster, true))
+        next_step::lines(&next_steps(older, snapshot, cluster, Downgrade::Denied))
     }
 }
 

@@ -359,7 +359,7 @@ impl Halted<'_> {
                         &run.from,
                         run.snapshot.as_ref(),
                         cluster,
-                        run.kind().replaces_operator(),
+                        restore_path::Downgrade::of(run.kind().replaces_operator(), observed),
                     ));
                 }
                 steps

@@ -8,6 +8,7 @@ use crate::{
         command::Command,
         names::ClusterRef,
         next_step::NextStep,
+        observation::Observation,
         record::{RunRecord, SnapshotRecord},
         record_supplement::RecordSupplement,
     },
@@ -24,13 +25,40 @@ pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunR
     run
 }
 
+/// What happens if the user asks a cluster for a lower version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Downgrade {
+    /// The operator's admission policy denies it, so the restore needs a new cluster.
+    Denied,
+    /// Only the pod template changes.
+    ChangesTemplate,
+    /// Kubernetes replaces the pods, unless the rollout is held.
+    ReplacesPods,
+}
+
+impl Downgrade {
+    pub(crate) fn of(has_operator: bool, observed: &Observation) -> Self {
+        if has_operator {
+            Self::Denied
+        } else if observed
+            .voters
+            .known()
+            .is_none_or(|it| it.partition().is_some())
+        {
+            Self::ReplacesPods
+        } else {
+            Self::ChangesTemplate
+        }
+    }
+}
+
 /// The restore steps, starting with what data is lost. `docs/facts/openbao.md` O28 and O35 give the
 /// reasons, and the real-cluster scenario `restored` tests the steps.
 pub(crate) fn next_steps(
     older: &dyn Display,
     snapshot: Option<&SnapshotRecord>,
     cluster: &ClusterRef,
-    has_operator: bool,
+    downgrade: Downgrade,
 ) -> Vec<NextStep> {
     let (source, file) = match snapshot {
         Some(snapshot) => (
@@ -48,10 +76,8 @@ pub(crate) fn next_steps(
     } else {
         file.to_owned()
     };
-    // Only a Helm chart cluster can be restored in place. The operator's admission policy forbids a
-    // lower version, so an operator cluster needs a new cluster.
-    if !has_operator {
-        return vec![
+    if downgrade != Downgrade::Denied {
+        let mut steps = vec![
             NextStep::note(format!(
                 "To return to {older}, restore a snapshot from before the upgrade ({source}). \
                  Everything written since that snapshot is lost"
@@ -63,6 +89,16 @@ pub(crate) fn next_steps(
                     .arg("--reinitialize"),
             ),
         ];
+        if downgrade == Downgrade::ReplacesPods {
+            steps.insert(
+                1,
+                NextStep::run(
+                    "First hold the rollout, so that Helm replaces no pod",
+                    Command::baoctl("pause", cluster),
+                ),
+            );
+        }
+        return steps;
     }
     let key = format!(
         ". With the operator's default seal, first copy the data of {}-unseal-key to a new \
@@ -138,8 +174,14 @@ mod tests {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
         };
-        for has_operator in [true, false] {
-            let text = format!("{:?}", next_steps(&"2.6.2", None, &cluster, has_operator));
+        for downgrade in [
+            Downgrade::Denied,
+            Downgrade::ChangesTemplate,
+            Downgrade::ReplacesPods,
+        ] {
+            let has_operator = downgrade == Downgrade::Denied;
+            let text = format!("{:?}", next_steps(&"2.6.2", None, &cluster, downgrade));
+            assert_eq!(text.contains("pause"), downgrade == Downgrade::ReplacesPods);
             assert_eq!(text.contains("revokes leases"), has_operator);
             assert_eq!(text.contains("--reinitialize"), !has_operator);
             assert_eq!(text.contains("prod-unseal-key"), has_operator);

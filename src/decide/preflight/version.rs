@@ -364,7 +364,7 @@ fn by_snapshot(
         older,
         snapshot.as_ref(),
         &preflight.intent.cluster,
-        has_operator,
+        restore_path::Downgrade::of(has_operator, &preflight.survey.observed),
     )
 }
 

@@ -11,7 +11,7 @@ use super::{
     way_forward::turned_forward,
 };
 use crate::{
-    decide::diagnosis::in_the_way::obstacles,
+    decide::diagnosis::{in_the_way::obstacles, restore_path::Downgrade},
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
@@ -42,9 +42,12 @@ pub(super) fn chosen(
                 image,
                 options,
             } => begun(version, image.as_deref(), *options, beginning),
-            ColourGoal::Rollback if beginning.cluster.status.operation_lock.is_none() => Err(
-                super::refusal::nothing_to_roll_back(&beginning.cluster.reference, true),
-            ),
+            ColourGoal::Rollback if beginning.cluster.status.operation_lock.is_none() => {
+                Err(super::refusal::nothing_to_roll_back(
+                    &beginning.cluster.reference,
+                    Downgrade::Denied,
+                ))
+            }
             _ => Err(none_under_way(beginning.cluster)),
         };
     };

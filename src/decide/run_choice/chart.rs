@@ -5,7 +5,10 @@ use super::{
     template, unfinished,
 };
 use crate::{
-    decide::{diagnosis::another_target, safety::irreversible},
+    decide::{
+        diagnosis::{another_target, restore_path::Downgrade},
+        safety::irreversible,
+    },
     model::{
         chart_hold::ALL_PODS, command::Command, intent::DriverChange, next_step::NextStep,
         node::NodeView, record::RunRecord,
@@ -181,7 +184,7 @@ fn needs_operator(
             && matches!(goal, ColourGoal::Rollback)
             && is_at_its_template(beginning) =>
         {
-            super::refusal::nothing_to_roll_back(cluster, false)
+            super::refusal::nothing_to_roll_back(cluster, Downgrade::of(false, beginning.observed))
         }
         None => refusal.run(
             "To upgrade the pods to their template",

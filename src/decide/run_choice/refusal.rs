@@ -103,8 +103,11 @@ pub(super) fn remove_record(cluster: &Cluster) -> Command {
 
 /// Refuses a rollback when no upgrade is unfinished. The restore steps use placeholders, because a
 /// finished upgrade leaves no record of its earlier version or its snapshot.
-pub(super) fn nothing_to_roll_back(cluster: &ClusterRef, has_operator: bool) -> Refusal {
-    let steps = restore_path::next_steps(&"the earlier version", None, cluster, has_operator);
+pub(super) fn nothing_to_roll_back(
+    cluster: &ClusterRef,
+    downgrade: restore_path::Downgrade,
+) -> Refusal {
+    let steps = restore_path::next_steps(&"the earlier version", None, cluster, downgrade);
     Refusal::new("this cluster has no unfinished upgrade to roll back")
         .hint("If it runs the version that you want, do nothing. The steps below are only for undoing a finished, irreversible upgrade")
         .steps(steps)

@@ -186,6 +186,27 @@ def changed_config(ctx: Context) -> Entry:
     return entry(FROM, FROM, [run])
 
 
+def undone(ctx: Context) -> Entry:
+    """The printed commands undo a finished, irreversible upgrade."""
+    cluster = _installed(ctx, leader=0)
+    case = Case(ctx, cluster)
+    case.store("in the snapshot")
+    _pause(ctx)
+    cluster.helm_upgrade(image_of(TO))
+    roll(ctx, cluster, *_CONSENT).finish()
+    before = pod_uids(cluster)
+    refusal = case.run("upgrade rollback", expect=3)
+    case.start(*suggested(refusal, "pause")[1:]).finish()
+    cluster.helm_upgrade(image_of(FROM))
+    restore = ["before.snap" if it == "FILE" else it for it in suggested(refusal, "restore")[1:]]
+    ctx.stack.kubectl(*suggested(case.start(*restore, "--yes").finish(3).result, "patch")[1:])
+    check(pod_uids(cluster) == before, "Helm replaced a pod")
+    case.start(*suggested(case.start(*restore, "--yes").finish().result, "resume")[1:]).finish()
+    case.check_whole("in the snapshot")
+    check_strategy_restored(cluster)
+    return entry(TO, FROM, exit_code=0)
+
+
 def moved_path(ctx: Context) -> Entry:
     """A hold does not cover the ConfigMap, so `status` reports a new Raft path."""
     cluster = _installed(ctx)
@@ -287,6 +308,7 @@ SCENARIOS = [
     Scenario("rolling-update-pod-lost", GROUP, "an upgraded pod is lost under a hold", pod_lost),
     Scenario("rolling-update-too-old", GROUP, "no server under a hold can lead", too_old),
     Scenario("rolling-update-config", GROUP, "a repair while a changed configuration is held", changed_config),
+    Scenario("rolling-update-undo", GROUP, "RollingUpdate, restored to the earlier version", undone),
     Scenario("rolling-update-path", GROUP, "the Raft path changes under a hold", moved_path),
     Scenario("rolling-update-fleet", GROUP, "RollingUpdate in a fleet", in_a_fleet),
     Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),
