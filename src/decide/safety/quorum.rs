@@ -119,7 +119,7 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
             let what = if was_a_pod {
                 "was a pod of this StatefulSet"
             } else {
-                "was never a pod of this StatefulSet"
+                "matches no pod of this StatefulSet"
             };
             let command = members::removal(&id);
             NextStep::run(format!("To remove the voter {id}, which {what}"), command)

@@ -107,7 +107,7 @@ fn each_stranger_is_told_with_what_to_type() {
     let lines = quorum::removals(membership(&mut world.clone()), &world.observed);
     assert!(lines[0].contains("prod-4, which was a pod of this StatefulSet"));
     assert!(lines[0].ends_with("bao operator raft remove-peer prod-4"));
-    assert!(lines[1].contains("was never a pod"));
+    assert!(lines[1].contains("matches no pod"));
 }
 
 #[test]
