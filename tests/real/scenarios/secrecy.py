@@ -1,5 +1,6 @@
 """Owns the hunt for secrets where none may be: outputs, events, resources, logs."""
 
+import contextlib
 import json
 import re
 
@@ -47,7 +48,8 @@ def _texts(ctx, cluster):
     if ctx.stack.local:
         folder = ctx.stack.logs / "var-log" / "pods"
         for path in sorted(folder.glob(f"{cluster.namespace}_*/*/*.log*")):
-            yield f"log {path.parent.parent.name}", path.read_text(errors="replace")
+            with contextlib.suppress(FileNotFoundError):
+                yield f"log {path.parent.parent.name}", path.read_text(errors="replace")
     else:
         for node in cluster.nodes() + cluster.nodes(read_replicas=True):
             shown = ctx.stack.kubectl("logs", "-n", cluster.namespace, node.name, check=False)
