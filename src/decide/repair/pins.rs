@@ -2,7 +2,10 @@
 
 use super::View;
 use crate::{
-    decide::{facts::members, run_choice::Refusal},
+    decide::{
+        facts::{members, pod_failure},
+        run_choice::Refusal,
+    },
     model::{
         chart_hold::ALL_PODS,
         command::Command,
@@ -240,6 +243,8 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
     ));
     let owner = cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
     Err(match owner {
+        // By the time that the user acts, the new version may have led.
+        _ if cluster.chart.is_some() && set.is_rolling() && !set.pods.iter().any(|it| pod_failure::class(it).is_some()) => refusal.hint("Kubernetes is replacing the pods, so setting the image back could downgrade them. Repeat this command when the rollout has finished or is stuck"),
         Some(owner) if owner.reverts() => refusal.hint(format!("Set the image to {expected} in the source of {owner}, and restart no pod. Then repeat this command")),
         Some(owner) => refusal.run(format!("Set that image in the values of {owner}, or directly as follows. Then repeat this command"), command),
         None => refusal.run("Set that image, then repeat this command", command),

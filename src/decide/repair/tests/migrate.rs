@@ -8,6 +8,7 @@ use crate::{
         next_step::{self, NextStep},
         repair::Stage,
         store::Store,
+        workload::UpdateStrategy,
     },
 };
 
@@ -357,6 +358,26 @@ fn a_custom_issuer_causes_a_warning() {
         assert_eq!(
             plan.warnings.concat().contains("identity/oidc/config"),
             expected
+        );
+    }
+}
+
+#[test]
+fn the_old_image_is_not_suggested_while_kubernetes_rolls_out_a_new_one() {
+    for (partition, is_suggested) in [(0, false), (1000, true)] {
+        let mut case = standalone();
+        let repair = case.at_stage(Stage::Block);
+        let set = case.world.voters_mut();
+        set.strategy = UpdateStrategy::RollingUpdate {
+            partition,
+            max_unavailable_above_one: false,
+        };
+        (set.image, set.update_revision) = (Some(image("2.7.2")), "new".to_owned());
+        let refusal = case.plan(Some(&repair)).expect_err("another image");
+        assert_eq!(
+            commands(&refusal.next_steps).contains("set image"),
+            is_suggested,
+            "{refusal:?}"
         );
     }
 }
