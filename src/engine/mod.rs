@@ -1,56 +1,27 @@
-//! The loop of a run: observe, decide, act, report, wait. Read-only commands, `pause` and
+//! The loops of upgrades and repairs, and what they share. Read-only commands, `pause` and
 //! `k8s/operator/jobs.rs` (for the Job that it creates) have their own wait loops.
 
-mod action_limits;
 mod answers;
 mod assessment;
 mod blue_green;
-mod changes;
 mod emit;
-mod execute;
-mod execute_blue_green;
-mod fence;
-mod final_observation;
-mod guarded;
-mod halt;
-mod halt_report;
-mod hold_observed;
 mod late_pods;
 mod leader_evidence;
-mod leader_mounts;
 mod lease;
 mod lease_state;
-mod leaving;
-mod mounts;
-mod new_pods;
 mod observe;
-mod observe_run;
-mod outcome;
-mod own_entries;
-mod pass;
-mod plugin_registration;
-mod progress;
-mod reconcile;
 pub(crate) mod repair;
-mod run_state;
-mod seal;
 mod stop;
-mod stopwatch;
-mod survey;
-mod unpaused;
-mod verification;
+mod upgrade;
 mod with_deadlines;
 
 pub(crate) use assessment::{gather_claims, gather_evidence};
 pub use emit::Events;
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;
-pub use outcome::{End, Outcome};
-pub use reconcile::Engine;
 pub use stop::{Stop, StopReason, Stopper};
-pub(crate) use survey::is_locked_by_admission;
-pub use survey::{catch_up, survey};
-pub(crate) use verification::Verifier;
+pub use upgrade::{End, Engine, Outcome, catch_up, survey};
+pub(crate) use upgrade::{Verifier, is_locked_by_admission};
 pub use with_deadlines::WithDeadlines;
 
 use std::time::Duration;

@@ -44,14 +44,14 @@
   wrong: |
     if is_there(object, "/operationLock") && !bugs::has(Bug::KeepsTheLock) {
 
-- file: src/engine/leaving.rs
+- file: src/engine/upgrade/leaving.rs
   rule: |
     .is_some_and(|cluster| is_held_by(&self.run, cluster));
   wrong: |
     .filter(|cluster| cluster.spec.paused == Some(true) || !bugs::has(Bug::LeavesUnpaused))
     .is_some_and(|cluster| is_held_by(&self.run, cluster));
 
-- file: src/engine/pass.rs
+- file: src/engine/upgrade/pass.rs
   rule: |
     Decision::Halt(halt) => halt,
   wrong: |
@@ -61,7 +61,7 @@
     }
     Decision::Halt(halt) => halt,
 
-- file: src/engine/guarded.rs
+- file: src/engine/upgrade/guarded.rs
   rule: |
     let now = clock.monotonic();
   wrong: |
@@ -71,7 +71,7 @@
     };
     let now = clock.monotonic();
 
-- file: src/engine/fence.rs
+- file: src/engine/upgrade/fence.rs
   rule: |
     let taken = |message: String| Claim::Another(Halt::new(HaltReason::LockLost, message));
   wrong: |

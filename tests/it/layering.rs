@@ -171,14 +171,14 @@ const NEVER_TRIED: &[&str] = &[
 /// Who writes: what performs an `Action`, the lease, `baoctl pause`, and preflight,
 /// which has the leader commit an entry to see that a run could.
 const WRITERS: &[&str] = &[
-    "src/engine/execute.rs",
-    "src/engine/execute_blue_green.rs",
+    "src/engine/upgrade/execute.rs",
+    "src/engine/upgrade/execute_blue_green.rs",
     "src/engine/lease.rs",
     "src/engine/repair/act.rs",
     "src/engine/repair/helper.rs",
     // Only dry runs.
     "src/engine/repair/prepare.rs",
-    "src/engine/survey.rs",
+    "src/engine/upgrade/survey.rs",
     "src/commands/pause/hold.rs",
     "src/commands/pause/mod.rs",
 ];

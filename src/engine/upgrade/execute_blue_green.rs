@@ -1,6 +1,8 @@
 //! Performs the actions that are specific to blue/green runs.
 
+use super::execute::{Act, admitted, known, pod};
 use crate::{
+    engine::{Kube, Ports},
     model::{
         action::{Action, ColourPart, MemberChange},
         blue_green_run::BlueGreenRun,
@@ -14,11 +16,6 @@ use crate::{
         workload::Workload,
     },
     ports::{BaoNodes, Clock, Colours, PortError, WriteMode},
-};
-
-use super::{
-    Kube, Ports,
-    execute::{Act, admitted, known, pod},
 };
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {

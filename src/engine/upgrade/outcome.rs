@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use crate::{
+    engine::stop::StopReason,
     event::PodTimings,
     model::{
         cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt, halt_cause::HaltCause,
         names::PodName, record::RunRecord,
     },
 };
-
-use super::stop::StopReason;
 
 /// The result of a run, with the data for its report.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,12 +5,10 @@ use std::time::Duration;
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use tracing::{Instrument as _, debug_span};
 
-use super::{
-    Kube, execute::Act, fence::UNRENEWED, lease::Ownership, lease_state::Fence, reconcile::Engine,
-    run_state::RunState, stop::unless,
-};
+use super::{execute::Act, fence::UNRENEWED, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{observed::history::Refusal, safety::irreversible},
+    engine::{Kube, lease::Ownership, lease_state::Fence, stop::unless},
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},

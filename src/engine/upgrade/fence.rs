@@ -5,9 +5,10 @@ use std::{pin::pin, time::Duration};
 
 use futures::future::{Either, select};
 
-use super::{Kube, lease::Ownership, lease_state::Fence, reconcile::Engine, stop::as_long_as};
+use super::reconcile::Engine;
 use crate::{
     decide::operator::operation_lock,
+    engine::{Kube, lease::Ownership, lease_state::Fence, stop::as_long_as},
     model::{
         cluster::Cluster,
         fact::Fact,

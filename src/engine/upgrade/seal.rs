@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Kube, reconcile::Engine, run_state::RunState, stop::unless};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, facts::limits::STEP_DOWN_IS_SLOW, safety::seal},
+    engine::{Kube, stop::unless},
     model::{
         action::Action,
         halt::{Halt, HaltReason},

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use futures::future::join_all;
 
-use super::{Kube, Ports, blue_green, emit::Events, execute::Act, observe::observe, stop::Stop};
+use super::execute::Act;
 use crate::{
     decide::{
         facts::{cluster_ids, downtime},
@@ -14,6 +14,7 @@ use crate::{
             planned_writes,
         },
     },
+    engine::{Kube, Ports, blue_green, emit::Events, observe::observe, stop::Stop},
     model::{
         action::Hold,
         backends::Backends,

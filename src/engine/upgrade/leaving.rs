@@ -2,13 +2,14 @@
 //! pods from being replaced. Where possible this is a partition, which stays in effect even if the
 //! operator is unpaused later.
 
-use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         facts::versions::is_one_way,
         operator::{operation_lock::is_held_by, safe_to_unpause},
         steps::chart_partition,
     },
+    engine::{Kube, lease::Ownership},
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness},
 };

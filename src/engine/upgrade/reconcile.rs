@@ -7,18 +7,20 @@ use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
 
 use super::{
-    Kube, Ports,
-    emit::Events,
     final_observation::not_looked,
     halt_report::advise,
-    lease::Ownership,
     outcome::{End, Outcome, OutcomeSupplement},
     run_state::RunState,
-    stop::{Stop, unless},
     verification::Verifier,
 };
 use crate::{
     decide::{diagnosis::restore_path, facts::limits::STEP_DOWN_TIMEOUT},
+    engine::{
+        Kube, Ports,
+        emit::Events,
+        lease::Ownership,
+        stop::{Stop, unless},
+    },
     event::EventKind,
     model::{
         dead_servers::Cleanup,

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::{Kube, Ports, gather_evidence};
 use crate::{
     decide::{
         assessment::assess,
@@ -11,6 +10,7 @@ use crate::{
         observed::voters_from_logs::LISTS_MEMBERS,
         safety::cluster_health::is_seen,
     },
+    engine::{Kube, Ports, gather_evidence},
     model::{
         assessment::{Evidence, Problem, ProblemId},
         halt::{Halt, HaltReason, log_evidence},

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Kube, mounts::PACE, reconcile::Engine, run_state::RunState, stop::unless};
+use super::{mounts::PACE, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
@@ -10,6 +10,7 @@ use crate::{
         safety::{idle, mounts},
         waiting::timeouts,
     },
+    engine::{Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
         check_id,

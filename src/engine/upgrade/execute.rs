@@ -4,7 +4,15 @@ use std::{path::Path, pin::pin, time::Duration};
 
 use futures::future::select;
 
+use super::fence::{UNRENEWED, in_hand};
 use crate::{
+    engine::{
+        Kube, Ports,
+        emit::Events,
+        lease::Ownership,
+        lease_state::Fence,
+        stop::{Stop, unless},
+    },
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},
@@ -21,15 +29,6 @@ use crate::{
         workload::{Pod, Workload},
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Progress, Workloads, WriteMode},
-};
-
-use super::{
-    Kube, Ports,
-    emit::Events,
-    fence::{UNRENEWED, in_hand},
-    lease::Ownership,
-    lease_state::Fence,
-    stop::{Stop, unless},
 };
 
 /// How long to retry adding a snapshot to the run record.

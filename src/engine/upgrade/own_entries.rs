@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, facts::leadership, safety::idle},
+    engine::{Kube, lease::Ownership},
     model::{
         action::Action,
         blocker::Blocker,

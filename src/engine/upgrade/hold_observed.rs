@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
+    engine::Kube,
     model::{blocker::Blocker, names::Pool, observation::Observation},
     ports::{BaoNodes, Clock, Freshness, Workloads},
 };
-
-use super::{Kube, reconcile::Engine, run_state::RunState};
 
 /// How long to poll only the StatefulSet. Its controller sees a change within 10 to 40 ms. A longer
 /// delay is reported as a normal wait, with full observations.

@@ -2,17 +2,16 @@
 
 use std::time::Duration;
 
-use super::{
-    Kube,
-    observe::{Known, observe_but},
-    reconcile::Engine,
-    run_state::RunState,
-};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         facts::limits::STEP_DOWN_IS_SLOW,
         operator::operation_lock,
         safety::cluster_health::{cluster_health, is_seen},
+    },
+    engine::{
+        Kube,
+        observe::{Known, observe_but},
     },
     event::EventKind,
     model::{blocker::Blocker, observation::Observation},

@@ -1,13 +1,14 @@
 //! Keeps a run from repeating a step-down that a plugin defeats. Only a leader registers plugins, so
 //! no check of a standby finds this, and each attempt stops writes for about ten seconds.
 
-use super::{Kube, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
         facts::server_log::{self, REGISTRATION_ERROR},
         safety::leader_candidates,
     },
+    engine::Kube,
     model::{
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,

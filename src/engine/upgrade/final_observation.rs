@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use super::{
-    Kube,
-    observe::{Known, blind, observe_explained},
-    outcome::End,
-    reconcile::Engine,
-    run_state::RunState,
-    stop::unless,
-};
+use super::{outcome::End, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         assessment::assess, facts::versions::is_one_way, safety::cluster_health::last_known_health,
+    },
+    engine::{
+        Kube,
+        observe::{Known, blind, observe_explained},
+        stop::unless,
     },
     model::{
         assessment::{Assessment, Evidence},

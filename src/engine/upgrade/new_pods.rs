@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Kube, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::safety::{
         gates,
         node_id::{self, RAFT_LOG},
         services,
     },
+    engine::Kube,
     model::{
         blocker::Blocker,
         fact::Fact,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Kube, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         facts::limits::STEP_DOWN_IS_SLOW,
@@ -10,6 +10,7 @@ use crate::{
         operator::{operation_lock, rollout_hold},
         steps::statefulset_step,
     },
+    engine::Kube,
     event::EventKind,
     model::{blocker::Blocker, names::Pool, observation::Observation},
     ports::{BaoNodes, Clock},

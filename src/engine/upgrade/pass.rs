@@ -4,10 +4,7 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 
 use futures::future::select;
 
-use super::{
-    Kube, leader_evidence::listed, leader_evidence::log_lines, lease::Ownership,
-    observe::candidates, outcome::End, reconcile::Engine, run_state::RunState, stop::StopReason,
-};
+use super::{outcome::End, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
@@ -19,6 +16,13 @@ use crate::{
         strategy::{self, safe_point},
         waiting::{requeue, timeouts},
         world::World,
+    },
+    engine::{
+        Kube,
+        leader_evidence::{listed, log_lines},
+        lease::Ownership,
+        observe::candidates,
+        stop::StopReason,
     },
     event::EventKind,
     model::{

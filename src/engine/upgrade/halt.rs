@@ -6,18 +6,20 @@ use std::time::Duration;
 use futures::{FutureExt as _, future::LocalBoxFuture};
 
 use super::{
-    Kube,
     fence::Claim,
     halt_report::{self, HaltedOn},
-    lease::Ownership,
-    lease_state::Fence,
     outcome::End,
     reconcile::Engine,
     run_state::RunState,
-    stop::{Stop, unless},
 };
 use crate::{
     decide::facts::start_steps_done::is_untouched,
+    engine::{
+        Kube,
+        lease::Ownership,
+        lease_state::Fence,
+        stop::{Stop, unless},
+    },
     event::EventKind,
     model::{
         action::Action,

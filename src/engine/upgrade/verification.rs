@@ -5,9 +5,10 @@
 
 use std::time::Duration;
 
-use super::{Kube, reconcile::Engine, run_state::RunState};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, safety::verification},
+    engine::Kube,
     event::EventKind,
     model::{
         blocker::Blocker,

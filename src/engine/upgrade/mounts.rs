@@ -6,13 +6,14 @@ use std::{
     time::Duration,
 };
 
-use super::{Kube, reconcile::Engine, run_state::RunState, stop::unless};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
         safety::mounts::{self, Broken, Change},
         waiting::timeouts,
     },
+    engine::{Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
         check_id,

@@ -5,11 +5,12 @@ use std::{collections::BTreeSet, time::Duration};
 use jiff::Timestamp;
 
 use super::{
-    action_limits::ActionLimits, changes::Changes, halt_report::HaltedOn, late_pods::Late,
-    stopwatch::Stopwatch, verification::Verifier,
+    action_limits::ActionLimits, changes::Changes, halt_report::HaltedOn, stopwatch::Stopwatch,
+    verification::Verifier,
 };
 use crate::{
     decide::observed::history::History,
+    engine::late_pods::Late,
     event::PodTimings,
     model::{
         blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts,

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use super::reconcile::Engine;
 use crate::{
+    engine::Kube,
     model::{
         action::{Action, Hold},
         cluster::Cluster,
@@ -11,8 +13,6 @@ use crate::{
     },
     ports::{BaoNodes, Checkpoints as _, Clock, Freshness, Workloads as _},
 };
-
-use super::{Kube, reconcile::Engine};
 
 /// How long to wait before resending a write that sets the update strategy while the operator is
 /// unpaused. Unless the write takes effect, Kubernetes replaces the next pod within about six
