@@ -18,7 +18,7 @@
 //! input    -> nothing                               reads users' files
 //! ```
 //!
-//! `tests/it/layering.rs` enforces this by checking the `use` lines.
+//! `tests/it/project/layering.rs` enforces this by checking the `use` lines.
 
 pub mod bao;
 pub mod cli;

@@ -1,5 +1,5 @@
 //! Whole upgrades with the run records and the Role of released versions. The other
-//! compatibility tests are in `tests/it/compatibility.rs`.
+//! compatibility tests are in `tests/it/project/compatibility.rs`.
 
 use std::{env, fs, path::Path};
 

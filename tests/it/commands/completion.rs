@@ -1,0 +1,94 @@
+//! What a shell offers on Tab, and the formats for scripts that want one value.
+
+use crate::support::{program::command, served::Server};
+
+/// The candidates for the last word, as fish asks for them.
+fn offered(server: &Server, line: &str, last: &str) -> Vec<String> {
+    let mut asked = server.command("--");
+    let output = asked
+        .args(line.split_whitespace())
+        .arg(last)
+        .env("BAOCTL_COMPLETE", "fish")
+        .output()
+        .expect("the binary runs");
+    assert!(output.stderr.is_empty(), "{output:?}");
+    let text = String::from_utf8(output.stdout).expect("UTF-8");
+    let names = text.lines().filter_map(|line| line.split('\t').next());
+    names.map(str::to_owned).collect()
+}
+
+#[test]
+fn clusters_namespaces_and_contexts_are_offered_by_their_names() {
+    let server = Server::start("completion", "name: x\nto: 2.7.2\n");
+    for (line, last, names) in [
+        ("baoctl status -n vault", "p", vec!["prod"]),
+        // Nothing is in the context's own namespace.
+        ("baoctl upgrade rolling", "v", vec!["vault/prod"]),
+        ("baoctl status prod -n", "", vec!["vault"]),
+        ("baoctl preflight --context", "", vec!["c"]),
+    ] {
+        let offered = offered(&server, line, last);
+        let offered: Vec<&String> = offered
+            .iter()
+            .filter(|name| !name.starts_with('-'))
+            .collect();
+        assert_eq!(offered, names, "{line} {last}");
+    }
+    assert!(offered(&server, "baoctl", "pre").contains(&"preflight".to_owned()));
+}
+
+#[test]
+fn a_tab_where_nothing_answers_offers_nothing_and_says_nothing() {
+    let output = command("-- baoctl status")
+        .arg("")
+        .env("BAOCTL_COMPLETE", "fish")
+        .env("KUBECONFIG", "/nowhere")
+        .output()
+        .expect("the binary runs");
+    assert_eq!(output.status.code(), Some(0));
+    assert!(output.stderr.is_empty(), "{output:?}");
+}
+
+/// A pipeline must not take an upgrade for done that never began.
+#[test]
+fn a_variable_that_somebody_exported_keeps_no_command_from_its_work() {
+    for shell in ["1", "bash"] {
+        let output = command("version")
+            .env("BAOCTL_COMPLETE", shell)
+            .output()
+            .expect("the binary runs");
+        let told = String::from_utf8_lossy(&output.stdout);
+        assert!(told.contains(env!("CARGO_PKG_VERSION")), "{shell}: {told}");
+    }
+}
+
+#[test]
+fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
+    let server = Server::start("values", "name: x\nto: 2.7.2\n");
+    for (line, value) in [
+        (
+            "status prod -n vault -o name",
+            "openbaocluster.openbao.org/prod\n",
+        ),
+        ("status -A -o name", "openbaocluster.openbao.org/prod\n"),
+        (
+            "status -A -o jsonpath={.clusters[*].cluster.name}",
+            "prod\n",
+        ),
+        (
+            "status prod -n vault -o jsonpath={.outcome}/{.exitCode}",
+            "unreachable/10\n",
+        ),
+        ("status gone -n vault -o jsonpath={.error.code}", "usage\n"),
+    ] {
+        let output = server.run(line);
+        assert_eq!(String::from_utf8_lossy(&output.stdout), value, "{output:?}");
+    }
+    let output = server.run("status prod -n vault -o jsonpath={.a[}");
+    assert_eq!(output.status.code(), Some(2));
+    let told = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        told.contains("JSONPath expression") || told.contains("brace"),
+        "{told}"
+    );
+}

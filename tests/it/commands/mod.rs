@@ -1,0 +1,15 @@
+//! The commands, as a user runs them.
+
+pub(crate) mod chart;
+mod cli;
+mod cluster_list;
+mod completion;
+mod exit_codes;
+mod fleet;
+pub(crate) mod idle_cluster;
+pub(crate) mod input_files;
+mod rbac;
+pub(crate) mod signals;
+mod snapshot;
+mod support_bundle;
+mod version_data;

@@ -1,0 +1,180 @@
+//! `baoctl rbac`: what it prints is taken, and is enough for each command.
+
+use std::{process::Output, time::Duration};
+
+use baoctl::model::{
+    names::ClusterRef,
+    rights::{ClusterKind, Purpose, Role},
+};
+use k8s_openapi::api::rbac::v1::{Role as KubernetesRole, RoleBinding};
+use serde_json::Value;
+
+use crate::support::{program::baoctl, served::Server};
+
+#[track_caller]
+fn printed(line: &str) -> String {
+    let output = baoctl(line);
+    let told = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{line}: {told}");
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+/// Nothing is there to ask: the kubeconfig does not exist.
+const OFFLINE: &str = "--kubeconfig no-such-file";
+
+#[test]
+fn kubernetes_knows_every_field_without_being_asked() {
+    for purpose in Purpose::ALL {
+        let line = format!(
+            "rbac prod -n vault --for {} --subject group:ops --subject serviceaccount:ci {OFFLINE}",
+            purpose.name()
+        );
+        let lines = printed(&line);
+        let documents = serde_yaml::from_multiple::<Value>(&lines).expect("YAML documents");
+        let [role, binding] = documents.as_slice() else {
+            panic!("{lines}")
+        };
+        let read: KubernetesRole = serde_json::from_value(role.clone()).expect("a Role");
+        assert_eq!(&serde_json::to_value(read).expect("JSON"), role);
+        let read: RoleBinding = serde_json::from_value(binding.clone()).expect("a RoleBinding");
+        assert_eq!(&serde_json::to_value(read).expect("JSON"), binding);
+        assert_eq!(binding["roleRef"]["name"], role["metadata"]["name"]);
+        assert_eq!(binding["subjects"][1]["namespace"], "vault");
+
+        let list: Value = serde_json::from_str(&printed(&format!("{line} -o json"))).expect("JSON");
+        assert_eq!(list["items"], Value::from(documents));
+        assert_eq!(printed(&format!("{line} -o yaml")), lines);
+    }
+}
+
+#[test]
+fn a_policy_is_printed_in_both_forms_that_openbao_reads() {
+    let text = printed(&format!("rbac --for bluegreen --openbao-policy {OFFLINE}"));
+    let step_down = "path \"sys/step-down\" {\n  capabilities = [\"update\", \"sudo\"]\n}\n";
+    assert!(text.contains(step_down), "{text}");
+    let text_of_json = printed("rbac --for bluegreen --openbao-policy -o json");
+    let policy: Value = serde_json::from_str(&text_of_json).expect("JSON");
+    let paths = policy["path"].as_object().expect("paths");
+    assert_eq!(text.matches("path \"").count(), paths.len());
+    assert!(!printed("rbac --for rolling --openbao-policy").contains("remove-peer"));
+}
+
+#[test]
+fn what_nobody_could_read_is_refused() {
+    for (line, expected) in [
+        ("rbac prod -n vault -o ndjson", "only as YAML or JSON"),
+        ("rbac --openbao-policy -o yaml", "HCL or JSON"),
+        (
+            "rbac --openbao-policy --for pause",
+            "does not need an OpenBao policy",
+        ),
+        ("rbac Prod -n vault", "not a valid name"),
+        ("rbac prod -n vault --subject jane", "user:NAME"),
+    ] {
+        let output = baoctl(line);
+        let told = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{line}: {told}");
+        assert!(told.contains(expected), "{line}: {told}");
+    }
+}
+
+/// Runs a command as an account with this Role; what was refused.
+fn run_as(
+    server: &Server,
+    (kind, purpose): (ClusterKind, Purpose),
+    line: &str,
+) -> (Output, Vec<String>) {
+    let cluster = ClusterRef {
+        namespace: "vault".to_owned(),
+        name: "prod".to_owned(),
+    };
+    let role = Role::least(purpose, (kind, &cluster), false);
+    server.world().kubernetes.bind_role("least", role);
+    let output = server.run(line);
+    let world = server.world();
+    let asked = world.kubernetes.asked_for().iter();
+    let refused = asked.filter(|(_, granted)| !**granted);
+    (output, refused.map(|(right, _)| right.clone()).collect())
+}
+
+#[test]
+fn each_command_asks_for_no_more_than_its_role() {
+    const ROLLING: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1 }\n";
+    const COLOURED: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: blueGreen }\n";
+    const CHART: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: chart }\n";
+    // Nodes belong to no namespace; preflight says of them what it can.
+    let nodes = ["get nodes".to_owned()];
+    for (name, scenario, upgrade) in [
+        ("rolling", ROLLING, Purpose::Rolling),
+        ("coloured", COLOURED, Purpose::BlueGreen),
+        ("chart", CHART, Purpose::Rolling),
+    ] {
+        let kind = match name {
+            "chart" => ClusterKind::StatefulSet,
+            _ => ClusterKind::OpenBaoCluster,
+        };
+        let server = Server::start(name, scenario);
+        // Its controllers see what was changed last.
+        let soon = server.world().now() + Duration::from_secs(1);
+        server.world().go_on_alone(soon);
+        let (output, refused) = run_as(&server, (kind, Purpose::Status), "status prod -n vault");
+        let told = String::from_utf8_lossy(&output.stdout);
+        assert!(told.contains("2.6.1"), "{output:?}");
+        assert_eq!(refused, [""; 0], "{name}: status");
+
+        let (output, refused) = run_as(&server, (kind, Purpose::Pause), "pause prod -n vault");
+        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        assert_eq!(refused, [""; 0], "{name}: pause");
+
+        let (output, refused) = run_as(&server, (kind, Purpose::Pause), "resume prod -n vault");
+        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        assert_eq!(refused, [""; 0], "{name}: resume");
+
+        let preflight = "preflight prod -n vault --to 2.6.2 -o json";
+        let (output, refused) = run_as(&server, (kind, upgrade), preflight);
+        let report: Value = serde_json::from_slice(&output.stdout).expect("a report");
+        let findings = report["findings"].as_array().expect("findings");
+        let verdict = |id: &str| findings.iter().find(|finding| finding["id"] == id);
+        let permissions = verdict("kube.permissions").expect("judged");
+        assert_eq!(permissions["verdict"], "pass", "{permissions}");
+        assert_eq!(refused, nodes, "{name}: preflight");
+    }
+}
+
+#[test]
+fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
+    let line = format!("rbac prod -n vault --self-init {OFFLINE}");
+    let text = printed(&line);
+    assert!(text.contains("--service-account baoctl-prod-repair --auth-role baoctl-repair"));
+    let requests: Value = serde_yaml::from_str(&text).expect("YAML");
+    assert_eq!(
+        requests[0]["policy"]["policy"],
+        printed("rbac --for repair --openbao-policy")
+    );
+    assert_eq!(requests[1]["path"], "auth/jwt-operator/role/baoctl-repair");
+    assert_eq!(
+        requests[1]["data"]["bound_audiences"][0],
+        "openbao-internal"
+    );
+
+    let text = printed(&format!(
+        "{line} --for repair --service-account sre -o json"
+    ));
+    let requests: Value = serde_json::from_str(&text).expect("JSON");
+    assert_eq!(
+        requests[1]["data"]["bound_subject"],
+        "system:serviceaccount:vault:sre"
+    );
+    for flags in [
+        "--for rolling",
+        "--kind statefulset",
+        "--openbao-policy",
+        "--service-account a:b",
+    ] {
+        assert_eq!(
+            baoctl(&format!("{line} {flags}")).status.code(),
+            Some(2),
+            "{flags}"
+        );
+    }
+}

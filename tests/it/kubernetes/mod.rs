@@ -1,0 +1,9 @@
+//! The Kubernetes client, and the objects that it reads and writes.
+
+mod api_groups;
+mod green;
+mod kubeconfigs;
+pub(crate) mod login;
+mod proxies;
+mod responses;
+pub(crate) mod wire;

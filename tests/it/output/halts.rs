@@ -1,0 +1,35 @@
+//! What a person reads when a run halts, whole: the examples that do.
+
+use std::{fs, path::Path};
+
+use crate::{
+    rehearse::scenarios::{examples, play},
+    support::golden,
+};
+
+/// From the halt to the last line, without what the oracle counted.
+fn halt(file: &Path) -> String {
+    let output = play("rolling", &format!("--scenario {}", file.display()));
+    let told = String::from_utf8(output.stderr).expect("UTF-8");
+    let at = told
+        .find("\nhalted, ")
+        .unwrap_or_else(|| panic!("{}: {told}", file.display()));
+    let (halt, rest) = told[at + 1..].split_once("Rehearsal (").expect("a verdict");
+    let (_, next) = rest.split_once("\nNext").expect("what to type");
+    format!("{halt}Next{next}")
+}
+
+#[test]
+fn a_halt_says_what_was_seen_how_the_cluster_stands_and_what_to_type() {
+    let mut kept = 0;
+    for file in examples() {
+        let text = fs::read_to_string(&file).expect("an example");
+        if !(text.contains("exit: 5") || text.contains("exit: 6")) {
+            continue;
+        }
+        kept += 1;
+        let name = file.file_stem().expect("a name").display();
+        golden::check(&format!("halts/{name}.txt"), &halt(&file));
+    }
+    assert!(kept >= 14, "only {kept} examples halt");
+}

@@ -1,0 +1,461 @@
+//! The pipelines and documents that are shipped: they parse, their links lead
+//! somewhere, and the program accepts every command line in them.
+
+use std::{
+    collections::BTreeSet,
+    ffi::{OsStr, OsString},
+    fs,
+    path::{Path, PathBuf},
+};
+
+use baoctl::{cli::Cli, model::exit_code::ExitCode, sim::scenario::Scenario};
+use clap::{CommandFactory as _, error::ErrorKind};
+use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::Value;
+
+use crate::support::program::baoctl;
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
+    let mut files: Vec<PathBuf> = fs::read_dir(root().join(folder))
+        .unwrap_or_else(|error| panic!("{folder}: {error}"))
+        .map(|entry| entry.expect("an entry").path())
+        .filter(|path| path.extension().is_some_and(|found| found == extension))
+        .collect();
+    files.sort();
+    assert!(files.len() >= 3, "{folder} has only {files:?}");
+    files
+}
+
+fn manuals() -> Vec<PathBuf> {
+    let mut manuals = files("docs", "md");
+    manuals.push(root().join("README.md"));
+    manuals.push(root().join("examples/README.md"));
+    manuals
+}
+
+/// What is wrong with a command line, if anything is.
+fn refused(words: &[String]) -> Option<String> {
+    let words: Vec<OsString> = words.iter().map(OsString::from).collect();
+    // The public type cannot hold these commands.
+    let parsed = if words.get(1).is_some_and(|it| {
+        ["snapshot", "restore", "repair", "migrate"]
+            .iter()
+            .any(|name| it == name)
+    }) {
+        Cli::command().try_get_matches_from(&words).map(drop)
+    } else {
+        Cli::of(&words).map(drop)
+    };
+    match parsed {
+        Ok(()) => None,
+        Err(error) if error.kind() == ErrorKind::DisplayHelp => None,
+        Err(error) => Some(error.to_string()),
+    }
+}
+
+/// The command line of baoctl's in a line of shell, up to where another command
+/// or a redirection begins.
+fn typed(line: &str) -> Option<Vec<String>> {
+    let words = shlex::split(line)?;
+    let words = words.into_iter().skip_while(|word| word != "baoctl");
+    let ends = |word: &String| ["|", "||", "&&", ">", ">>", "#"].contains(&word.as_str());
+    let words: Vec<String> = words.take_while(|word| !ends(word)).collect();
+    (words.len() > 1).then_some(words)
+}
+
+/// Every text in a manifest, with the arguments of a container as one line.
+fn texts(value: &Value, found: &mut Vec<String>) {
+    match value {
+        Value::String(text) => found.push(text.clone()),
+        Value::Array(values) => values.iter().for_each(|value| texts(value, found)),
+        Value::Object(fields) => {
+            if let (Some(Value::Array(command)), Some(Value::Array(arguments))) =
+                (fields.get("command"), fields.get("args"))
+                && command.first().is_some_and(|program| program == "baoctl")
+            {
+                let words = command.iter().chain(arguments).filter_map(Value::as_str);
+                found.push(shlex::try_join(words).expect("no NUL"));
+            }
+            fields.values().for_each(|value| texts(value, found));
+        }
+        _ => {}
+    }
+}
+
+#[test]
+fn every_command_line_of_the_pipelines_is_accepted() {
+    let mut files = files("examples/pipelines", "yaml");
+    // These files run no command.
+    files.retain(|file| {
+        !file.ends_with("argo-cd-application.yaml") && !file.ends_with("snapshot-claim.yaml")
+    });
+    files.push(root().join("examples/job.yaml"));
+    for file in files {
+        let name = file.display();
+        let manifests = serde_yaml::from_multiple::<Value>(&read(&file))
+            .unwrap_or_else(|error| panic!("{name}: {error}"));
+        let mut found = Vec::new();
+        for manifest in &manifests {
+            texts(manifest, &mut found);
+        }
+        // The flags that preflight and upgrade share are said once.
+        let shared = found.iter().find(|text| text.starts_with("--to "));
+        let shared = shared.cloned().unwrap_or_default();
+        let lines = found.iter().flat_map(|text| text.lines());
+        let commands: Vec<Vec<String>> = lines
+            .filter_map(|line| typed(&line.replace("$UPGRADE", &shared)))
+            .collect();
+        assert!(!commands.is_empty(), "{name} has no command");
+        for words in commands {
+            assert_eq!(refused(&words), None, "{name}: {words:?}");
+        }
+    }
+}
+
+/// Types drop the fields that they do not know.
+fn known<T: DeserializeOwned + Serialize>(manifest: &Value) -> Value {
+    let read: T = serde_json::from_value(manifest.clone()).expect("its kind");
+    serde_json::to_value(read).expect("JSON")
+}
+
+#[test]
+fn kubernetes_knows_every_field_of_the_jobs() {
+    let files = [
+        "job",
+        "pipelines/argo-cd-chart",
+        "pipelines/flux-chart",
+        "pipelines/argo-cd-operator",
+        "pipelines/flux-operator",
+    ];
+    let texts = files.map(|name| read(&root().join(format!("examples/{name}.yaml"))));
+    let documents = texts.iter().flat_map(|text| {
+        let documents = serde_yaml::from_multiple::<Value>(text);
+        documents.expect("YAML documents")
+    });
+    for manifest in documents {
+        let same = match manifest["kind"].as_str() {
+            // Flux's own kind.
+            Some("Kustomization") => continue,
+            Some("Job") => {
+                let pod = &manifest["spec"]["template"]["spec"];
+                // Their ServiceAccount gives none by itself.
+                assert_eq!(pod["automountServiceAccountToken"], true, "no token");
+                known::<Job>(&manifest)
+            }
+            Some("RoleBinding") => known::<RoleBinding>(&manifest),
+            Some("ServiceAccount") => known::<ServiceAccount>(&manifest),
+            other => panic!("{other:?}"),
+        };
+        assert_eq!(same, manifest);
+    }
+}
+
+#[test]
+fn every_command_line_of_the_documents_is_accepted() {
+    for file in manuals() {
+        let text = read(&file);
+        // Inside of a fence every line is one; in prose what stands in backquotes,
+        // which may go on in the next line.
+        let mut fenced = false;
+        let (mut lines, mut prose) = (Vec::new(), String::new());
+        for line in text.lines() {
+            if line.starts_with("```") {
+                fenced = !fenced;
+            } else if fenced {
+                lines.push(line.to_owned());
+            } else {
+                prose.push_str(line);
+                prose.push(' ');
+            }
+        }
+        let quoted = prose.split('`').skip(1).step_by(2);
+        lines.extend(quoted.map(ToOwned::to_owned));
+        let commands: Vec<Vec<String>> = lines
+            .iter()
+            .map(|line| {
+                line.replace(" --release", "")
+                    .replace("cargo run -- ", "baoctl ")
+            })
+            .filter(|line| line.starts_with("baoctl ") && !line.contains('…'))
+            .filter_map(|line| typed(&line))
+            .collect();
+        assert!(!commands.is_empty(), "{} has no command", file.display());
+        for words in commands {
+            let problem = refused(&words);
+            assert_eq!(problem, None, "{}: {words:?}", file.display());
+        }
+    }
+}
+
+#[test]
+fn the_runbook_says_what_to_do_after_every_exit_code() {
+    let runbook = read(&root().join("docs/runbook.md"));
+    let rows = runbook
+        .lines()
+        .skip_while(|line| !line.starts_with("| Code |"));
+    let told: Vec<&str> = rows
+        .take_while(|line| line.starts_with('|'))
+        .filter_map(|row| row.split('|').nth(1))
+        .flat_map(|codes| codes.split(','))
+        .map(str::trim)
+        .collect();
+    for code in ExitCode::ALL {
+        let number = code.number().to_string();
+        assert!(
+            told.contains(&number.as_str()),
+            "{number} is not in {told:?}"
+        );
+    }
+}
+
+/// The anchors that GitHub derives from a page's headings.
+fn anchors(page: &str) -> Vec<String> {
+    let prose = page.split("```").step_by(2).flat_map(str::lines);
+    prose
+        .filter(|line| line.starts_with('#'))
+        .map(|heading| heading.trim_start_matches('#').trim().to_lowercase())
+        .map(|heading| heading.replace(' ', "-"))
+        .map(|heading| heading.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), ""))
+        .collect()
+}
+
+#[test]
+fn every_relative_link_leads_to_a_file_and_heading() {
+    let mut pages = manuals();
+    pages.extend(files("docs/facts", "md"));
+    pages.push(root().join("CHANGELOG.md"));
+    for page in pages {
+        let folder = page.parent().expect("a folder");
+        let text = read(&page);
+        let links = text.split("](").skip(1);
+        let links = links.filter_map(|rest| rest.split(')').next());
+        for link in links.filter(|link| !link.contains("://")) {
+            let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if path.is_empty() {
+                page.clone()
+            } else {
+                folder.join(path)
+            };
+            let found = target.exists()
+                && (anchor.is_empty() || anchors(&read(&target)).iter().any(|it| it == anchor));
+            assert!(found, "{}: {link}", page.display());
+        }
+    }
+}
+
+#[test]
+fn every_page_is_linked_from_the_readme_or_a_page_that_it_lists() {
+    let readme = read(&root().join("README.md"));
+    let pages = files("docs", "md");
+    let name = |page: &Path| page.file_name().expect("a name").display().to_string();
+    let (listed, others): (Vec<_>, Vec<_>) = pages
+        .iter()
+        .partition(|page| readme.contains(&format!("](docs/{})", name(page))));
+    let listed: String = listed.into_iter().map(|page| read(page)).collect();
+    for page in others {
+        let name = name(page);
+        assert!(listed.contains(&format!("]({name}")), "no link to {name}");
+    }
+}
+
+/// The contents of a page's code blocks in one language.
+fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
+    let blocks = page.split("```").skip(1).step_by(2);
+    blocks
+        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
+        .collect()
+}
+
+#[test]
+fn the_documented_rehearsals_succeed() {
+    let pages = ["README.md", "docs/rehearsals.md"].map(|name| read(&root().join(name)));
+    let lines: BTreeSet<&str> = pages
+        .iter()
+        .flat_map(|page| code_blocks(page, "console"))
+        .flat_map(str::lines)
+        .filter_map(|line| {
+            line.strip_prefix("cargo run -- ")
+                .or(line.strip_prefix("baoctl "))
+        })
+        .filter(|line| line.starts_with("rehearse "))
+        .collect();
+    assert!(lines.len() >= 4, "found only {lines:?}");
+    for line in lines {
+        let output = baoctl(line);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(0), "{line}: {stderr}");
+    }
+}
+
+#[test]
+fn the_documented_scenario_is_valid() {
+    let page = read(&root().join("docs/rehearsals.md"));
+    let scenarios = code_blocks(&page, "yaml");
+    assert!(!scenarios.is_empty());
+    for scenario in scenarios {
+        Scenario::parse(scenario).unwrap_or_else(|error| panic!("{error}"));
+    }
+}
+
+/// The schema lists the variants of `HaltReason`, and its own test keeps it current.
+#[test]
+fn every_halt_reason_has_a_cause_and_a_remedy() {
+    let schema = read(&root().join("docs/schema/document.json"));
+    let schema: Value = serde_json::from_str(&schema).expect("JSON");
+    let variants = schema["$defs"]["HaltReason"]["oneOf"].as_array();
+    let causes = schema["$defs"]["Halt"]["properties"]["cause"]["oneOf"].as_array();
+    let mut reasons: Vec<&str> = variants
+        .expect("the halt reasons")
+        .iter()
+        .chain(causes.expect("the causes"))
+        .map(|variant| variant["const"].as_str().expect("a name"))
+        .collect();
+    let page = read(&root().join("docs/halt-reasons.md"));
+    let mut documented = Vec::new();
+    for row in page.lines().filter(|line| line.starts_with("| `")) {
+        let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
+        assert!(cells.len() == 3 && !cells.contains(&""), "{row}");
+        documented.push(cells[0].trim_matches('`'));
+    }
+    reasons.sort_unstable();
+    documented.sort_unstable();
+    assert_eq!(documented, reasons);
+}
+
+#[test]
+fn every_file_that_a_document_names_is_there() {
+    let mut named = 0;
+    for manual in manuals() {
+        let text = read(&manual);
+        let quoted = text.split('`').skip(1).step_by(2);
+        let folders = ["src/", "tests/", "docs/", "examples/", "completions/"];
+        for path in quoted.filter(|word| folders.iter().any(|folder| word.starts_with(folder))) {
+            let path = path.split_whitespace().next().unwrap_or(path);
+            assert!(root().join(path).exists(), "{}: {path}", manual.display());
+            named += 1;
+        }
+    }
+    assert!(named > 40, "only {named} files are named");
+}
+
+/// What the first letter of an id stands for: the pages that explain such ids.
+const EXPLAINED: &[(char, &[&str])] = &[
+    ('O', &["docs/facts/openbao.md"]),
+    ('P', &["docs/facts/operator.md"]),
+    ('K', &["docs/facts/kubernetes.md", "docs/invariants.md"]),
+    ('H', &["docs/facts/chart.md"]),
+    ('B', &["docs/invariants.md"]),
+    ('F', &["docs/faults.md"]),
+];
+
+/// The files below a folder whose names end in one of these.
+fn below(folder: &Path, extensions: &[&str]) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        if path.is_dir() {
+            files.extend(below(&path, extensions));
+        } else if path
+            .extension()
+            .and_then(OsStr::to_str)
+            .is_some_and(|found| extensions.contains(&found))
+        {
+            files.push(path);
+        }
+    }
+    files.sort();
+    files
+}
+
+/// The ids that a page explains: each begins a heading or a row of a table.
+fn explained(page: &str) -> BTreeSet<String> {
+    read(&root().join(page))
+        .lines()
+        .filter_map(|line| line.strip_prefix("### ").or(line.strip_prefix("| ")))
+        .filter_map(|rest| rest.split(' ').next())
+        .map(ToOwned::to_owned)
+        .collect()
+}
+
+/// The ids of one kind in a line's comment: a letter and a number.
+fn cited(line: &str, kind: char) -> Vec<&str> {
+    let comment = line.split_once("//").map_or("", |(_, comment)| comment);
+    let words = comment.split(|c: char| !c.is_alphanumeric());
+    words
+        .filter(|word| {
+            word.strip_prefix(kind).is_some_and(|number| {
+                !number.is_empty() && number.chars().all(|c| c.is_ascii_digit())
+            })
+        })
+        .collect()
+}
+
+#[test]
+fn every_fact_that_a_comment_cites_is_explained() {
+    let mut files = below(&root().join("src"), &["rs"]);
+    files.extend(below(&root().join("tests"), &["rs"]));
+    for (kind, pages) in EXPLAINED {
+        let known: BTreeSet<String> = pages.iter().flat_map(|page| explained(page)).collect();
+        let mut count = 0;
+        for file in &files {
+            for line in read(file).lines() {
+                for id in cited(line, *kind) {
+                    assert!(known.contains(id), "{}: {id} in {pages:?}", file.display());
+                    count += 1;
+                }
+            }
+        }
+        assert!(count > 0, "nobody cites {kind}");
+    }
+}
+
+/// The texts that a field of this name has in a source file, one a line.
+fn texts_of<'a>(source: &'a str, field: &str) -> Vec<&'a str> {
+    let begin = format!("{field}: \"");
+    source
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix(begin.as_str()))
+        .map(|text| text.trim_end_matches("\","))
+        .collect()
+}
+
+#[test]
+fn the_documented_invariants_are_those_of_the_checker() {
+    let rules = read(&root().join("src/sim/oracle/rules.rs"));
+    let checked: BTreeSet<&str> = texts_of(&rules, "id").into_iter().collect();
+    let rows = explained("docs/invariants.md");
+    let documented: BTreeSet<&str> = rows
+        .iter()
+        .map(String::as_str)
+        .filter(|id| id.starts_with(['S', 'R', 'G', 'L']))
+        .collect();
+    assert!(checked.len() > 30, "{checked:?}");
+    assert_eq!(documented, checked);
+}
+
+#[test]
+fn nobody_cites_pages_that_are_not_here() {
+    // Put together, or this file would be the first to be found.
+    let absent = [
+        ["contracts", "/"].concat(),
+        ["reference", "/"].concat(),
+        ["-live", ".md"].concat(),
+    ];
+    for folder in ["src", "tests", "docs"] {
+        for file in below(&root().join(folder), &["rs", "md", "yaml"]) {
+            let text = read(&file);
+            for name in &absent {
+                assert!(!text.contains(name.as_str()), "{}: {name}", file.display());
+            }
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The structure of the source, the shipped files, and compatibility with releases.
+
+mod artifacts;
+mod circles;
+mod compatibility;
+mod documents;
+mod generated_docs;
+pub(crate) mod layering;
+mod packaging;
+mod pipelines;
+mod wrong_rules;

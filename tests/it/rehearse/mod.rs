@@ -1,0 +1,6 @@
+//! Upgrades of simulated clusters, through the binary.
+
+mod downtime;
+mod operator;
+pub(crate) mod scenarios;
+mod verdict;

@@ -1,0 +1,441 @@
+//! Scenarios, seeds and crashes through the binary, each with the outcome it
+//! states.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::Output,
+};
+
+use serde_json::Value;
+
+use crate::support::program::{self, command};
+
+pub(crate) fn rehearse(line: &str) -> Output {
+    play("rolling", line)
+}
+
+pub(crate) fn play(strategy: &str, line: &str) -> Output {
+    let mut command = command(&format!("rehearse {strategy} {line}"));
+    command.env("LC_ALL", "C");
+    command.output().expect("the binary runs")
+}
+
+#[track_caller]
+pub(crate) fn report(line: &str) -> Value {
+    let output = rehearse(&format!("{line} -o json"));
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
+        let told = String::from_utf8_lossy(&output.stderr);
+        panic!("{line}: {error}: {told}")
+    })
+}
+
+/// No violation, no hang, nothing unexpected.
+#[track_caller]
+pub(crate) fn sound(line: &str, runs: u64) -> Value {
+    let report = report(line);
+    assert_eq!(report["failures"], serde_json::json!([]), "{line}");
+    assert_eq!(report["exitCode"], 0, "{line}");
+    assert_eq!(report["runs"], runs, "{line}");
+    report
+}
+
+pub(crate) fn examples() -> Vec<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
+    let mut files: Vec<PathBuf> = fs::read_dir(folder)
+        .expect("examples are there")
+        .map(|entry| entry.expect("an entry").path())
+        .filter(|path| fs::read_to_string(path).is_ok_and(|text| text.contains("\nexpect:")))
+        .collect();
+    files.sort();
+    files
+}
+
+/// Seeds that once showed something wrong: a request lost before the run began
+/// hung for ever (440, 451); a lease was not given back (70); a run killed at
+/// its very end left one behind (90).
+#[test]
+fn seeds_that_failed_once_stay_sound() {
+    for (faults, seed) in [("all", 440), ("all", 451), ("some", 70), ("some", 90)] {
+        let line = format!("--to 2.7.2 --faults {faults} --seeds {seed}..{}", seed + 1);
+        sound(&line, 1);
+    }
+    // What the oracle once called wrong and was not: a step-down on the way back,
+    // a pod deleted while success was written, a release that was taken back.
+    // Un-paused while the process was cut off (5561), or waited for the lease of
+    // the one before (9019).
+    // A voter that is no pod joined a cluster of one as its pod was let go (7053).
+    // A step-down that was refused for its token was counted (3713). A server that
+    // was alone had led, and was gone before anybody saw it (4243). A lost node went
+    // on saying that it leads when a new one did (443). Somebody had a pod restarted while
+    // the write that records it was on its way (6745).
+    // A leader that hung for 5 s when the others were asked whether they could lead, and a
+    // write by what had been seen before (2779).
+    // A pod that was drained while a silent node was waited for (103366). The leader
+    // was killed while success was written (505012). A new leader past the one-way door was
+    // asked to step down, for leadership to be at ordinal 0, which is old (1002287).
+    // A rollback while a server of the abandoned version could not lead (8100169). The hold
+    // after an unpause was lost (8100432). A step-down preceded the snapshot (165).
+    for seed in [
+        2446, 3144, 5861, 5561, 9019, 7053, 3713, 4243, 443, 6745, 2779, 103_366, 505_012,
+        1_002_287, 8_100_169, 8_100_432, 165,
+    ] {
+        let seeds = format!("{seed}..{}", seed + 1);
+        let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
+        sound(&line, 1);
+    }
+    // Violations of S1, S2 and S8, false alarms of the oracle, and an unexplained halt (1009).
+    for (flags, seed) in [
+        ("--to 2.7.2", 7_000_356),
+        ("--to 2.7.2", 7_000_405),
+        ("--to 2.7.2", 7_300_137),
+        ("--to 2.7.2", 7_900_053),
+        ("--to 2.7.2", 7_900_500),
+        ("--to 2.7.2 --leader 0", 7_100_126),
+        ("--to 2.7.2 --replicas 5 --leader 3", 7_107_026),
+        ("--to 2.7.2 --replicas 5 --leader 2", 7_154_004),
+        (
+            "--to 2.7.2 --replicas 5 --leader 0 --order reverse-ordinal",
+            7_120_069,
+        ),
+        ("--from 2.6.1 --to 2.6.2 --replicas 5 --leader 1", 7_153_074),
+        ("--to 2.7.2 --any-cluster", 1009),
+    ] {
+        sound(
+            &format!("{flags} --faults all --seeds {seed}..{}", seed + 1),
+            1,
+        );
+    }
+    // Green's leader died before blue's old one had lost its vote, and that led again.
+    for seed in [100_961, 102_558, 400_157] {
+        let line = format!("--to 2.7.2 --faults all --any-cluster --seed {seed}");
+        assert_eq!(play("bluegreen", &line).status.code(), Some(0), "{seed}");
+    }
+}
+
+/// In this one the API server gives no answer to begin with, of which a run warns.
+#[test]
+fn what_one_of_many_runs_warns_of_is_not_printed() {
+    let output = rehearse("--to 2.7.2 --faults all --any-cluster --seeds 120..121");
+    let told = String::from_utf8_lossy(&output.stderr);
+    assert!(!told.contains("WARN"), "{told}");
+}
+
+#[test]
+fn each_example_ends_as_it_says() {
+    let files = examples();
+    assert!(files.len() >= 8, "{files:?}");
+    // The program as tests build it would take ten minutes for five of each.
+    let seeds: u64 = if program::optimised().is_some() { 5 } else { 1 };
+    for file in files {
+        let text = fs::read_to_string(&file).expect("an example");
+        let header: String = text
+            .lines()
+            .take_while(|line| line.starts_with('#'))
+            .collect();
+        let expected = text.rsplit("exit: ").next().unwrap_or_default();
+        let code: String = expected.chars().take_while(char::is_ascii_digit).collect();
+        assert!(
+            header.contains(&format!("Ends with exit code {code}")),
+            "{}: the header does not say how it ends",
+            file.display()
+        );
+        let line = format!("--scenario {} --seeds 1..{}", file.display(), 1 + seeds);
+        let report = sound(&line, seeds);
+        assert_eq!(
+            report["exits"],
+            serde_json::json!({ code: seeds }),
+            "{line}"
+        );
+        // What never strikes shows nothing, but for a drain that is to be refused.
+        let refused = header.contains("refused by the disruption budget");
+        let faults = report["faults"].as_object().expect("a tally");
+        for (fault, tally) in faults {
+            let to_be = if refused && fault == "drain" {
+                seeds
+            } else {
+                0
+            };
+            assert_eq!(tally["never"], to_be, "{line}: {fault}");
+        }
+    }
+}
+
+#[test]
+fn the_same_seed_gives_the_same_bytes_in_another_process() {
+    let line = "--to 2.7.2 --faults all --seed";
+    let run = |seed: u64| rehearse(&format!("{line} {seed} --speed max -o ndjson")).stdout;
+    let one = run(3);
+    assert!(one.len() > 1000, "{}", String::from_utf8_lossy(&one));
+    assert!(one == run(3), "two runs of one seed differ");
+    assert!(one != run(4), "two seeds give the same run");
+}
+
+/// A disk takes its own time, which is not the world's.
+#[test]
+fn a_snapshot_takes_the_same_time_whatever_the_disk_does() {
+    let file = std::env::temp_dir().join(format!("baoctl-same-{}.snap", std::process::id()));
+    let line = format!("--to 2.7.2 --snapshot {} -o ndjson", file.display());
+    let one = rehearse(&line).stdout;
+    assert!(String::from_utf8_lossy(&one).contains("snapshotVerified"));
+    assert!(one == rehearse(&line).stdout, "two runs of one seed differ");
+}
+
+#[test]
+fn forty_seeds_with_all_faults_keep_every_invariant() {
+    sound("--to 2.7.2 --seeds 0..40 --faults all", 40);
+}
+
+#[test]
+fn a_crash_at_a_write_leaves_what_an_undisturbed_run_leaves() {
+    // `--crashes` without a number takes all of them.
+    for line in [
+        "--to 2.7.2 --leader 1 --crashes 11",
+        "--to 2.7.2 --leader 0 --crashes 9",
+        "--from 2.7.1 --to 2.7.2 --crashes 20",
+        // Behind its last write but one nothing tells that it was a restart: it begins anew.
+        "--restart --crashes 18",
+        // Between its write of the image and the new revision.
+        "--chart --set-image --to 2.7.2 --crashes 4",
+    ] {
+        let report = sound(line, 3);
+        assert_eq!(report["crashes"]["points"], 3, "{line}");
+        assert_eq!(report["crashes"]["same"], 3, "{line}");
+        assert_eq!(report["killed"], 3, "{line}");
+    }
+}
+
+#[test]
+fn what_cannot_be_rehearsed_exits_with_2_and_says_where() {
+    for (line, expected) in [
+        ("--to 2.7.2 --seeds 5..5", "the range is empty"),
+        ("--to 2.7.2 --speed 0", "from 1 to 1000, or max"),
+        ("--to 2.7.2 --leader 9", "cluster.leader: 9"),
+        ("--to 2.7.2 --replicas 4", "cluster.replicas: 4"),
+        ("--to 2.7.2 --faults F5", "--faults F5"),
+        ("--restart --to 2.7.2", "cannot be used with"),
+        ("--to 2.7.2 --crashes 0", "from 1"),
+        ("--to 2.7.2 --save /proc/no/such.yaml", "cannot be written"),
+        ("--scenario no/such.yaml", "cannot be read"),
+        ("--to 2.7.2 --seeds 9..3", "the range is reversed"),
+        ("--to 2.7.2 --seeds 0..18446744073709551616", "each up to"),
+        ("--to 2.7.2 --timeout 1m", "--seeds"),
+        ("--scenario .", "not a regular file"),
+        ("--scenario /dev/zero", "not a regular file"),
+        ("--scenario -", "cannot be read"),
+        ("--scenario Cargo.toml", "is not a valid scenario: line 1"),
+    ] {
+        let output = rehearse(line);
+        let told = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{line}: {told}");
+        assert!(output.stdout.is_empty(), "{line}");
+        assert!(told.contains(expected), "{line}: {told}");
+    }
+}
+
+#[test]
+fn an_image_fault_also_affects_the_image_when_it_is_pinned() {
+    let scratch = crate::support::bao_fixtures::Scratch::new("pinned-fault");
+    let file = scratch.0.join("scenario.yaml");
+    for (pins, fault, reason) in [
+        ("pods", "imageMissing", "ImagePullFailed"),
+        ("templates", "crashLoop", "CrashLoop"),
+    ] {
+        let scenario = format!(
+            "name: pinned\nto: 2.7.2\ncluster: {{ pinsImages: {pins} }}\n\
+             faults: [{{ when: {{ after: 0s }}, what: {{ {fault}: {{}} }} }}]\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        let output = rehearse(&format!("--scenario {} -o json", file.display()));
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(text.contains(reason), "{text}");
+    }
+}
+
+#[test]
+fn a_bad_scenario_is_refused_with_line_and_field() {
+    let file = std::env::temp_dir().join(format!("baoctl-bad-{}.yaml", std::process::id()));
+    let good =
+        "name: x\nto: 2.7.2\nfaults:\n  - when: { event: podReady }\n    what: { unpause: {} }\n";
+    for (from, to, expected) in [
+        ("to: 2.7.2", "to: 2.7", "line 2"),
+        ("what:", "waht:", "waht"),
+        ("unpause", "unpuase", "line 5"),
+        ("event: podReady", "event: podRaedy", "podRaedy"),
+        ("event: podReady", "after: soon", "line 4"),
+        (
+            "event: podReady",
+            "event: podReady, pod: prod-8",
+            "line 4, faults[0].when.pod",
+        ),
+        (
+            "unpause: {}",
+            "answer: { status: 42 }",
+            "line 5, faults[0].what.status",
+        ),
+        ("to: 2.7.2", "to: 2.7.2\norder: best", "line 3, order"),
+        (
+            "to: 2.7.2",
+            "to: 2.7.2\ncluster: { leader: 4 }",
+            "line 3, cluster.leader",
+        ),
+    ] {
+        fs::write(&file, good.replacen(from, to, 1)).expect("a file");
+        let output = rehearse(&format!("--scenario {}", file.display()));
+        let told = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{to}: {told}");
+        assert!(told.contains(expected), "{to}: {told}");
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// Nothing may be written without the lease, so waiting for it has an end.
+#[test]
+fn a_lease_that_cannot_be_renewed_ends_the_run() {
+    let file = std::env::temp_dir().join(format!("baoctl-unrenewed-{}.yaml", std::process::id()));
+    let scenario = "name: every write is refused once prod-2 is Ready\nto: 2.7.2\nfaults:\n\
+                    - when: { event: podReady, pod: prod-2 }\n  \
+                    what: { answer: { status: 403, times: 100000 } }\nexpect: { exit: 9 }\n";
+    fs::write(&file, scenario).expect("a file");
+    let output = rehearse(&format!("--scenario {} --speed max", file.display()));
+    fs::remove_file(&file).expect("the file is there");
+    let told = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(9), "{told}");
+    assert!(told.contains("could not renew the Lease"), "{told}");
+}
+
+/// Before the first write as after it: one busy moment ends no run.
+#[test]
+fn a_busy_api_server_is_tried_again_at_the_login_and_when_the_lease_is_taken() {
+    let file = std::env::temp_dir().join(format!("baoctl-busy-{}.yaml", std::process::id()));
+    for (write, status) in [
+        (1, 409),
+        (1, 429),
+        (1, 500),
+        (1, 503),
+        (2, 409),
+        (2, 429),
+        (2, 500),
+    ] {
+        let scenario = format!(
+            "name: the API server is busy once\nto: 2.7.2\nfaults:\n- when: {{ write: {write} }}\n  \
+             what: {{ answer: {{ status: {status} }} }}\nexpect: {{ exit: 0 }}\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        sound(&format!("--scenario {} --seeds 0..1", file.display()), 1);
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// Other acts and waits in between clear nothing: it ends with the server's own words.
+#[test]
+fn what_is_refused_for_ever_ends_the_run_in_time() {
+    let file = std::env::temp_dir().join(format!("baoctl-for-ever-{}.yaml", std::process::id()));
+    for (status, to, words) in [
+        (429, "eviction", "too many requests"),
+        (504, "status", "transport is closing"),
+    ] {
+        let scenario = format!(
+            "name: refused for ever\nto: 2.7.2\nfaults:\n- when: {{ event: podDone, pod: prod-2 }}\n  \
+             what: {{ answer: {{ status: {status}, times: 100000, to: {to} }} }}\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        let report = report(&format!("--scenario {}", file.display()));
+        let halt = report["halt"].to_string();
+        assert!(halt.contains(words), "{report}");
+        let minutes = report["seconds"].as_f64().map(|seconds| seconds / 60.0);
+        assert!(minutes.is_some_and(|minutes| minutes < 15.0), "{report}");
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// Resumed, or begun, while the API server restarts: that takes 17 s, and a
+/// pipeline types it only once.
+#[test]
+fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
+    let file = std::env::temp_dir().join(format!("baoctl-away-{}.yaml", std::process::id()));
+    for (when, what) in [
+        ("after: 0s", ""),
+        (
+            "event: podDone, pod: prod-2",
+            "- when: { event: podDone, pod: prod-2 }\n  what: { crash: {} }\n",
+        ),
+    ] {
+        let scenario = format!(
+            "name: the API server restarts\nto: 2.7.2\nfaults:\n{what}- when: {{ {when} }}\n  \
+             what: {{ apiDown: {{ for: 17s }} }}\nexpect: {{ exit: 0 }}\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        sound(&format!("--scenario {} --seeds 0..3", file.display()), 3);
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// The run before has left a pod away: it is not gone on with, nor the pause ended, by a
+/// command that still waits for the lease. Nor by a run that takes back an un-pause.
+#[test]
+fn a_pause_that_somebody_asks_for_outlasts_every_command() {
+    let file = std::env::temp_dir().join(format!("baoctl-paused-{}.yaml", std::process::id()));
+    let waits = "\
+- when: { event: podReplaced, pod: prod-2 }
+  what: { crash: {} }
+- when: { event: podReplaced, pod: prod-2, after: 8s }
+  what: { requestPause: {} }
+expect: { exit: 7 }
+";
+    let runs = "\
+- when: { event: podReplaced, pod: prod-2 }
+  what: { requestPause: {} }
+- when: { event: podReplaced, pod: prod-2, after: 2s }
+  what: { unpause: {} }
+expect: { exit: 5 }
+";
+    for faults in [waits, runs] {
+        let scenario = format!(
+            "name: a pause\nto: 2.7.2\nfaults:\n- when: {{ event: leaseAcquired }}\n  \
+             what: {{ slowStart: {{ by: 60s }} }}\n{faults}"
+        );
+        fs::write(&file, scenario).expect("a file");
+        sound(&format!("--scenario {} --seeds 0..3", file.display()), 3);
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// The leader hangs for an hour at the moment its token is to be revoked: the
+/// run may halt at a pod that does not answer, but it waits for no answer.
+#[test]
+fn a_leader_that_hangs_at_the_end_keeps_no_run() {
+    let file = std::env::temp_dir().join(format!("baoctl-hangs-{}.yaml", std::process::id()));
+    for ms in [50, 55, 60, 65, 70] {
+        let scenario = format!(
+            "name: the leader hangs when its token is to be revoked\ncluster: {{ leader: 0 }}\n\
+             to: 2.7.2\nfaults:\n- when: {{ write: 30, after: {ms}ms }}\n  \
+             what: {{ freezeNode: {{ on: leader, for: 60m }} }}\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        let report = report(&format!("--scenario {} --speed max", file.display()));
+        let seconds = report["seconds"].as_f64();
+        assert!(
+            seconds.is_some_and(|seconds| seconds < 1800.0),
+            "{ms}: {report}"
+        );
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// A request to this API server takes 400 ms, and some calls send four of them.
+#[test]
+fn the_request_timeout_is_that_of_one_request() {
+    let far_away = "rehearse rolling --scenario examples/far-away.yaml --speed max";
+    for (limit, code, told) in [
+        ("500ms", 0, "finished after"),
+        ("300ms", 1, "timed out after 0.3 s"),
+    ] {
+        let mut far_away = command(far_away);
+        let output = far_away.env("BAOCTL_REQUEST_TIMEOUT", limit).output();
+        let output = output.expect("the binary runs");
+        let text = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{limit}: {text}");
+        assert!(text.contains(told), "{limit}: {text}");
+    }
+}
