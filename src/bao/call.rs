@@ -198,7 +198,7 @@ const NOT_ACTIVE: [&str; 8] = [
 
 /// Error messages that mean that the server lost leadership during the request. A write may have
 /// been committed.
-const HALF_WAY: [&str; 3] = [
+const LEADERSHIP_LOST: [&str; 3] = [
     "leadership lost while committing log",
     "raft is already shutdown",
     "active context canceled after getting state lock",
@@ -233,7 +233,7 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
         StatusCode::NOT_FOUND => PortError::NotFound("the API path".to_owned()),
         StatusCode::TOO_MANY_REQUESTS => PortError::TooManyRequests(described),
         _ if status.is_client_error() => PortError::Invalid(described),
-        _ if status.is_server_error() && says(&HALF_WAY) => PortError::NoAnswer(described),
+        _ if status.is_server_error() && says(&LEADERSHIP_LOST) => PortError::NoAnswer(described),
         _ if status.is_server_error() && says(&NOT_ACTIVE) => not_active(),
         _ => PortError::Other(clean(&described)),
     }

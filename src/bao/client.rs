@@ -163,7 +163,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         match (answer.status(), parse(answer.body())) {
             (StatusCode::OK, Ok(leader)) => Ok(leader),
             (StatusCode::OK, Err(why)) => Err(PortError::Other(why)),
-            _ => Err(said(&answer)),
+            _ => Err(leader_error(&answer)),
         }
     }
 
@@ -431,7 +431,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
 /// Maps a failed `sys/leader` response to an error that keeps the server's own message, such as
 /// "Vault is sealed". The usual "not active" error would not help here, because this request is how
 /// the caller finds out whether the server is active.
-fn said(answer: &Response<Bytes>) -> PortError {
+fn leader_error(answer: &Response<Bytes>) -> PortError {
     match refusal(answer.status(), answer.body()) {
         PortError::Conflict { .. } => {
             let text = parse(answer.body()).map(|errors: Errors| errors.text());

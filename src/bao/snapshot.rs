@@ -122,7 +122,7 @@ pub(super) fn create(destination: &Path, overwrite: bool) -> Result<Partial, Por
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     let file = options.open(&path).map_err(|error| {
         if error.kind() == ErrorKind::AlreadyExists {
-            in_the_way(&path)
+            obstructed(&path)
         } else {
             failed(&path, &error)
         }
@@ -142,7 +142,7 @@ fn remove_left(path: &Path) -> Result<(), PortError> {
     match fs::symlink_metadata(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(failed(path, &error)),
-        Ok(found) if !found.is_file() => return Err(in_the_way(path)),
+        Ok(found) if !found.is_file() => return Err(obstructed(path)),
         Ok(_) => {}
     }
     let left = File::open(path).map_err(|error| failed(path, &error))?;
@@ -152,18 +152,18 @@ fn remove_left(path: &Path) -> Result<(), PortError> {
 
 fn lock(file: &File, path: &Path) -> Result<(), PortError> {
     file.try_lock().map_err(|error| match error {
-        TryLockError::WouldBlock => in_the_way(path),
+        TryLockError::WouldBlock => obstructed(path),
         TryLockError::Error(error) => failed(path, &error),
     })?;
     // The previous lock holder may have renamed or removed the file since it was opened here.
     if is_at(file, path) {
         Ok(())
     } else {
-        Err(in_the_way(path))
+        Err(obstructed(path))
     }
 }
 
-fn in_the_way(path: &Path) -> PortError {
+fn obstructed(path: &Path) -> PortError {
     PortError::Invalid(format!(
         "cannot use {}: another download is writing to it, or it is not a regular file",
         path.display()

@@ -331,7 +331,7 @@ impl ConfigArg {
 }
 
 /// What the user requested with `repair` or `restore`.
-pub(crate) enum Wish<'a> {
+pub(crate) enum RequestedRepair<'a> {
     Goal(Goal),
     /// A restore. It becomes a `Goal` only after the file is read, because the goal includes the
     /// file's digest.
@@ -352,7 +352,7 @@ pub(crate) enum Task<'a> {
     WriteValues(&'a MigrateArgs, &'a Path),
     Repair {
         cluster: Option<&'a str>,
-        wish: Wish<'a>,
+        requested: RequestedRepair<'a>,
         options: Options,
         arguments: &'a RepairArgs,
     },
@@ -367,7 +367,7 @@ impl RecoveryCommand {
     pub(crate) fn task(&self) -> Task<'_> {
         let pod = |name: &str| PodName(name.strip_prefix("pod/").unwrap_or(name).to_owned());
         let mut options = Options::default();
-        let (cluster, wish, arguments) = match self {
+        let (cluster, requested, arguments) = match self {
             Self::Snapshot(SnapshotCommand::Save(arguments)) => return Task::Save(arguments),
             Self::Snapshot(SnapshotCommand::Verify { file }) => return Task::Verify(file),
             Self::Restore(it) => {
@@ -387,7 +387,7 @@ impl RecoveryCommand {
                 };
                 (
                     &it.operands.cluster,
-                    Wish::Restore {
+                    RequestedRepair::Restore {
                         file: it.operands.value(),
                         method,
                         seal,
@@ -400,7 +400,8 @@ impl RecoveryCommand {
                     return Task::WriteValues(it, file);
                 }
                 options.source.clone_from(&it.from);
-                (&it.cluster, Wish::Goal(Goal::Migrate), &it.arguments)
+                let requested = RequestedRepair::Goal(Goal::Migrate);
+                (&it.cluster, requested, &it.arguments)
             }
             Self::Repair(command) => match &**command {
                 RepairCommand::Member {
@@ -412,11 +413,8 @@ impl RecoveryCommand {
                     replacement.apply(&mut options);
                     config.apply(&mut options);
                     let pod = pod(&operands.value().to_string_lossy());
-                    (
-                        &operands.cluster,
-                        Wish::Goal(Goal::Member { pod }),
-                        arguments,
-                    )
+                    let requested = RequestedRepair::Goal(Goal::Member { pod });
+                    (&operands.cluster, requested, arguments)
                 }
                 RepairCommand::Quorum {
                     cluster,
@@ -437,10 +435,14 @@ impl RecoveryCommand {
                         survivor: pod(name),
                         lost,
                     });
-                    (cluster, goal.map_or(Wish::Survivors, Wish::Goal), arguments)
+                    (
+                        cluster,
+                        goal.map_or(RequestedRepair::Survivors, RequestedRepair::Goal),
+                        arguments,
+                    )
                 }
                 RepairCommand::Start { cluster, arguments } => {
-                    (cluster, Wish::Goal(Goal::Start), arguments)
+                    (cluster, RequestedRepair::Goal(Goal::Start), arguments)
                 }
                 RepairCommand::Cancel {
                     cluster,
@@ -450,14 +452,14 @@ impl RecoveryCommand {
                 } => {
                     options.skips_unreachable = *skip_unreachable;
                     options.accepts_data_loss = *accept_data_loss;
-                    (cluster, Wish::Goal(Goal::Cancel), arguments)
+                    (cluster, RequestedRepair::Goal(Goal::Cancel), arguments)
                 }
             },
         };
         options.accepts_new_version = arguments.accept_new_version;
         Task::Repair {
             cluster: cluster.as_deref(),
-            wish,
+            requested,
             options,
             arguments,
         }

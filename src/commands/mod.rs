@@ -107,11 +107,11 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
         Task::Verify(file) => snapshot::verify(screen, file),
         Task::Repair {
             cluster,
-            wish,
+            requested,
             options,
             arguments,
         } => wait_for(Box::pin(repair::run(
-            target, screen, cluster, wish, options, arguments,
+            target, screen, cluster, requested, options, arguments,
         ))),
     };
     opened

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     bao::{BaoClient, RepairTransport},
     cli::{
-        recovery::{RepairArgs, Wish},
+        recovery::{RepairArgs, RequestedRepair},
         target::TargetArgs,
     },
     decide::{
@@ -68,11 +68,11 @@ pub(super) struct Input<'a> {
 impl<'a> Input<'a> {
     pub(super) fn open(
         target: &'a TargetArgs,
-        wish: Wish<'_>,
+        requested: RequestedRepair<'_>,
         options: Options,
         arguments: &'a RepairArgs,
     ) -> Result<Self, Error> {
-        let (goal, opened) = goal_of(wish)?;
+        let (goal, opened) = goal_of(requested)?;
         Ok(Self {
             target,
             goal,
@@ -105,11 +105,11 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     name: Option<&str>,
-    wish: Wish<'_>,
+    requested: RequestedRepair<'_>,
     options: Options,
     arguments: &RepairArgs,
 ) -> Result<ExitCode, Error> {
-    let input = Input::open(target, wish, options, arguments)?;
+    let input = Input::open(target, requested, options, arguments)?;
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
@@ -255,11 +255,11 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
 
 /// Returns the goal (`None` if the user has yet to choose the surviving servers) and, for a
 /// restore, the opened and verified snapshot.
-fn goal_of(wish: Wish<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
-    let (path, method, seal) = match wish {
-        Wish::Goal(goal) => return Ok((Some(goal), None)),
-        Wish::Survivors => return Ok((None, None)),
-        Wish::Restore { file, method, seal } => (file, method, seal),
+fn goal_of(requested: RequestedRepair<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
+    let (path, method, seal) = match requested {
+        RequestedRepair::Goal(goal) => return Ok((Some(goal), None)),
+        RequestedRepair::Survivors => return Ok((None, None)),
+        RequestedRepair::Restore { file, method, seal } => (file, method, seal),
     };
     // Require a regular file: the snapshot is read twice, which a pipe does not allow.
     if path.exists() && !path.is_file() {

@@ -203,7 +203,7 @@ impl Example {
 }
 
 /// A blue/green run with nothing done, asked for to its end at once.
-pub(super) fn colours(blue: Revision, green: Revision) -> BlueGreenRun {
+pub(super) fn blue_green_run(blue: Revision, green: Revision) -> BlueGreenRun {
     BlueGreenRun {
         blue,
         green,

@@ -9,13 +9,13 @@ pub(crate) mod observed;
 pub(crate) mod operator;
 pub(crate) mod planning;
 pub mod preflight;
-pub(crate) mod recovery;
 mod released;
 pub(crate) mod repair;
 pub mod run_choice;
 pub(crate) mod safety;
 pub(crate) mod steps;
 pub(crate) mod strategy;
+pub(crate) mod stuck_upgrade;
 pub(crate) mod waiting;
 pub mod world;
 

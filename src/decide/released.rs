@@ -91,7 +91,7 @@ pub mod another_target {
 
 pub mod in_the_way {
     use super::*;
-    use crate::decide::{diagnosis::in_the_way::obstacles, facts::members::promotion};
+    use crate::decide::{diagnosis::obstacles::obstacles, facts::members::promotion};
 
     /// What to fix before an unfinished run can continue, one line each. `about` is a pod that
     /// was already reported.

@@ -47,20 +47,20 @@ pub(super) async fn answers<B: BaoNodes>(
 
 /// Opens a connection to each server that `answer` would probe.
 pub(super) async fn connect<B: BaoNodes>(nodes: &B, pods: &[&Pod]) {
-    let running = pods.iter().filter(|pod| why_not_asked(pod).is_none());
+    let running = pods.iter().filter(|pod| why_not_probed(pod).is_none());
     join_all(running.map(|pod| nodes.connect(pod))).await;
 }
 
 /// Probes a pod's server if its container is running and the pod is not terminating. Connecting to
 /// any other pod would only waste requests to the API server.
 async fn answer<B: BaoNodes>(nodes: &B, pod: &Pod) -> NodeView {
-    match why_not_asked(pod) {
+    match why_not_probed(pod) {
         Some(why) => NodeView::unknown(why),
         None => nodes.probe(pod).await,
     }
 }
 
-fn why_not_asked(pod: &Pod) -> Option<&'static str> {
+fn why_not_probed(pod: &Pod) -> Option<&'static str> {
     match pod.container {
         _ if pod.terminating => Some("its pod is terminating"),
         ContainerState::Running { .. } => None,

@@ -25,7 +25,7 @@ const NOT_READY: Duration = Duration::from_secs(8);
 /// within 30 ms (`docs/facts/kubernetes.md` K23).
 const MISSING: Duration = Duration::from_secs(2);
 /// How long fetched warnings are cached.
-const ASKED_AGAIN: Duration = Duration::from_secs(5);
+const CACHE_TIME: Duration = Duration::from_secs(5);
 /// The allowance for clock skew between baoctl and the cluster. A warning that predates the problem
 /// by more than this is ignored. It belongs to an earlier problem, because Kubernetes keeps events
 /// for an hour even if their cause is resolved.
@@ -36,7 +36,7 @@ const RETRIED_WITHIN: Duration = Duration::from_secs(1000);
 /// The maximum age of a relevant warning, for a pod that has not started or does not report when it
 /// became unready. While a volume is missing, the kubelet repeats its warning every 2 min 3 s. An
 /// older warning therefore means that the volume has since been mounted.
-const SAID_AGAIN: Duration = Duration::from_secs(123);
+const MAX_WARNING_AGE: Duration = Duration::from_secs(123);
 /// The maximum number of objects whose warnings are fetched at once.
 const MOST: usize = 8;
 
@@ -106,7 +106,7 @@ impl Late {
             .retain(|uid, _| due.iter().any(|(due, _)| due == uid));
         let fresh = self
             .asked
-            .is_some_and(|asked| now.saturating_sub(asked) < ASKED_AGAIN);
+            .is_some_and(|asked| now.saturating_sub(asked) < CACHE_TIME);
         let known = due.iter().all(|(uid, _)| self.warnings.contains_key(*uid));
         if !(due.is_empty() || (fresh && known)) {
             self.asked = Some(now);
@@ -138,7 +138,7 @@ fn wanting(observed: &Observation) -> impl Iterator<Item = Want<'_>> {
             usual: MISSING,
             oldest: None,
         });
-    let said = observed.at - SAID_AGAIN - CLOCKS_DIFFER;
+    let said = observed.at - MAX_WARNING_AGE - CLOCKS_DIFFER;
     let pods = observed
         .workloads()
         .flat_map(|set| &set.pods)
@@ -224,7 +224,7 @@ mod tests {
         // It has not been Ready since then, and its node may be why.
         let voters = example.observed.voters.known().expect("voters");
         let unready = voters.pods[0].ready_since.expect("a time");
-        let said = example.observed.at - SAID_AGAIN - CLOCKS_DIFFER;
+        let said = example.observed.at - MAX_WARNING_AGE - CLOCKS_DIFFER;
         assert_eq!(
             wanted(&example),
             [

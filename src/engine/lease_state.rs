@@ -11,7 +11,7 @@ use crate::{
 pub(super) const DURATION: Duration = Duration::from_secs(15);
 
 /// The longest time that a request is assumed to be in transit to its server.
-const ON_ITS_WAY: Duration = Duration::from_secs(3);
+const MAX_TRANSIT_TIME: Duration = Duration::from_secs(3);
 
 /// How long after the Lease expires an action in progress is abandoned.
 const LONG_OVER: Duration = Duration::from_secs(5);
@@ -90,7 +90,7 @@ impl LeaseState {
     /// connection, 11 s can pass between sending one renewal and completing the next, and that must
     /// not cause an interruption.
     pub(super) fn may_be_anothers(&self, now: Duration) -> bool {
-        self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
+        self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(MAX_TRANSIT_TIME)
     }
 
     /// Whether the Lease expired at least `LONG_OVER` ago, because the machine was suspended or the

@@ -292,7 +292,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(self.saw(object));
         }
         self.watches
-            .tell(|kinds| kinds.clusters.copy.found_gone(&self.reference.name));
+            .update_caches(|kinds| kinds.clusters.copy.found_gone(&self.reference.name));
         Err(PortError::NotFound(self.what()))
     }
 
@@ -325,7 +325,8 @@ impl<C: Clock + 'static> Kube<C> {
         let object = Rc::new(object);
         self.keep(&object);
         let told = Rc::clone(&object);
-        self.watches.tell(|kinds| kinds.clusters.copy.saw(told));
+        self.watches
+            .update_caches(|kinds| kinds.clusters.copy.saw(told));
         object
     }
 

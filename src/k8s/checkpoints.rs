@@ -7,7 +7,7 @@ use super::{
     access,
     adapter::Kube,
     layout::RunStore,
-    operator::{status, status_field_owners::Plane, status_writes::Told},
+    operator::{status, status_field_owners::Plane, status_writes::PhaseWrite},
     run_record::RunWrite,
 };
 use crate::{
@@ -130,8 +130,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
             .await?;
         // Users must see a halt, so fail if every attempt to write the conditions conflicted.
         match told {
-            Told::Stored => Ok(()),
-            Told::Overtaken => Err(PortError::Conflict { what: self.what() }),
+            PhaseWrite::Stored => Ok(()),
+            PhaseWrite::Overtaken => Err(PortError::Conflict { what: self.what() }),
         }
     }
 

@@ -112,7 +112,7 @@ impl RunRecord {
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
 
     /// Makes this a blue/green run, and raises the format version if blue has no revision suffix.
-    pub(crate) fn set_colours(&mut self, colours: BlueGreenRun) {
+    pub(crate) fn set_blue_green(&mut self, colours: BlueGreenRun) {
         if colours.blue.controller_revision().is_some() {
             self.v = Self::FORMAT_UNREVISIONED;
         }

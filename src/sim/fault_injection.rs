@@ -9,9 +9,9 @@ use super::{
     fault_end::FaultEnd,
     fault_target::FaultTarget,
     kubernetes::{Injected, Kind, WriteFault, pinned},
+    other_user::SOMEBODY,
     processes::Processes as _,
     sim_time::SimTime,
-    somebody::SOMEBODY,
     world::World,
     written_to::WrittenTo,
 };

@@ -12,7 +12,7 @@ use super::{
 };
 
 /// How often the oracle looks when nothing changes on Kubernetes.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The last look.
 #[derive(Default)]
@@ -28,7 +28,7 @@ impl World {
     pub(super) fn judge(&mut self) {
         let now = self.now;
         let of = (self.kubernetes.revision(), self.servers.generation());
-        if of == self.look.of && now.since(self.look.at) < LOOK_EVERY {
+        if of == self.look.of && now.since(self.look.at) < POLL_INTERVAL {
             return;
         }
         let last = std::mem::take(&mut self.look);

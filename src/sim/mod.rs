@@ -33,6 +33,7 @@ mod network;
 pub mod nodes;
 pub mod operator;
 pub mod oracle;
+mod other_user;
 pub mod processes;
 #[cfg(test)]
 pub(crate) mod repair;
@@ -44,7 +45,6 @@ pub mod schedule;
 pub mod servers;
 pub mod sim_time;
 mod snapshot_seen;
-mod somebody;
 mod starting_state;
 pub mod strategy;
 pub mod token;

@@ -3,7 +3,7 @@
 use super::document::UpgradeStatus;
 
 /// Describes the contradiction, if there is one.
-pub(super) fn told(status: &UpgradeStatus) -> Option<String> {
+pub(super) fn describe(status: &UpgradeStatus) -> Option<String> {
     let health = status.health.as_ref()?;
     let degraded = status.degraded.is_some();
     if let Some(risk) = health.risk() {
@@ -36,10 +36,10 @@ mod tests {
             quorum: 2,
             ..ClusterHealth::default()
         });
-        assert_eq!(told(&status), None);
+        assert_eq!(describe(&status), None);
         let health = status.health.as_mut().expect("just set");
         health.leader = None;
-        let text = told(&status).expect("nobody leads");
+        let text = describe(&status).expect("nobody leads");
         assert!(
             text.starts_with("reports Running") && text.contains("no leader"),
             "{text}"
@@ -51,8 +51,8 @@ mod tests {
             message: String::new(),
             observed_generation: None,
         });
-        assert_eq!(told(&status), None, "both say so");
+        assert_eq!(describe(&status), None, "both say so");
         status.health.as_mut().expect("set").leader = Some(PodName("prod-0".into()));
-        assert!(told(&status).is_some_and(|text| text.contains("Degraded")));
+        assert!(describe(&status).is_some_and(|text| text.contains("Degraded")));
     }
 }

@@ -1,12 +1,13 @@
 //! Renders events and results, as text and in machine-readable formats.
 
-mod act_wording;
+mod action_text;
 pub mod background;
 pub mod bar;
 pub mod cluster_table;
 pub mod columns;
 mod disagreement;
 pub mod document;
+mod event_filter;
 pub(crate) mod fleet;
 pub mod invariant_list;
 pub mod junit;
@@ -39,7 +40,6 @@ pub mod summary;
 pub mod table;
 pub mod watched;
 pub mod wording;
-mod worth_telling;
 
 use std::io::{self, Write};
 

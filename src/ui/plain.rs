@@ -15,12 +15,12 @@ use jiff::{SignedDuration, Timestamp};
 use super::{
     Renderer,
     document::Document,
+    event_filter::EventFilter,
     live::LiveView,
     plan_table, preflight_table,
     status_line::StatusLine,
     style::{Look, Tone},
     wording,
-    worth_telling::WorthTelling,
 };
 
 /// Writes progress lines with UTC timestamps. In live mode, they appear above a status line. The
@@ -40,7 +40,7 @@ pub struct Plain<W> {
     /// once the wait has lasted for `SHORT`.
     wait: Option<(Timestamp, String)>,
     /// Filters out routine events. `None` with `-v`.
-    worth: Option<WorthTelling>,
+    worth: Option<EventFilter>,
 }
 
 /// An ordinary wait that is shorter than this is not printed.
@@ -58,13 +58,13 @@ impl<W: Write> Plain<W> {
             shown: Vec::new(),
             troubles: BTreeSet::new(),
             wait: None,
-            worth: (!wordy).then(WorthTelling::default),
+            worth: (!wordy).then(EventFilter::default),
         }
     }
 
     /// Returns true if the reasons for waiting differ from the previous ones, ignoring their
     /// counters and durations.
-    fn is_news(&self, blockers: &[Blocker]) -> bool {
+    fn has_changed(&self, blockers: &[Blocker]) -> bool {
         let same = |a: &[Blocker], b: &[Blocker]| {
             a.iter()
                 .all(|wait| b.iter().any(|other| wait.same_wait(other)))
@@ -73,7 +73,7 @@ impl<W: Write> Plain<W> {
     }
 
     /// Records the reasons for waiting that the user has to fix, and returns true if any is new.
-    fn has_new_trouble(&mut self, blockers: &[Blocker]) -> bool {
+    fn has_new_problem(&mut self, blockers: &[Blocker]) -> bool {
         let mut new = false;
         for blocker in blockers
             .iter()
@@ -118,7 +118,7 @@ impl<W: Write> Plain<W> {
             _ => {}
         }
         let worth = self.worth.as_mut();
-        let told = worth.is_none_or(|worth| worth.is_told(&event.event));
+        let told = worth.is_none_or(|worth| worth.should_print(&event.event));
         if let Some((tone, text)) = wording::event(&event.event, look).filter(|_| told) {
             let stamp = self.stamp(event.at);
             if matches!(event.event, EventKind::Typed { .. }) {
@@ -134,12 +134,12 @@ impl<W: Write> Plain<W> {
             }
             EventKind::Planned { plan } => plan_table::write(&mut lines, look, plan)?,
             EventKind::Waiting { blockers } => {
-                let another = self.is_news(blockers);
+                let another = self.has_changed(blockers);
                 if another {
                     self.troubles.clear();
                 }
                 // A problem that will not resolve itself gets a permanent line, even in live mode.
-                let trouble = self.has_new_trouble(blockers);
+                let trouble = self.has_new_problem(blockers);
                 if another || trouble {
                     self.wait = None;
                 }

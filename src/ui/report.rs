@@ -212,7 +212,7 @@ fn cluster(report: &FleetReport, member: &MemberReport, failures: &[MemberFailur
     }
 }
 
-/// The case for the command itself. If another case already reports the failure (`told`), this one
+/// The case for the command itself. If another case already reports the failure (`from_events`), this one
 /// is skipped, so that the failure counts once.
 fn command(document: &Document, told: bool) -> Case {
     let code = document.exit_code();

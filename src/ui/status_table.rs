@@ -102,7 +102,11 @@ fn facts(
         status.run.as_ref().map(|run| unfinished(run, look)),
     );
     if let Some(colours) = &status.colours {
-        fact("blue/green", Tone::Notice, Some(coloured(colours, look)));
+        fact(
+            "blue/green",
+            Tone::Notice,
+            Some(blue_green_run(colours, look)),
+        );
         fact("gate", Tone::Notice, gate(colours));
     }
     if let Some(template) = &status.template {
@@ -182,7 +186,7 @@ fn facts(
         Tone::Notice,
         status.storage.as_ref().map(no_raft),
     );
-    fact("operator", Tone::Bad, disagreement::told(status));
+    fact("operator", Tone::Bad, disagreement::describe(status));
     for why in &status.unknown {
         fact("unknown", Tone::Notice, Some(why.clone()));
     }
@@ -250,7 +254,7 @@ fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
 }
 
 /// Describes a blue/green run: both revisions, the phase, and where client traffic goes.
-fn coloured(colours: &ColoursStatus, look: Look) -> String {
+fn blue_green_run(colours: &ColoursStatus, look: Look) -> String {
     let phase = colours
         .phase
         .as_ref()

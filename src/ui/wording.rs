@@ -8,7 +8,7 @@ use crate::{
 };
 
 use super::{
-    act_wording::{begun, done, is_long, label},
+    action_text::{begun, done, is_long, label},
     preflight_table,
     style::{Look, Tone},
 };

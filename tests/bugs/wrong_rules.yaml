@@ -98,12 +98,12 @@
 
 - file: src/engine/lease_state.rs
   rule: |
-    self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
+    self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(MAX_TRANSIT_TIME)
   wrong: |
     if bugs::has(Bug::Unfenced) {
         return false;
     }
-    self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
+    self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(MAX_TRANSIT_TIME)
 
 - file: src/engine/lease.rs
   rule: |
@@ -133,7 +133,7 @@
 
 - file: src/decide/safety/gates.rs
   rule: |
-    found.extend(node_trouble(pod, record, observed));
+    found.extend(server_blockers(pod, record, observed));
   wrong: |
     let silent = observed
         .node(name)
@@ -141,15 +141,15 @@
     if silent && bugs::has(Bug::SilenceForConsent) {
         return found;
     }
-    found.extend(node_trouble(pod, record, observed));
+    found.extend(server_blockers(pod, record, observed));
 
 - file: src/decide/safety/gates.rs
   rule: |
     if found.is_empty() {
-        found.extend(index_trouble(pod, observed, history));
+        found.extend(index_blockers(pod, observed, history));
   wrong: |
     if found.is_empty() && !bugs::has(Bug::IgnoresLag) {
-        found.extend(index_trouble(pod, observed, history));
+        found.extend(index_blockers(pod, observed, history));
 
 - file: src/decide/safety/gates.rs
   rule: |

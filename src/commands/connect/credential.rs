@@ -190,17 +190,17 @@ fn explicit(
         let source = variable.name;
         return Ok(Some(TokenSource::Given { token, source }));
     }
-    let is_asked_for = access.login_flags().next().is_some();
+    let is_selected = access.login_flags().next().is_some();
     // Warn instead of failing. A pipeline may set `BAOCTL_AUTH_MOUNT` for its operator clusters,
     // and also run baoctl on a Helm chart cluster that needs no login.
-    if is_asked_for && !names_login && default_role(cluster).is_none() {
+    if is_selected && !names_login && default_role(cluster).is_none() {
         super::report_unused(
             access.login_flags(),
             "a login on a Helm chart cluster also requires --auth-role",
         );
         return Ok(None);
     }
-    is_asked_for
+    is_selected
         .then(|| login(access, kubernetes, cluster))
         .transpose()
 }

@@ -42,8 +42,8 @@ use crate::{
 const READS: usize = 8;
 /// How many times, and at what interval, a cluster is observed before it counts as unhealthy. An
 /// election or the restart of one pod finishes within that time.
-const LOOKS: u32 = 12;
-const BETWEEN_LOOKS: Duration = Duration::from_secs(10);
+const OBSERVATIONS: u32 = 12;
+const OBSERVATION_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A fleet upgrade in progress. `reports` and `found` have one item for each of `members`.
 pub(super) struct Schedule<'a, C> {
@@ -299,11 +299,11 @@ const fn break_if(condition: bool) -> ControlFlow<()> {
 }
 
 async fn patiently(clusters: &impl Clusters, member: &Member) -> Result<Healthy, Unhealthy> {
-    for _ in 1..LOOKS {
+    for _ in 1..OBSERVATIONS {
         if let Ok(healthy) = Box::pin(clusters.health(member)).await {
             return Ok(healthy);
         }
-        clusters.sleep(BETWEEN_LOOKS).await;
+        clusters.sleep(OBSERVATION_INTERVAL).await;
     }
     Box::pin(clusters.health(member)).await
 }

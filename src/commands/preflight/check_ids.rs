@@ -58,7 +58,7 @@ pub(crate) fn why_unknown(id: &str) -> Option<String> {
 
 /// Whether `--only` selects this check, by its ID or its category. Without `--only`, every check is
 /// selected.
-pub(crate) fn is_asked_for(check: &str, only: &[String]) -> bool {
+pub(crate) fn is_selected(check: &str, only: &[String]) -> bool {
     only.is_empty() || only.iter().any(|id| id == check || id == category(check))
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn is_asked_for(check: &str, only: &[String]) -> bool {
 pub(crate) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Error> {
     let is_there = |id: &String| {
         let id = std::slice::from_ref(id);
-        findings.iter().any(|one| is_asked_for(&one.id, id))
+        findings.iter().any(|one| is_selected(&one.id, id))
     };
     only.iter().find(|id| !is_there(id)).map_or(Ok(()), |id| {
         let message = format!("--only: check {id} does not apply to this kind of upgrade");
@@ -142,8 +142,8 @@ mod tests {
         assert_eq!(refused(&format!("{line} raft.in-sync")), None);
         assert!(refused(&format!("{line} rafts")).is_some());
         let only = ["raft".to_owned(), "bao.tls".to_owned()];
-        assert!(is_asked_for("raft.in-sync", &only));
-        assert!(is_asked_for("bao.tls", &only));
-        assert!(!is_asked_for("bao.unsealed", &only));
+        assert!(is_selected("raft.in-sync", &only));
+        assert!(is_selected("bao.tls", &only));
+        assert!(!is_selected("bao.unsealed", &only));
     }
 }

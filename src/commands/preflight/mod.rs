@@ -145,7 +145,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let choice = choose_on_any_storage(&goal, goal.driver_change(), &first.beginning())?;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |mut findings: Vec<Finding>, from, to| {
-        findings.retain(|finding| check_ids::is_asked_for(&finding.id, &arguments.only));
+        findings.retain(|finding| check_ids::is_selected(&finding.id, &arguments.only));
         let refused = refusal(&findings);
         let code = match &refused {
             Some(error) => error.exit_code(),

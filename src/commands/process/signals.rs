@@ -26,7 +26,7 @@ pub(crate) fn listen(timeout: Option<Duration>) -> std::io::Result<Stop> {
 pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std::io::Result<Stop> {
     let (stopper, stop) = Stop::new();
     let stopper = Arc::new(stopper);
-    for (kind, reason) in heeded() {
+    for (kind, reason) in stop_signals() {
         on(kind, reason, &stopper)?;
     }
     tokio::spawn(async move {
@@ -60,7 +60,7 @@ pub(crate) async fn unless_stopped(
 }
 
 /// The signals that are requests to stop.
-pub(crate) fn heeded() -> impl Iterator<Item = (SignalKind, StopReason)> {
+pub(crate) fn stop_signals() -> impl Iterator<Item = (SignalKind, StopReason)> {
     [
         (SignalKind::interrupt(), StopReason::Interrupted),
         (SignalKind::terminate(), StopReason::Terminated),

@@ -18,11 +18,11 @@ use crate::{commands::process::signals, engine::Stopper};
 /// until the process exits.
 pub(super) fn listen(stopper: Stopper, called: Arc<AtomicBool>) -> io::Result<()> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let mut heeded = Vec::new();
+    let mut stop_signals = Vec::new();
     {
         let _inside = runtime.enter();
-        for (kind, reason) in signals::heeded() {
-            heeded.push((signal(kind)?, reason));
+        for (kind, reason) in signals::stop_signals() {
+            stop_signals.push((signal(kind)?, reason));
         }
     }
     thread::Builder::new()
@@ -32,7 +32,7 @@ pub(super) fn listen(stopper: Stopper, called: Arc<AtomicBool>) -> io::Result<()
                 stopper.ask(reason);
                 called.store(true, Ordering::Relaxed);
             };
-            let each = heeded.iter_mut().map(|(signals, reason)| async move {
+            let each = stop_signals.iter_mut().map(|(signals, reason)| async move {
                 while signals.recv().await.is_some() {
                     ask(*reason);
                 }

@@ -19,7 +19,7 @@ use crate::{
 
 /// The output state of one rehearsal, shared by all of its simulated processes.
 #[derive(Default)]
-pub(super) struct Told {
+pub(super) struct OutputState {
     /// The renderer that displays events, or `None` if only the outcome is needed.
     pub(super) screen: Option<Box<dyn Renderer>>,
     /// The last process's result.
@@ -33,7 +33,7 @@ pub(super) struct Told {
     shown: u64,
 }
 
-impl Told {
+impl OutputState {
     pub(super) fn on(screen: Option<Box<dyn Renderer>>) -> Self {
         Self {
             screen,
@@ -76,7 +76,7 @@ impl Told {
     }
 
     /// Shows the command line with which baoctl is run again.
-    pub(super) fn show_typed(&mut self, at: Timestamp, command: String) -> io::Result<()> {
+    pub(super) fn show_command(&mut self, at: Timestamp, command: String) -> io::Result<()> {
         self.show(&Event {
             seq: 0,
             at,
@@ -102,7 +102,7 @@ impl Told {
 }
 
 /// Shows faults as they are injected. Never completes.
-pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<Told>>) -> Infallible {
+pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<OutputState>>) -> Infallible {
     loop {
         let strikes = poll_fn(|cx| world.lock().poll_strikes(cx.waker())).await;
         if let Err(error) = told.borrow_mut().show_strikes(&strikes) {
@@ -115,11 +115,11 @@ pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<Told>>) -> In
 /// The renderer of one simulated baoctl process.
 pub(super) struct EventTap {
     world: Shared,
-    told: Rc<RefCell<Told>>,
+    told: Rc<RefCell<OutputState>>,
 }
 
 impl EventTap {
-    pub(super) fn new(world: &Shared, told: &Rc<RefCell<Told>>) -> Self {
+    pub(super) fn new(world: &Shared, told: &Rc<RefCell<OutputState>>) -> Self {
         told.borrow_mut().halt = None;
         Self {
             world: world.clone(),

@@ -16,7 +16,7 @@ use serde_json::json;
 use super::{
     AFTERMATH,
     command_line::{Purpose, command_line},
-    event_tap::{EventTap, Told},
+    event_tap::{EventTap, OutputState},
     process::{USER, open_session, request},
 };
 use crate::{
@@ -180,7 +180,9 @@ impl Simulation {
             Some(Failure::Pause) => self.pause(),
             _ => {}
         }
-        let told = Rc::new(RefCell::new(Told::on(Some(Box::new(HandOver(events))))));
+        let told = Rc::new(RefCell::new(OutputState::on(Some(Box::new(HandOver(
+            events,
+        ))))));
         let tap = RefCell::new(EventTap::new(&self.world, &told));
         let sink = move |at, event: &EventKind| {
             let event = event.clone();

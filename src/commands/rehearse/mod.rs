@@ -29,7 +29,7 @@ use std::{fs, time::Duration};
 
 use serde_json::json;
 
-use self::seeds::{amount, with_chance};
+use self::seeds::{add_random_faults, amount};
 use super::output::carried_flags::CarriedFlags;
 use crate::{
     cli::{
@@ -63,7 +63,7 @@ pub(super) fn run(
         // For a single rehearsal, save its random faults too. For `--seeds`, save only the scenario
         // that all seeds share.
         let scenario = match arguments.seeds {
-            None => with_chance(&scenario, &amount(&arguments.faults), arguments.seed),
+            None => add_random_faults(&scenario, &amount(&arguments.faults), arguments.seed),
             Some(_) => scenario.clone(),
         };
         let text = scenario.to_yaml().map_err(|error| unusable(&error))?;

@@ -34,7 +34,7 @@ use crate::{
 
 use super::{
     calls,
-    event_tap::Told,
+    event_tap::OutputState,
     play::{Performance, Rehearsed, play},
     variation::Variation,
 };
@@ -82,7 +82,7 @@ impl Played {
 
 /// Runs one rehearsal on the current thread.
 pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error> {
-    let told = Rc::new(RefCell::new(Told::default()));
+    let told = Rc::new(RefCell::new(OutputState::default()));
     // Use a stop signal that never fires: a stop request ends the list, but must not interrupt a
     // running rehearsal.
     let (_stopper, unheard) = Stop::new();

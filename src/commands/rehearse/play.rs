@@ -30,7 +30,7 @@ use crate::{
 use super::{
     AFTERMATH, HANDED_OVER,
     command_line::Purpose,
-    event_tap::Told,
+    event_tap::OutputState,
     process::{Process, process},
     snapshot_file::{SnapshotDirectory, SnapshotFile},
     surprise,
@@ -46,7 +46,7 @@ const MOST: u32 = 100;
 const RESTART: Duration = Duration::from_secs(1);
 
 /// The delay before the simulated user runs the next command.
-const TYPED_AGAIN: Duration = Duration::from_secs(10);
+const BEFORE_NEXT_COMMAND: Duration = Duration::from_secs(10);
 
 /// How many times the simulated user retries after a failed preflight.
 const REFUSALS: u32 = 3;
@@ -186,10 +186,10 @@ pub(super) fn play(
     scenario: &Scenario,
     variation: Variation,
     performance: Performance<'_>,
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<OutputState>>,
 ) -> Result<Rehearsed, Error> {
     if !variation.snapshot || scenario.snapshot.is_some() {
-        return play_processes(scenario, variation, performance, told);
+        return run_processes(scenario, variation, performance, told);
     }
     let directory = SnapshotDirectory::create(performance.seed).map_err(|error| {
         let message = format!("cannot create a temporary directory for the snapshot: {error}");
@@ -199,18 +199,18 @@ pub(super) fn play(
         snapshot: Some(directory.file()),
         ..scenario.clone()
     };
-    play_processes(&scenario, variation, performance, told)
+    run_processes(&scenario, variation, performance, told)
 }
 
 #[expect(
     clippy::too_many_lines,
     reason = "one arm for each way in which a process ends"
 )]
-fn play_processes(
+fn run_processes(
     scenario: &Scenario,
     variation: Variation,
     performance: Performance<'_>,
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<OutputState>>,
 ) -> Result<Rehearsed, Error> {
     let Performance {
         seed,
@@ -232,7 +232,7 @@ fn play_processes(
     let (mut killed, mut again, mut promotes, mut forward) = (0, 0, false, false);
     let type_again = || {
         world.lock().oracle.begun_again();
-        pause(&stage, &world, TYPED_AGAIN);
+        pause(&stage, &world, BEFORE_NEXT_COMMAND);
     };
     let (code, failure) = loop {
         let number = killed + again + u32::from(promotes) + 1;

@@ -6,7 +6,7 @@ use std::{cell::RefCell, ffi::OsString, pin::pin, rc::Rc, sync::Arc};
 
 use super::{
     command_line::{Purpose, command_line, printed},
-    event_tap::{EventTap, Told, show_strikes},
+    event_tap::{EventTap, OutputState, show_strikes},
     snapshot_file::SnapshotFile,
     variation::{Variation, simulated_verifier},
 };
@@ -62,7 +62,7 @@ pub(super) async fn process(
     run: Process,
     snapshot: &SnapshotFile,
     screen: Screen,
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<OutputState>>,
     stop: &Stop,
 ) -> Result<ExitCode, Error> {
     let Process {
@@ -77,7 +77,7 @@ pub(super) async fn process(
         // Ignore a failed write. The run detects the closed output at its next event.
         let _ = told
             .borrow_mut()
-            .show_typed(now, printed(&words).to_string());
+            .show_command(now, printed(&words).to_string());
     }
     words.push("--yes".to_owned());
     if number > 1 && snapshot.is_own() && words.iter().any(|word| word == "--snapshot") {
@@ -95,7 +95,7 @@ pub(super) async fn invoke(
     number: u32,
     words: Vec<String>,
     screen: Screen,
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<OutputState>>,
     stop: &Stop,
 ) -> Result<ExitCode, Error> {
     let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();

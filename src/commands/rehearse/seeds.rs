@@ -35,7 +35,7 @@ pub(super) fn run(
     let list = seeds.map(|seed| {
         let (cluster, variation) = clusters(scenario, seed, arguments);
         Billing {
-            scenario: with_own_file(with_chance(&cluster, &amount, seed), seed),
+            scenario: with_own_file(add_random_faults(&cluster, &amount, seed), seed),
             variation,
             seed,
             repeat: repeat(seed, scenario, arguments),
@@ -81,7 +81,7 @@ pub(super) fn clusters(
 }
 
 /// Returns the scenario with this seed's random faults added.
-pub(super) fn with_chance(scenario: &Scenario, amount: &Amount, seed: u64) -> Scenario {
+pub(super) fn add_random_faults(scenario: &Scenario, amount: &Amount, seed: u64) -> Scenario {
     let mut drawn = scenario.clone();
     // Use a separate random number generator, so that the choice of faults does not depend on the
     // simulation's own random numbers.

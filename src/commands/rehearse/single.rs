@@ -9,10 +9,10 @@ use std::{
 use super::{
     calls,
     command_line::{in_life, with_faults},
-    event_tap::Told,
+    event_tap::OutputState,
     play::{Performance, Rehearsed, play},
     repeat::repeat,
-    seeds::{amount, clusters, with_chance},
+    seeds::{add_random_faults, amount, clusters},
 };
 use crate::{
     cli::rehearse::RehearseArgs,
@@ -38,13 +38,13 @@ pub(super) fn run(
     let _ = screen.announce(
         "rehearsal: this upgrade runs on a simulated cluster in virtual time; no real cluster is changed",
     );
-    let told = Rc::new(RefCell::new(Told::on(Some(screen.renderer()))));
+    let told = Rc::new(RefCell::new(OutputState::on(Some(screen.renderer()))));
     let (stopper, stop) = Stop::new();
     let called = Arc::new(AtomicBool::new(false));
     calls::listen(stopper, Arc::clone(&called))?;
     let seed = arguments.seed;
     let (cluster, variation) = clusters(scenario, seed, arguments);
-    let drawn = with_chance(&cluster, &amount(&arguments.faults), seed);
+    let drawn = add_random_faults(&cluster, &amount(&arguments.faults), seed);
     let performance = Performance {
         seed,
         repeat: repeat(seed, scenario, arguments),
@@ -118,7 +118,7 @@ mod tests {
     #[test]
     fn a_run_that_is_stopped_before_its_first_write_has_changed_nothing() {
         let scenario = Scenario::undisturbed("2.7.2".parse().expect("a version"));
-        let told = Rc::new(RefCell::new(Told::default()));
+        let told = Rc::new(RefCell::new(OutputState::default()));
         let (stopper, stop) = Stop::new();
         stopper.ask(StopReason::Interrupted);
         let performance = Performance {

@@ -34,8 +34,8 @@ use crate::{
             versions,
         },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
-        recovery::{self, Recovery},
         repair::to_end,
+        stuck_upgrade::{self, Recovery},
     },
     engine,
     error::Error,
@@ -226,7 +226,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
-        let Recovery { problems, next } = recovery::of(cluster, &observed, &assessment);
+        let Recovery { problems, next } = stuck_upgrade::of(cluster, &observed, &assessment);
         // If an API group migration is in the way, show only the advice about that migration. The
         // other suggested commands would be refused.
         let (problems, next) = migration::obstacle(cluster)

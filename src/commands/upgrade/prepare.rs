@@ -153,7 +153,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if request.dry_run {
         return Ok(planned(request, plan, findings, refused));
     }
-    tell(events, session, &findings, &plan).await;
+    emit_findings(events, session, &findings, &plan).await;
     if let Some(error) = refused {
         show.result.error = Some(error.body());
         return Ok(Prepared::Over(ExitCode::PreflightFailed));
@@ -169,7 +169,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if survey.login_deferred {
         let after_login = Box::pin(checks.after_login(&record, &mut survey)).await;
         if let Some(error) = refusal(&after_login) {
-            tell(events, session, &after_login, &plan).await;
+            emit_findings(events, session, &after_login, &plan).await;
             show.result.error = Some(error.body());
             return Ok(Prepared::Over(ExitCode::PreflightFailed));
         }
@@ -332,7 +332,7 @@ fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
 }
 
 /// Emits the findings, and the plan if they allow the run.
-async fn tell<T, C: Clock>(
+async fn emit_findings<T, C: Clock>(
     events: &Events,
     session: &Session<T, C>,
     findings: &[Finding],

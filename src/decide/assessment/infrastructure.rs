@@ -54,7 +54,7 @@ impl Context<'_> {
             .any(|it| text.contains(it))
                 && !text.contains("unable to attach or mount")
         };
-        let warning = pod_failure::told(pod)
+        let warning = pod_failure::from_events(pod)
             .filter(|it| it.0 == Class::Volume)
             .map(|it| &it.1.message);
         let (name, why) = (

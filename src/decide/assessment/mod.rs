@@ -88,7 +88,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         problems.extend(
             no_leader(&health)
                 .into_iter()
-                .chain(repair::loopback(own).or_else(|| strangers(own))),
+                .chain(repair::loopback(own).or_else(|| orphaned_voters(own))),
         );
     }
     problems.extend(sealed_namespaces(&evidence.namespaces.found));
@@ -254,7 +254,7 @@ pub(crate) fn sealed_namespaces(namespaces: &[NamespaceSeal]) -> Option<Problem>
         .then(|| Problem::new(ProblemId::NamespaceSealed, message).steps(sealed().map(unseal)))
 }
 
-fn strangers(observed: &Observation) -> Option<Problem> {
+fn orphaned_voters(observed: &Observation) -> Option<Problem> {
     let membership = observed.membership.known()?;
     let ids = quorum::strangers(membership, observed);
     (!ids.is_empty()).then(|| {

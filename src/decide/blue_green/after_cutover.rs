@@ -4,9 +4,7 @@
 
 use std::time::Duration;
 
-use super::{
-    before_promotion, colours::Colours, cutover, hook, member, phase, replicas, retention,
-};
+use super::{before_promotion, cutover, hook, member, phase, replicas, retention, sides::Sides};
 use crate::{
     decide::{
         Decision,
@@ -26,15 +24,15 @@ use crate::{
 };
 
 /// The next step of the soak period. Returns `None` once it is over, and during a rollback.
-pub(super) fn soaked(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    if colours.back {
+pub(super) fn soaked(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    if sides.back {
         return None;
     }
-    if let Some(decision) = cutover::remembered(world, colours) {
+    if let Some(decision) = cutover::remembered(world, sides) {
         return Some(decision);
     }
-    let needed = Duration::from_secs(colours.run.soak_s);
-    let since = colours.run.cut_over_at?;
+    let needed = Duration::from_secs(sides.run.soak_s);
+    let since = sides.run.cut_over_at?;
     let soaked = Duration::try_from(world.observed.at.duration_since(since)).unwrap_or_default();
     (soaked < needed).then(|| {
         Decision::wait(Blocker::Soaking {
@@ -46,8 +44,8 @@ pub(super) fn soaked(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
 
 /// Removes the outgoing servers from Raft, scales their StatefulSet to 0, and then records the
 /// incoming revision as blue in the status.
-pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
-    if colours.back {
+pub(super) fn next(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Decision {
+    if sides.back {
         // Restore the old version in the spec. This is safe only now that blue leads and green has
         // no voters, because an operator that sees the old version immediately deletes green
         // (`docs/facts/operator.md` P33).
@@ -57,53 +55,53 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         // Set the status to idle before removing green. In any other phase, an unpaused operator
         // would send clients to green while it is being removed, regardless of who holds the lock
         // (P32).
-        if !colours.status.is_idle() {
-            return at_rest(world, colours);
+        if !sides.status.is_idle() {
+            return at_rest(world, sides);
         }
-    } else if colours.status.phase != Some(BlueGreenPhase::Cleanup) {
+    } else if sides.status.phase != Some(BlueGreenPhase::Cleanup) {
         // Check the incoming side first: once `Cleanup` is written, a rollback is no longer
         // possible.
-        let blockers = sound(world, colours);
+        let blockers = health_blockers(world, sides);
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
         }
-        return phase::write(world, colours, BlueGreenPhase::Cleanup);
+        return phase::write(world, sides, BlueGreenPhase::Cleanup);
     }
-    if let Some(decision) = retention::policy_change(colours) {
+    if let Some(decision) = retention::policy_change(sides) {
         return decision;
     }
-    if let Some(decision) = member::removed(world, colours) {
+    if let Some(decision) = member::removed(world, sides) {
         return decision;
     }
-    if let Some(set) = colours.falling.set {
+    if let Some(set) = sides.falling.set {
         if set.replicas > 0 {
             return Decision::Act(Action::ScaleToNone {
-                revision: colours.falling.revision.clone(),
+                revision: sides.falling.revision.clone(),
             });
         }
         if !phase::has_stopped(set) {
             return stopping(set);
         }
     }
-    at_rest(world, colours)
+    at_rest(world, sides)
 }
 
 /// Writes an idle status that names the incoming revision as blue and has no green revision.
-fn at_rest(world: &World<'_>, colours: &Colours<'_>) -> Decision {
+fn at_rest(world: &World<'_>, sides: &Sides<'_>) -> Decision {
     let image = world.run.target.image.clone();
     Decision::Act(Action::WritePhase {
         status: Box::new(BlueGreenStatus::at_rest(
-            colours.rising.revision.clone(),
+            sides.rising.revision.clone(),
             Some(image),
         )),
     })
 }
 
 /// The reasons why the incoming servers cannot yet serve the cluster on their own.
-fn sound(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
-    let trouble = before_promotion::trouble(world, colours);
+fn health_blockers(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
+    let trouble = before_promotion::incoming_blockers(world, sides);
     if trouble.is_empty() {
-        let mut blockers = before_promotion::out_of_step(world, colours);
+        let mut blockers = before_promotion::out_of_step(world, sides);
         blockers.extend(services::leader_unreached(world));
         blockers
     } else {
@@ -132,25 +130,25 @@ fn stopping(set: &Workload) -> Decision {
 
 /// The final steps, once the status names the incoming revision as blue: record the current
 /// version, delete the remaining outgoing resources, and return control to the operator.
-pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
+pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Decision {
     // Rewrite the server configuration before waiting for any pod. Green's initial configuration
     // tells a server to join blue's pods, which are now gone. A server that has lost its data could
     // not rejoin with that configuration.
-    if let Some(action) = voter_config(cluster, colours) {
+    if let Some(action) = voter_config(cluster, sides) {
         return Decision::Act(action);
     }
     let version = world.run.target.version.to_string();
     if !at_rest_with(cluster, &version) {
         // Complete the run only if the same observation shows both that every incoming pod is
         // healthy and that Raft has no unexpected member (S8).
-        let mut blockers = sound(world, colours);
+        let mut blockers = health_blockers(world, sides);
         blockers.extend(quorum::stranger(world));
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
         }
         // Promote any incoming server that was demoted after the phase was written.
-        let names = &colours.rising.names;
-        if let Some(decision) = member::changed(world, colours, names, MemberChange::Promote) {
+        let names = &sides.rising.names;
+        if let Some(decision) = member::changed(world, sides, names, MemberChange::Promote) {
             return decision;
         }
         if let Some(decision) = replicas::at_rest(world) {
@@ -158,7 +156,7 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         }
         return at_rest::complete(world);
     }
-    let falling = &colours.falling;
+    let falling = &sides.falling;
     let delete = |part| {
         Decision::Act(Action::DeletePart {
             revision: falling.revision.clone(),
@@ -166,18 +164,18 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         })
     };
     if let Some(set) = falling.set {
-        return retention::before_deletion(colours, set)
+        return retention::before_deletion(sides, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
     // Delete the outgoing ConfigMap, unless its StatefulSet has no revision suffix. The operator
     // uses the ConfigMap of that StatefulSet for every revision.
-    if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
+    if sides.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
     // Delete the outgoing claims unless they must be kept. If green's claims remained after a
     // rollback, they would block the next upgrade (`docs/facts/openbao.md` O26).
-    let mut volumes = colours.volumes(falling).iter();
-    if volumes.any(|volume| !volume.terminating && !retention::is_kept(colours, volume)) {
+    let mut volumes = sides.volumes(falling).iter();
+    if volumes.any(|volume| !volume.terminating && !retention::is_kept(sides, volume)) {
         return delete(ColourPart::Volumes);
     }
     hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))
@@ -189,9 +187,9 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
 ///
 /// No pod restarts, because servers read the file only at startup and the pod template does not
 /// change.
-fn voter_config(cluster: &Cluster, colours: &Colours<'_>) -> Option<Action> {
-    let file = colours.config(&colours.rising)?;
+fn voter_config(cluster: &Cluster, sides: &Sides<'_>) -> Option<Action> {
+    let file = sides.config(&sides.rising)?;
     green::voter_config(&file.text, &cluster.reference.name).map(|_| Action::WriteVoterConfig {
-        revision: colours.rising.revision.clone(),
+        revision: sides.rising.revision.clone(),
     })
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{colours::Colours, hook};
+use super::{hook, sides::Sides};
 use crate::{
     decide::{Decision, facts::leadership, safety::gates, world::World},
     model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
@@ -14,8 +14,8 @@ use crate::{
 ///
 /// Readiness and health checks alone are not enough. A server passes both even if it has
 /// initialized its own cluster or started on an old volume (`docs/facts/openbao.md` O25, O26).
-pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
-    let side = &colours.rising;
+pub(super) fn incoming_blockers(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
+    let side = &sides.rising;
     let mut found = Vec::new();
     for name in &side.names {
         let Some(pod) = side.pods().iter().find(|pod| pod.pod.name == *name) else {
@@ -37,7 +37,7 @@ pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> 
             world.history,
         );
         own.extend(gates::version_trouble(pod, world.run, world.observed));
-        if own.is_empty() && colours.vote(name).is_none() {
+        if own.is_empty() && sides.vote(name).is_none() {
             own.push(Blocker::NotMember { pod: name.clone() });
         }
         found.extend(own);
@@ -50,18 +50,18 @@ pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> 
 
 /// The gates before green's first promotion: the minimum sync time, the pre-promotion hook, and the
 /// stop that `--until ready` requests. Returns `None` if promotion may proceed.
-pub(super) fn gate(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    if colours.back || is_opened(colours) {
+pub(super) fn gate(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    if sides.back || is_opened(sides) {
         return None;
     }
-    if colours.votes(&colours.rising) && !is_held(colours) {
+    if sides.votes(&sides.rising) && !is_held(sides) {
         return None;
     }
-    let needed = Duration::from_secs(colours.run.min_sync_s);
-    let synced = colours
+    let needed = Duration::from_secs(sides.run.min_sync_s);
+    let synced = sides
         .status
         .start_time
-        .filter(|_| colours.status.phase == Some(BlueGreenPhase::Syncing))
+        .filter(|_| sides.status.phase == Some(BlueGreenPhase::Syncing))
         .map(|since| world.observed.at.duration_since(since))
         .and_then(|synced| Duration::try_from(synced).ok())
         .unwrap_or_default();
@@ -71,15 +71,15 @@ pub(super) fn gate(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
             needed_ms: gates::millis(needed),
         }));
     }
-    if let Some(decision) = hook::passed(world, colours) {
+    if let Some(decision) = hook::next_step(world, sides) {
         return Some(decision);
     }
-    (colours.run.until == Until::Ready).then_some(Decision::Reached(Until::Ready))
+    (sides.run.until == Until::Ready).then_some(Decision::Reached(Until::Ready))
 }
 
 /// Whether the stored phase shows that the run has passed the promotion gate.
-fn is_opened(colours: &Colours<'_>) -> bool {
-    let phase = colours.status.phase.as_ref();
+fn is_opened(sides: &Sides<'_>) -> bool {
+    let phase = sides.status.phase.as_ref();
     phase.is_some_and(|phase| phase.rank() > BlueGreenPhase::Syncing.rank())
 }
 
@@ -88,13 +88,13 @@ fn is_opened(colours: &Colours<'_>) -> bool {
 ///
 /// If a green server already votes at this point, this run did not promote it. That vote is no
 /// reason to demote blue, or to skip the hook or the sync time.
-pub(super) fn is_held(colours: &Colours<'_>) -> bool {
-    !colours.back && !is_opened(colours) && colours.votes(&colours.falling)
+pub(super) fn is_held(sides: &Sides<'_>) -> bool {
+    !sides.back && !is_opened(sides) && sides.votes(&sides.falling)
 }
 
 /// Blockers for the incoming servers that may have lost contact with the leader.
-pub(super) fn out_of_step(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
-    colours
+pub(super) fn out_of_step(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
+    sides
         .rising
         .pods()
         .iter()

@@ -4,7 +4,7 @@
 //! `status.blueGreen.blueImage` and renders blue's template from it. If the new image stayed in
 //! that template, it would upgrade or break every blue pod that restarts.
 
-use super::colours::Colours;
+use super::sides::Sides;
 use crate::{
     decide::{Decision, facts::pod_failure, safety::gates, steps::next_pod, world::World},
     model::{
@@ -14,8 +14,8 @@ use crate::{
 
 /// The next step to restore blue's image in a rollback. Returns `None` in an upgrade, and once
 /// blue's template and pods have the old image again.
-pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    let blue = colours.rising.set.filter(|_| colours.back)?;
+pub(super) fn restored(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    let blue = sides.rising.set.filter(|_| sides.back)?;
     let (run, observed) = (world.run, world.observed);
     let is_wrong = |pod: &Pod| {
         gates::version_trouble(pod, run, observed).is_some()
@@ -45,11 +45,11 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
 
 /// During a rollback, writes an idle status with the old image if `blueImage` holds a different
 /// image.
-pub(super) fn published(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
+pub(super) fn published(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let image = &world.run.target.image;
-    let stored = colours.status.blue_image.as_ref();
-    (colours.back && stored.is_some_and(|stored| stored != image)).then(|| {
-        let status = BlueGreenStatus::at_rest(colours.run.blue.clone(), Some(image.clone()));
+    let stored = sides.status.blue_image.as_ref();
+    (sides.back && stored.is_some_and(|stored| stored != image)).then(|| {
+        let status = BlueGreenStatus::at_rest(sides.run.blue.clone(), Some(image.clone()));
         Decision::Act(Action::WritePhase {
             status: Box::new(status),
         })

@@ -3,7 +3,7 @@
 
 use jiff::Timestamp;
 
-use super::{before_promotion, colours::Colours, member, public_service, replicas};
+use super::{before_promotion, member, public_service, replicas, sides::Sides};
 use crate::{
     decide::{
         Decision,
@@ -26,8 +26,8 @@ use crate::{
 /// Returns the next step of the cutover, or `None` once it is complete. At that point, all incoming
 /// servers are voters, one of them is the leader, the Service routes to their pods, and the
 /// outgoing side has no voters.
-pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    let (rising, falling) = (&colours.rising, &colours.falling);
+pub(super) fn next(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    let (rising, falling) = (&sides.rising, &sides.falling);
     let leader = leadership::leader(world.observed);
     let falling_leads = leader
         .as_ref()
@@ -36,28 +36,28 @@ pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
         .as_ref()
         .is_ok_and(|leader| rising.owns(&leader.pod.pod.name));
     let nothing_left = rising_leads
-        && !colours.votes(falling)
+        && !sides.votes(falling)
         && rising
             .names
             .iter()
-            .all(|pod| colours.vote(pod) == Some(true) && !colours.is_to_lose_vote(pod));
+            .all(|pod| sides.vote(pod) == Some(true) && !sides.is_to_lose_vote(pod));
     if nothing_left {
-        return public_service::followed(colours);
+        return public_service::followed(sides);
     }
-    let trouble = before_promotion::trouble(world, colours);
+    let trouble = before_promotion::incoming_blockers(world, sides);
     if !trouble.is_empty() {
         return Some(Decision::Wait { blockers: trouble });
     }
-    if let Some(decision) = before_promotion::gate(world, colours) {
+    if let Some(decision) = before_promotion::gate(world, sides) {
         return Some(decision);
     }
-    if !colours.back
-        && !colours.votes(rising)
+    if !sides.back
+        && !sides.votes(rising)
         && let Some(decision) = replicas::moved(world)
     {
         return Some(decision);
     }
-    if let Some(decision) = member::changed(world, colours, &rising.names, MemberChange::Promote) {
+    if let Some(decision) = member::changed(world, sides, &rising.names, MemberChange::Promote) {
         return Some(decision);
     }
     let leader = match leader {
@@ -73,14 +73,14 @@ pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
     // Demote the outgoing standbys before the step-down, so that none of them can win the election.
     // In a measurement, such a win left the cluster without a leader for 9 s
     // (`docs/facts/operator.md` P40).
-    if let Some(decision) = member::changed(world, colours, &standbys, MemberChange::Demote) {
+    if let Some(decision) = member::changed(world, sides, &standbys, MemberChange::Demote) {
         return Some(decision);
     }
-    falling_leads.then(|| stepped_down(world, colours))
+    falling_leads.then(|| stepped_down(world, sides))
 }
 
 /// Steps down the outgoing leader. By now, all other voters are on the incoming side.
-fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
+fn stepped_down(world: &World<'_>, sides: &Sides<'_>) -> Decision {
     if let Some(pending) = world.history.pending_step_down() {
         return Decision::wait(Blocker::SteppingDown {
             node: pending.node.name.clone(),
@@ -90,14 +90,14 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
         Ok(leader) => leader,
         Err(blocker) => return Decision::wait(blocker),
     };
-    let removed = removed_by_hand(world, colours);
+    let removed = removed_externally(world, sides);
     if !removed.is_empty() {
         return Decision::Wait { blockers: removed };
     }
     // During a rollback, wait until any promotion that the upgrade requested has taken effect. A
     // late promotion would let another green server win the election.
     let seen = member::seen_leading(world);
-    if colours.back && seen < member::ASK_AGAIN {
+    if sides.back && seen < member::ASK_AGAIN {
         return Decision::wait(Blocker::LeaderUnsettled {
             leader: leader.pod.pod.name.clone(),
             active_ms: gates::millis(seen),
@@ -119,11 +119,11 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
             });
         }
     }
-    let blockers = before_promotion::out_of_step(world, colours);
+    let blockers = before_promotion::out_of_step(world, sides);
     if !blockers.is_empty() {
         return Decision::Wait { blockers };
     }
-    match colours.rising.set {
+    match sides.rising.set {
         Some(set) => leader_candidates::step_down(world, set, leader.pod),
         None => Decision::wait(Blocker::NoLeader),
     }
@@ -132,33 +132,33 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
 /// Blockers for the outgoing pods that still respond but were removed from Raft. A removed server
 /// keeps naming the last leader that it knew (`docs/facts/openbao.md` O17), so the servers would
 /// never agree on the next leader.
-fn removed_by_hand(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
+fn removed_externally(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
     let answers = |pod: &&PodName| {
         let node = world.observed.node(pod);
         node.is_some_and(|node| node.leader.known().is_some())
     };
-    let pods = colours.falling.pods().iter().map(|pod| &pod.pod.name);
-    pods.filter(|pod| colours.vote(pod).is_none())
+    let pods = sides.falling.pods().iter().map(|pod| &pod.pod.name);
+    pods.filter(|pod| sides.vote(pod).is_none())
         .filter(answers)
         .map(|pod| Blocker::NotVoter { pod: pod.clone() })
         .collect()
 }
 
 /// Records the time of the cutover, unless the run record already has it.
-pub(super) fn remembered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    if colours.run.cut_over_at.is_some() {
+pub(super) fn remembered(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    if sides.run.cut_over_at.is_some() {
         return None;
     }
     Some(Decision::Act(Action::Record {
-        record: Box::new(with_cutover(world.run, colours.run, world.observed.at)),
+        record: Box::new(with_cutover(world.run, sides.run, world.observed.at)),
     }))
 }
 
-fn with_cutover(run: &RunRecord, colours: &BlueGreenRun, at: Timestamp) -> RunRecord {
+fn with_cutover(run: &RunRecord, sides: &BlueGreenRun, at: Timestamp) -> RunRecord {
     RunRecord {
         blue_green: Some(BlueGreenRun {
             cut_over_at: Some(at),
-            ..colours.clone()
+            ..sides.clone()
         }),
         ..run.clone()
     }

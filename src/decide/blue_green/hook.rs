@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::colours::Colours;
+use super::sides::Sides;
 use crate::{
     decide::{Decision, safety::gates, world::World},
     model::{
@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// The next step of the hook. Returns `None` if it has passed or none is configured.
-pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    if colours.back || colours.run.hook_passed_at.is_some() {
+pub(super) fn next_step(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    if sides.back || sides.run.hook_passed_at.is_some() {
         return None;
     }
-    let hook = colours.hook.as_ref()?;
+    let hook = sides.hook.as_ref()?;
     let job = match &world.observed.hook {
         Fact::Unknown(why) => return Some(Decision::unseen("the pre-promotion hook", why)),
         Fact::Known(None) => {
@@ -58,7 +58,7 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
             limit_ms: gates::millis(hook.timeout),
         }),
         HookState::Succeeded => Decision::Act(Action::Record {
-            record: Box::new(with_receipt(world, colours.run)),
+            record: Box::new(with_receipt(world, sides.run)),
         }),
         HookState::Failed { .. } if world.history.hook.is_from_before(job) => deletion(job),
         HookState::Failed { why } => Decision::Halt(Halt::new(
@@ -92,11 +92,11 @@ fn running(world: &World<'_>, job: &HookJob) -> Duration {
     Duration::try_from(world.observed.at.duration_since(since)).unwrap_or_default()
 }
 
-fn with_receipt(world: &World<'_>, colours: &BlueGreenRun) -> RunRecord {
+fn with_receipt(world: &World<'_>, sides: &BlueGreenRun) -> RunRecord {
     RunRecord {
         blue_green: Some(BlueGreenRun {
             hook_passed_at: Some(world.observed.at),
-            ..colours.clone()
+            ..sides.clone()
         }),
         ..world.run.clone()
     }

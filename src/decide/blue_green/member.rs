@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use super::{before_promotion, colours::Colours};
+use super::{before_promotion, sides::Sides};
 use crate::{
     decide::{
         Decision,
@@ -40,16 +40,14 @@ const UNHEARD: Duration = Duration::from_secs(5 * 60);
 /// `None` once no pod needs the change.
 pub(super) fn changed(
     world: &World<'_>,
-    colours: &Colours<'_>,
+    sides: &Sides<'_>,
     pods: &[PodName],
     change: MemberChange,
 ) -> Option<Decision> {
     let wanted = change == MemberChange::Promote;
     let left: Vec<&PodName> = pods
         .iter()
-        .filter(|pod| {
-            colours.vote(pod) == Some(!wanted) || (wanted && colours.is_to_lose_vote(pod))
-        })
+        .filter(|pod| sides.vote(pod) == Some(!wanted) || (wanted && sides.is_to_lose_vote(pod)))
         .collect();
     let first = left.iter().find(|pod| !is_asked(world, pod, change));
     let pending: Vec<Blocker> = left
@@ -65,7 +63,7 @@ pub(super) fn changed(
     let Some(pod) = first.copied() else {
         return Some(Decision::Wait { blockers: pending });
     };
-    if !wanted && may_lose_others(world, colours) {
+    if !wanted && may_lose_others(world, sides) {
         return Some(Decision::Wait { blockers: pending });
     }
     // Include all earlier requests in the quorum check, however old they are. No request takes
@@ -82,7 +80,7 @@ pub(super) fn changed(
     // reduce the number of votes that a quorum requires.
     let counts = |pod: &PodName| wanted || is_alive(world, pod);
     let changes = asked().chain([&pod]).filter(|pod| counts(pod)).count();
-    if !keeps_margin(world, colours, changes, change) {
+    if !keeps_margin(world, sides, changes, change) {
         // Wait for the earlier requests to take effect. If there are none, report why the current
         // membership cannot tolerate the change.
         return Some(match quorum::margin(world, None) {
@@ -90,7 +88,7 @@ pub(super) fn changed(
             _ => Decision::Wait { blockers: pending },
         });
     }
-    Some(unheard(world, pod, change).unwrap_or_else(|| ask(world, colours, pod, change)))
+    Some(unheard(world, pod, change).unwrap_or_else(|| ask(world, sides, pod, change)))
 }
 
 /// Halts if the same leader has not applied a change within `UNHEARD`, despite repeated requests.
@@ -115,8 +113,8 @@ fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Dec
 }
 
 /// Removes the next outgoing server from Raft, once it is a non-voter.
-pub(super) fn removed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    let peer = colours.members_of(&colours.falling).next()?;
+pub(super) fn removed(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    let peer = sides.members_of(&sides.falling).next()?;
     let pod = PodName(peer.id.clone());
     if peer.voter {
         return Some(Decision::wait(Blocker::VotePending { pod, vote: false }));
@@ -133,21 +131,16 @@ pub(super) fn removed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisi
 }
 
 /// Requests the change, unless something blocks membership changes.
-fn ask(
-    world: &World<'_>,
-    colours: &Colours<'_>,
-    member: &PodName,
-    change: MemberChange,
-) -> Decision {
-    let mut blockers = before_promotion::trouble(world, colours);
+fn ask(world: &World<'_>, sides: &Sides<'_>, member: &PodName, change: MemberChange) -> Decision {
+    let mut blockers = before_promotion::incoming_blockers(world, sides);
     if blockers.is_empty() {
-        blockers = before_promotion::out_of_step(world, colours);
+        blockers = before_promotion::out_of_step(world, sides);
     }
     // Before an outgoing server is demoted, every incoming voter must be able to take over as
     // leader (S2).
     if blockers.is_empty() && change == MemberChange::Demote {
         let unproven = |pod| leader_candidates::unproven(world, pod);
-        blockers = colours.rising.pods().iter().filter_map(unproven).collect();
+        blockers = sides.rising.pods().iter().filter_map(unproven).collect();
     }
     if let Some(pending) = world.history.pending_step_down() {
         blockers.push(Blocker::SteppingDown {
@@ -183,15 +176,15 @@ fn is_asked(world: &World<'_>, pod: &PodName, change: MemberChange) -> bool {
 /// Both sets of demotions together could leave too few voters. For example, a rollback that demotes
 /// green while blue's demotions are pending would leave a single voter. Pending demotions take
 /// effect within `ASK_AGAIN` if the leader does not change.
-fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
+fn may_lose_others(world: &World<'_>, sides: &Sides<'_>) -> bool {
     let history = world.history;
     let mut asked = history.members_asked.values();
     if asked.any(|asked| asked.change == MemberChange::Demote) {
         return false;
     }
-    let voters = colours.members.voters().count();
-    let is_one_down = quorum::alive(colours.members, world.observed).count() < voters;
-    seen_leading(world) < ASK_AGAIN && (colours.back || is_one_down)
+    let voters = sides.members.voters().count();
+    let is_one_down = quorum::alive(sides.members, world.observed).count() < voters;
+    seen_leading(world) < ASK_AGAIN && (sides.back || is_one_down)
 }
 
 /// Returns how long this process has observed the current leader. Once this duration reaches
@@ -215,18 +208,18 @@ fn is_alive(world: &World<'_>, pod: &PodName) -> bool {
 /// rollback is needed most when green is unhealthy, and the tolerance may then be 0 already.
 fn keeps_margin(
     world: &World<'_>,
-    colours: &Colours<'_>,
+    sides: &Sides<'_>,
     changes: usize,
     change: MemberChange,
 ) -> bool {
-    if !quorum::strangers(colours.members, world.observed).is_empty() {
+    if !quorum::strangers(sides.members, world.observed).is_empty() {
         return false;
     }
-    let voters = colours.members.voters().count();
-    let alive = quorum::alive(colours.members, world.observed).count();
+    let voters = sides.members.voters().count();
+    let alive = quorum::alive(sides.members, world.observed).count();
     let spare = |voters: usize, alive: usize| alive.checked_sub(majority(voters));
     let present = spare(voters, alive);
-    let is_way_out = colours.back && present.is_some();
+    let is_way_out = sides.back && present.is_some();
     (1..=changes).all(|count| match change {
         MemberChange::Promote => {
             let (voters, alive) = (voters + count, alive + count);

@@ -10,7 +10,6 @@
 mod after_cutover;
 mod before_promotion;
 mod blue_image;
-mod colours;
 mod cutover;
 mod green;
 mod hook;
@@ -19,12 +18,13 @@ mod phase;
 mod public_service;
 mod replicas;
 mod retention;
+mod sides;
 mod unsafe_to_stop;
 
 #[cfg(test)]
 mod tests;
 
-use self::colours::Colours;
+use self::sides::Sides;
 use super::{
     Decision,
     facts::{leadership, start_steps_done::is_declared},
@@ -50,38 +50,38 @@ pub(super) fn next(
     run: &BlueGreenRun,
     kept_claims: &[String],
 ) -> Decision {
-    let colours = match Colours::of(world, cluster, run, kept_claims) {
-        Ok(colours) => colours,
+    let sides = match Sides::of(world, cluster, run, kept_claims) {
+        Ok(sides) => sides,
         Err(unseen) => return led_unlisted(world, cluster).unwrap_or(unseen),
     };
-    if colours.back
+    if sides.back
         && let Some(decision) = preparing::snapshot(world)
     {
         return decision;
     }
     // Once the status and the spec both name the target, only the final cleanup remains.
-    if phase::is_at_rest(&colours) && is_declared(world.run, cluster) {
-        return blue_image::restored(world, &colours)
-            .or_else(|| blue_image::published(world, &colours))
-            .unwrap_or_else(|| after_cutover::last(world, cluster, &colours));
+    if phase::is_at_rest(&sides) && is_declared(world.run, cluster) {
+        return blue_image::restored(world, &sides)
+            .or_else(|| blue_image::published(world, &sides))
+            .unwrap_or_else(|| after_cutover::last(world, cluster, &sides));
     }
-    if colours.back && colours.status.removes_blue(&colours.run.green) {
+    if sides.back && sides.status.removes_blue(&sides.run.green) {
         return Decision::Halt(Halt::new(
             HaltReason::NoWayBack,
             format!(
                 "cannot roll back because blue ({}) is already being removed",
-                colours.run.blue
+                sides.run.blue
             ),
         ));
     }
-    if !colours.back {
+    if !sides.back {
         if let Some(what) = taken_back(world.run, cluster) {
             return Decision::Halt(Halt::new(HaltReason::TargetChanged, what));
         }
         if let Some(decision) = begun(world, cluster) {
             return decision;
         }
-        if let Some(decision) = phase::entered(world, &colours) {
+        if let Some(decision) = phase::entered(world, &sides) {
             return decision;
         }
     }
@@ -89,29 +89,29 @@ pub(super) fn next(
     if let Some(decision) = public_service::led(world, cluster) {
         return decision;
     }
-    if !colours.back
-        && let Some(decision) = green::made(world, cluster, &colours)
+    if !sides.back
+        && let Some(decision) = green::made(world, cluster, &sides)
     {
         return decision;
     }
-    if let Some(decision) = blue_image::restored(world, &colours) {
+    if let Some(decision) = blue_image::restored(world, &sides) {
         return decision;
     }
-    if let Some(decision) = cutover::next(world, &colours) {
+    if let Some(decision) = cutover::next(world, &sides) {
         return decision;
     }
-    if colours.back
+    if sides.back
         && let Some(decision) = replicas::moved(world)
     {
         return decision;
     }
-    if let Some(decision) = after_cutover::soaked(world, &colours) {
+    if let Some(decision) = after_cutover::soaked(world, &sides) {
         return decision;
     }
-    if !colours.back && run.until < Until::Done {
+    if !sides.back && run.until < Until::Done {
         return Decision::Reached(Until::Cutover);
     }
-    after_cutover::next(world, cluster, &colours)
+    after_cutover::next(world, cluster, &sides)
 }
 
 /// Moves the public Service even though the Raft configuration cannot be read, which is usual

@@ -7,7 +7,7 @@ use crate::model::{
     workload::Workload,
 };
 
-use super::{before_promotion, colours::Colours};
+use super::{before_promotion, sides::Sides};
 use crate::decide::{Decision, world::World};
 
 /// Writes the upgrade's current phase to the status, before the first action of that phase. Returns
@@ -15,29 +15,29 @@ use crate::decide::{Decision, world::World};
 ///
 /// `Cleanup` is not written until blue is due for removal, because an operator that sees that phase
 /// removes blue immediately.
-pub(super) fn entered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
-    let phase = present(world, colours);
-    if colours.status.phase.as_ref() == Some(&phase)
-        && colours.status.green_revision.as_ref() == Some(&colours.run.green)
+pub(super) fn entered(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+    let phase = present(world, sides);
+    if sides.status.phase.as_ref() == Some(&phase)
+        && sides.status.green_revision.as_ref() == Some(&sides.run.green)
     {
         return None;
     }
-    Some(write(world, colours, phase))
+    Some(write(world, sides, phase))
 }
 
 /// The action that writes `phase` and this run's revisions to the status.
-pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPhase) -> Decision {
+pub(super) fn write(world: &World<'_>, sides: &Sides<'_>, phase: BlueGreenPhase) -> Decision {
     let status = BlueGreenStatus {
-        blue_revision: Some(colours.run.blue.clone()),
+        blue_revision: Some(sides.run.blue.clone()),
         // A cluster that was never upgraded has no `blueImage` yet, so use the run's original
         // image.
-        blue_image: colours
+        blue_image: sides
             .status
             .blue_image
             .clone()
             .or_else(|| world.run.from_image.clone()),
-        green_revision: Some(colours.run.green.clone()),
-        ..colours.status.clone()
+        green_revision: Some(sides.run.green.clone()),
+        ..sides.status.clone()
     };
     Decision::Act(Action::WritePhase {
         status: Box::new(status.entering(phase, world.observed.at)),
@@ -46,11 +46,11 @@ pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPh
 
 /// Returns the phase that the observation implies, or the stored phase if that is further along. A
 /// problem during a phase is reported, but does not move the phase back.
-fn present(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
-    let seen = seen(world, colours);
-    match &colours.status.phase {
+fn present(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
+    let seen = seen(world, sides);
+    match &sides.status.phase {
         Some(written)
-            if colours.status.green_revision.as_ref() == Some(&colours.run.green)
+            if sides.status.green_revision.as_ref() == Some(&sides.run.green)
                 && written.rank() > seen.rank() =>
         {
             written.clone()
@@ -59,24 +59,24 @@ fn present(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
     }
 }
 
-fn seen(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
-    let (rising, falling) = (&colours.rising, &colours.falling);
-    let all = |has: fn(Option<bool>) -> bool| rising.names.iter().all(|pod| has(colours.vote(pod)));
-    let held = before_promotion::is_held(colours);
+fn seen(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
+    let (rising, falling) = (&sides.rising, &sides.falling);
+    let all = |has: fn(Option<bool>) -> bool| rising.names.iter().all(|pod| has(sides.vote(pod)));
+    let held = before_promotion::is_held(sides);
     if !held && all(|vote| vote == Some(true)) {
         return BlueGreenPhase::DemotingBlue;
     }
-    if !held && colours.votes(rising) || !colours.votes(falling) {
+    if !held && sides.votes(rising) || !sides.votes(falling) {
         return BlueGreenPhase::Promoting;
     }
     if !all(|vote| vote.is_some()) {
         return BlueGreenPhase::DeployingGreen;
     }
-    if !before_promotion::trouble(world, colours).is_empty() {
+    if !before_promotion::incoming_blockers(world, sides).is_empty() {
         return BlueGreenPhase::JoiningMesh;
     }
-    let is_syncing = colours.status.phase == Some(BlueGreenPhase::Syncing);
-    if is_syncing && before_promotion::gate(world, colours).is_none() {
+    let is_syncing = sides.status.phase == Some(BlueGreenPhase::Syncing);
+    if is_syncing && before_promotion::gate(world, sides).is_none() {
         BlueGreenPhase::Promoting
     } else {
         BlueGreenPhase::Syncing
@@ -85,13 +85,13 @@ fn seen(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
 
 /// Whether the status is idle and names the run's target revision as blue, and the servers that the
 /// run replaces have stopped and left Raft.
-pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
-    colours.status.is_idle()
-        && colours.status.green_revision.is_none()
-        && colours.status.blue_revision.as_ref() == Some(colours.rising.revision)
-        && (colours.back || colours.rising.set.is_some())
-        && colours.falling.set.is_none_or(has_stopped)
-        && colours.members_of(&colours.falling).next().is_none()
+pub(super) fn is_at_rest(sides: &Sides<'_>) -> bool {
+    sides.status.is_idle()
+        && sides.status.green_revision.is_none()
+        && sides.status.blue_revision.as_ref() == Some(sides.rising.revision)
+        && (sides.back || sides.rising.set.is_some())
+        && sides.falling.set.is_none_or(has_stopped)
+        && sides.members_of(&sides.falling).next().is_none()
 }
 
 /// Whether the StatefulSet was scaled to 0, and Kubernetes will not remove any more of its pods.

@@ -1,7 +1,7 @@
 //! Points the public Service, which clients use, at the side (blue or green) that has the leader.
 //! The incoming side is green in an upgrade and blue in a rollback; the other side is outgoing.
 
-use super::colours::{Colours, Side};
+use super::sides::{Side, Sides};
 use crate::{
     decide::{
         Decision,
@@ -41,7 +41,7 @@ pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
                 .flatten()
         }
         Some(_) => None,
-        None => has_let_go(world, &falling)
+        None => has_stepped_down(world, &falling)
             .then(|| moved(world, &rising))
             .flatten(),
     }
@@ -53,7 +53,7 @@ pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// step-down takes (`docs/facts/openbao.md` O10), and only an incoming server can become the next
 /// leader. Moving early shortens the write outage by the 45-65 ms that the endpoints take to
 /// change.
-fn has_let_go(world: &World<'_>, falling: &Side<'_>) -> bool {
+fn has_stepped_down(world: &World<'_>, falling: &Side<'_>) -> bool {
     let nobody = leadership::claimants(world.observed).next().is_none();
     let pending = world.history.pending_step_down();
     nobody && pending.is_some_and(|asked| asked.accepted && falling.owns(&asked.node.name))
@@ -81,9 +81,9 @@ fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
 }
 
 /// Waits until the Service's endpoints are exactly the ready pods of the incoming side.
-pub(super) fn followed(colours: &Colours<'_>) -> Option<Decision> {
-    let public_service = colours.parts.public_service.as_ref()?;
-    let rising = &colours.rising;
+pub(super) fn followed(sides: &Sides<'_>) -> Option<Decision> {
+    let public_service = sides.parts.public_service.as_ref()?;
+    let rising = &sides.rising;
     let serves = |pod: &PodName| {
         let mut endpoints = public_service.endpoints.iter();
         endpoints.any(|endpoint| endpoint.ready && endpoint.pod.name == *pod)

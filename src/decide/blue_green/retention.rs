@@ -7,7 +7,7 @@
 
 use serde_json::json;
 
-use super::colours::Colours;
+use super::sides::Sides;
 use crate::{
     decide::Decision,
     model::{
@@ -23,45 +23,45 @@ pub(in crate::decide) fn must_retain(run: &BlueGreenRun, blue: &Workload) -> boo
 }
 
 /// Whether a claim of the outgoing StatefulSet (blue, or green in a rollback) must survive the run.
-pub(super) fn is_kept(colours: &Colours<'_>, volume: &Volume) -> bool {
-    if colours.back {
-        colours.kept_claims.contains(&volume.uid)
+pub(super) fn is_kept(sides: &Sides<'_>, volume: &Volume) -> bool {
+    if sides.back {
+        sides.kept_claims.contains(&volume.uid)
     } else {
-        !colours.run.delete_blue_volumes
+        !sides.run.delete_blue_volumes
     }
 }
 
-fn keeps_any(colours: &Colours<'_>) -> bool {
-    let mut volumes = colours.volumes(&colours.falling).iter();
-    if colours.back {
-        volumes.any(|volume| is_kept(colours, volume))
+fn keeps_any(sides: &Sides<'_>) -> bool {
+    let mut volumes = sides.volumes(&sides.falling).iter();
+    if sides.back {
+        volumes.any(|volume| is_kept(sides, volume))
     } else {
-        !colours.run.delete_blue_volumes
+        !sides.run.delete_blue_volumes
     }
 }
 
 /// Sets the outgoing StatefulSet's retention policy to keep its claims, if that is needed before a
 /// scale-down or a deletion.
-pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
-    let set = colours.falling.set?;
-    (keeps_any(colours) && !set.retention.retains()).then(|| {
+pub(super) fn policy_change(sides: &Sides<'_>) -> Option<Decision> {
+    let set = sides.falling.set?;
+    (keeps_any(sides) && !set.retention.retains()).then(|| {
         Decision::Act(Action::RetainVolumes {
-            revision: colours.falling.revision.clone(),
+            revision: sides.falling.revision.clone(),
         })
     })
 }
 
 /// The step or wait that must precede deleting the outgoing StatefulSet. Returns `None` if the
 /// deletion would not remove any claim that must be kept.
-pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<Decision> {
-    if !keeps_any(colours) {
+pub(super) fn before_deletion(sides: &Sides<'_>, set: &Workload) -> Option<Decision> {
+    if !keeps_any(sides) {
         return None;
     }
-    if let Some(decision) = policy_change(colours) {
+    if let Some(decision) = policy_change(sides) {
         return Some(decision);
     }
-    let owned = owned_by(set, colours.volumes(&colours.falling));
-    let owned = owned.filter(|(volume, _)| is_kept(colours, volume));
+    let owned = owned_by(set, sides.volumes(&sides.falling));
+    let owned = owned.filter(|(volume, _)| is_kept(sides, volume));
     let mut volumes: Vec<String> = owned.map(|(volume, _)| volume.name.clone()).collect();
     volumes.dedup();
     if !volumes.is_empty() {

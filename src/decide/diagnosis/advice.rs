@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::{another_target, config_advice, in_the_way::obstacles, restore_path};
+use super::{another_target, config_advice, obstacles::obstacles, restore_path};
 use crate::{
     decide::{
         blue_green,
@@ -279,10 +279,10 @@ impl Halted<'_> {
                 if let Some(step) = another_target::to_corrected_spec(run, observed) {
                     return vec![step];
                 }
-                let steps = another_target::as_asked_for(run, observed, cluster);
+                let steps = another_target::requested_rollback(run, observed, cluster);
                 then(
                     steps.into_iter().collect(),
-                    &another_target::when_to_go_on(run, observed),
+                    &another_target::resume_condition(run, observed),
                 )
             }
             HaltReason::TemplateNotRendered => vec![
@@ -503,7 +503,7 @@ impl Halted<'_> {
             "If the seal uses keys, run this once for each key",
             command,
         )];
-        if !unseal::is_by_people(self.run) {
+        if !unseal::is_manual(self.run) {
             steps.push(self.to_delete("With auto-unseal, restart the pod to try again", pod));
         }
         steps

@@ -19,7 +19,7 @@ pub(crate) fn newest(run: &RunRecord) -> &Version {
 }
 
 /// Whether an unfinished run may switch to `version` without downgrading a server, or as a rollback.
-pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version, observed: &Observation) -> bool {
+pub(crate) fn may_switch_to(run: &RunRecord, version: &Version, observed: &Observation) -> bool {
     version >= newest(run)
         || *version == run.from
         || *version > run.from && has_run_nothing_after(version, run, observed)
@@ -166,7 +166,7 @@ pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
 
 /// The rollback step, if `spec.version` was set back to the run's original version and servers of
 /// that version can still become leader.
-pub(crate) fn as_asked_for(
+pub(crate) fn requested_rollback(
     run: &RunRecord,
     observed: &Observation,
     cluster: &ClusterRef,
@@ -180,14 +180,14 @@ pub(crate) fn as_asked_for(
 }
 
 /// Describes what to do before resuming a run whose target was changed outside baoctl.
-pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
+pub(crate) fn resume_condition(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
     let can_lead = |version: &Version| irreversible::shut_by(version, run, observed).is_none();
     let (newest, from) = (newest(run), &run.from);
     if run.kind().target_source() == TargetSource::Spec {
         "Then run".to_owned()
-    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked, observed) && can_lead(&asked)) {
+    } else if asked.is_none_or(|asked| may_switch_to(run, &asked, observed) && can_lead(&asked)) {
         "To continue with the current template".to_owned()
     } else if can_lead(from) {
         format!("Set the template to {newest} or newer, or back to {from}, then run")
@@ -216,7 +216,7 @@ mod tests {
                 message: None,
             };
             assert_eq!(
-                is_on_the_way(&world.run, &Version::new(2, 6, 6), &world.observed),
+                may_switch_to(&world.run, &Version::new(2, 6, 6), &world.observed),
                 expected,
                 "{tag}"
             );

@@ -3,6 +3,6 @@
 pub(crate) mod advice;
 pub(crate) mod another_target;
 pub(super) mod config_advice;
-pub(crate) mod in_the_way;
 pub(crate) mod login_advice;
+pub(crate) mod obstacles;
 pub(crate) mod restore_path;

@@ -74,7 +74,7 @@ pub fn class(pod: &Pod) -> Option<Class> {
     }
     own(pod)
         .or_else(|| to_blame(pod).and_then(of_other))
-        .or_else(|| told(pod).map(|(class, _)| class))
+        .or_else(|| from_events(pod).map(|(class, _)| class))
 }
 
 /// Whether the pod's server has never started because its image cannot be pulled.
@@ -164,7 +164,7 @@ fn of(state: &ContainerState, restarts: u32) -> Option<Class> {
 
 /// Classifies failures that only the pod's warning events show: a volume or network failure before
 /// any container started, or a lost node. Uses the newest such event.
-pub(crate) fn told(pod: &Pod) -> Option<(Class, &Warning)> {
+pub(crate) fn from_events(pod: &Pod) -> Option<(Class, &Warning)> {
     let waits = |state: &ContainerState| {
         matches!(
             state,

@@ -44,7 +44,7 @@ pub fn state(pod: &Pod) -> String {
     if let Some(other) = pod_failure::to_blame(pod) {
         return format!("{} {}: {}", other.kind, other.name, in_short(&other.state));
     }
-    if let Some((_, warning)) = pod_failure::told(pod) {
+    if let Some((_, warning)) = pod_failure::from_events(pod) {
         return warning.to_string();
     }
     if pod.container_ready && !pod.unmet_gates.is_empty() {
@@ -79,7 +79,7 @@ pub fn detail(pod: &Pod) -> Option<String> {
         let words = words(&other.state).unwrap_or_else(|| in_short(&other.state).into_owned());
         return Some(format!("{} {}: {words}", other.kind, other.name));
     }
-    pod_failure::told(pod)
+    pod_failure::from_events(pod)
         .map(|(_, warning)| warning.to_string())
         .or_else(|| words(&pod.container))
         .or_else(|| (!pod.unmet_gates.is_empty()).then(|| state(pod)))

@@ -8,7 +8,7 @@ use crate::model::{command::Command, names::PodName, record::RunRecord, waiver::
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// Whether the run waits for manual unsealing (`--wait-for-unseal`).
-pub(crate) fn is_by_people(run: &RunRecord) -> bool {
+pub(crate) fn is_manual(run: &RunRecord) -> bool {
     run.waivers.contains(&Waiver::WaitForUnseal)
 }
 

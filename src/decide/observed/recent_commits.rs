@@ -7,10 +7,10 @@
 use std::time::Duration;
 
 /// The number of observations for which an entry counts as recent.
-const LOOKS: usize = 3;
+const OBSERVATIONS: usize = 3;
 
 /// An entry younger than this is recent, however many observations were made since. Observations
-/// can be milliseconds apart, so `LOOKS` of them may pass without any new commit.
+/// can be milliseconds apart, so `OBSERVATIONS` of them may pass without any new commit.
 const YOUNG: Duration = Duration::from_secs(1);
 
 /// An entry older than this is never recent. Observations are normally at most a second apart, so
@@ -47,7 +47,7 @@ impl Commits {
             self.last = Some((index, now));
         }
         self.looks.push(now);
-        let surplus = self.looks.len().saturating_sub(LOOKS);
+        let surplus = self.looks.len().saturating_sub(OBSERVATIONS);
         self.looks.drain(..surplus);
         let first = self.looks.first().copied().unwrap_or(now);
         self.young.retain(|commit| {

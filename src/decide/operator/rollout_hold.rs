@@ -154,7 +154,7 @@ pub(crate) fn held(
             })
         }
         (UpdateStrategy::OnDelete, Some(hold @ Hold::Partition(_)))
-            if !evicts && !is_anyone_away(world, workload) =>
+            if !evicts && !is_any_pod_unavailable(world, workload) =>
         {
             Decision::Act(Action::Hold { pool: kind, hold })
         }
@@ -204,7 +204,7 @@ pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
 }
 
 /// Whether any pod is missing, terminating or released for replacement.
-fn is_anyone_away(world: &World<'_>, workload: &Workload) -> bool {
+fn is_any_pod_unavailable(world: &World<'_>, workload: &Workload) -> bool {
     (0..workload.replicas).any(|ordinal| {
         workload
             .pod(ordinal)

@@ -59,7 +59,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
             let holds = match (workload.strategy, hold) {
                 (UpdateStrategy::OnDelete, Hold::OnDelete) => true,
                 (UpdateStrategy::RollingUpdate { partition, .. }, Hold::Partition(needed)) => {
-                    partition >= needed || (!changes && is_let_go(world, workload, partition))
+                    partition >= needed || (!changes && is_released(world, workload, partition))
                 }
                 _ => false,
             };
@@ -104,7 +104,7 @@ fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> 
 
 /// Whether every old pod at or above the partition is one that this process allowed to be replaced.
 /// That is at most one pod, which passed every safety check.
-fn is_let_go(world: &World<'_>, workload: &Workload, partition: u32) -> bool {
+fn is_released(world: &World<'_>, workload: &Workload, partition: u32) -> bool {
     not_on_target(world, workload)
         .iter()
         .filter(|pod| pod.ordinal >= partition)

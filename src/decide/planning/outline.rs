@@ -109,7 +109,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
     }
     if let Some(step) = rendering {
         draft.steps.push(step);
-        draft.say("replace every pod again, one at a time, with the leader last".to_owned());
+        draft.add_step("replace every pod again, one at a time, with the leader last".to_owned());
     }
     if run.cr_only {
         draft.prepare(Vec::new());
@@ -121,7 +121,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         draft.write("remove the run record", on_lease(&reference));
         let owner = observed.cluster.known().and_then(Cluster::template_owner);
         if let Some(owner) = owner.filter(|_| run.kind() == RunKind::ChartSetImage) {
-            draft.say(owner.values_to_change(&run.target.image));
+            draft.add_step(owner.values_to_change(&run.target.image));
         }
     }
     let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
@@ -231,8 +231,8 @@ impl Draft<'_> {
             let writes = format!("statefulset/{name} spec.updateStrategy");
             self.steps.push(PlanStep::writing(&text, writes).internal());
         }
-        let is_asked_for = seen(self.observed, |cluster| is_declared(run, cluster));
-        if !is_asked_for && !run.is_restart() {
+        let is_selected = seen(self.observed, |cluster| is_declared(run, cluster));
+        if !is_selected && !run.is_restart() {
             self.write(
                 &format!(
                     "set spec.version to {} and spec.image to {}",
@@ -245,11 +245,11 @@ impl Draft<'_> {
 
     fn move_leader(&mut self) {
         if self.leads_first() && self.leader.is_some_and(|it| runs_the_target(self.run, it)) {
-            self.say(
+            self.add_step(
                 "from here on, step down each server that leads when its turn comes".to_owned(),
             );
         } else if self.leads_first() {
-            self.say(
+            self.add_step(
                 "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
             );
         }
@@ -257,7 +257,7 @@ impl Draft<'_> {
 
     fn snapshot(&mut self) {
         if let Some(file) = self.run.pending_snapshot() {
-            self.say(format!("save a Raft snapshot to {file} and verify it"));
+            self.add_step(format!("save a Raft snapshot to {file} and verify it"));
         }
     }
 
@@ -439,7 +439,7 @@ impl Draft<'_> {
                 ""
             };
             let members = self.observed.membership.known();
-            self.say(if members.is_some_and(|members| members.assumed) {
+            self.add_step(if members.is_some_and(|members| members.assumed) {
                 format!("wait for another server to become leader when {pod} terminates{forward}")
             } else {
                 format!(
@@ -469,7 +469,7 @@ impl Draft<'_> {
         );
     }
 
-    fn say(&mut self, text: String) {
+    fn add_step(&mut self, text: String) {
         self.steps.push(PlanStep::says(text));
     }
 

@@ -57,7 +57,7 @@ pub(crate) fn outline(
     };
     draft.own();
     if let Some(file) = run.pending_snapshot() {
-        draft.say(format!("save a Raft snapshot to {file} and verify it"));
+        draft.add_step(format!("save a Raft snapshot to {file} and verify it"));
     }
     if run.abandoned.is_some() {
         draft.back();
@@ -143,7 +143,7 @@ impl<'a> Draft<'a> {
             seconds => format!(" for {seconds} s"),
         };
         if !self.led {
-            self.say(format!(
+            self.add_step(format!(
                 "wait until green has joined Raft and is in sync{sync}; the blue servers are unchanged up to this point"
             ));
         }
@@ -155,7 +155,7 @@ impl<'a> Draft<'a> {
             );
         }
         if colours.until == Until::Ready {
-            self.say("stop here with exit code 7; continue with `upgrade promote`".to_owned());
+            self.add_step("stop here with exit code 7; continue with `upgrade promote`".to_owned());
             return;
         }
         self.replicas("upgrade");
@@ -167,13 +167,13 @@ impl<'a> Draft<'a> {
             format!("service/{}-public spec.selector", self.cluster),
         );
         if colours.soak_s > 0 {
-            self.say(format!(
+            self.add_step(format!(
                 "monitor green for {} s (soak time)",
                 colours.soak_s
             ));
         }
         if colours.until == Until::Cutover {
-            self.say(
+            self.add_step(
                 "stop here with exit code 7; the blue servers keep running as non-voters"
                     .to_owned(),
             );
@@ -221,13 +221,13 @@ impl<'a> Draft<'a> {
     }
 
     fn cut_over(&mut self) {
-        self.say(
+        self.add_step(
             "promote the green servers to voters, then demote the blue standbys, confirming each change".to_owned(),
         );
         if is_one_way(&self.run.from, &self.run.target.version) {
             self.point_of_no_return = Some(self.steps.len());
         }
-        self.say("step down the blue leader; only a green server can take over".to_owned());
+        self.add_step("step down the blue leader; only a green server can take over".to_owned());
     }
 
     /// Whether the named StatefulSet exists and has at least one replica.
@@ -250,7 +250,7 @@ impl<'a> Draft<'a> {
                 format!("statefulset/{blue} spec.template"),
             );
         }
-        self.say(
+        self.add_step(
             "if green has voters, make blue the voters again, confirming each change, and step down the green leader"
                 .to_owned(),
         );
@@ -272,7 +272,7 @@ impl<'a> Draft<'a> {
         let (created, kept): (Vec<_>, Vec<_>) =
             volumes.partition(|volume| volume.is_deletable(self.kept_claims));
         if !kept.is_empty() {
-            self.say(format!(
+            self.add_step(format!(
                 "keep the volume claims that this upgrade did not create: {}",
                 names(kept)
             ));
@@ -340,7 +340,7 @@ impl<'a> Draft<'a> {
         );
     }
 
-    fn say(&mut self, text: String) {
+    fn add_step(&mut self, text: String) {
         self.steps.push(PlanStep::says(text));
     }
 

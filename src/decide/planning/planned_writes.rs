@@ -28,7 +28,7 @@ use crate::{
 #[must_use]
 pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     if let Some(colours) = &run.blue_green {
-        return of_colours(run, colours, observed);
+        return of_blue_green(run, colours, observed);
     }
     let lock = Action::TakeLock { displaced: None };
     let begin = Action::Begin {
@@ -153,7 +153,11 @@ fn release(
 
 /// The writes of a blue/green run. Membership changes, and deletions of objects that do not exist
 /// yet, cannot be dry-run.
-fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observation) -> Vec<Action> {
+fn of_blue_green(
+    run: &RunRecord,
+    run_colours: &BlueGreenRun,
+    observed: &Observation,
+) -> Vec<Action> {
     let mut writes = vec![
         Action::TakeLock { displaced: None },
         Action::Begin {

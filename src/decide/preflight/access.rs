@@ -9,11 +9,11 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, judge, print_role, services, workload};
+use super::{Preflight, evaluate_fact, print_role, services, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
-    findings.push(judge(
+    findings.push(evaluate_fact(
         check_id::KUBE_REACHABLE,
         "the API server's version",
         &survey.server_version,

@@ -48,7 +48,7 @@ fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
         return Finding::pass(ID, "autopilot removes no server");
     };
     let start = timeouts::for_start(supplement.start_timeout, observed);
-    let (wait, reason) = if unseal::is_by_people(run) {
+    let (wait, reason) = if unseal::is_manual(run) {
         (unseal::TIMEOUT.max(start), "for its unseal keys")
     } else {
         (start, "for it to start")

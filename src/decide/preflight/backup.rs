@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Preflight, if_applicable, is_before_point_of_no_return, judge};
+use super::{Preflight, evaluate_fact, if_applicable, is_before_point_of_no_return};
 use crate::{
     decide::safety::irreversible,
     model::{
@@ -45,7 +45,7 @@ pub(super) fn check(
 fn in_progress(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
     let jobs = &preflight.survey.observed.active_jobs;
-    judge(ID, "the operator's Jobs", jobs, |jobs| {
+    evaluate_fact(ID, "the operator's Jobs", jobs, |jobs| {
         if jobs.is_empty() {
             Finding::pass(ID, "no operator Job is running")
         } else {
@@ -172,7 +172,7 @@ fn recent(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BACKUP_RECENT;
     let taken = preflight.run.snapshot.is_some() || preflight.intent.snapshot.is_some();
     let cluster = &preflight.survey.observed.cluster;
-    judge(ID, "the cluster resource", cluster, |cluster| {
+    evaluate_fact(ID, "the cluster resource", cluster, |cluster| {
         let finding = last_backup(preflight, cluster);
         if taken && finding.verdict == Verdict::Warn {
             return Finding::pass(

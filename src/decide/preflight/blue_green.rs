@@ -5,7 +5,7 @@ use crate::model::{
     names::PodName, record_supplement::RecordSupplement, revision::Revision,
 };
 
-use super::{Preflight, judge, room};
+use super::{Preflight, evaluate_fact, quota};
 
 /// The ID and a one-line description of each blue/green check.
 pub const CHECKS: &[(&str, &str)] = &[
@@ -42,7 +42,7 @@ pub(super) fn check(
         run,
         supplement.kept_claims(preflight.run),
     ));
-    findings.push(room::check(preflight));
+    findings.push(quota::check(preflight));
     findings.push(certificate(preflight));
     findings.push(hook(preflight, run));
 }
@@ -54,7 +54,7 @@ fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
         .cluster
         .known()
         .map(|cluster| &cluster.reference.name);
-    judge(ID, "the voters' StatefulSet", &observed.voters, |voters| {
+    evaluate_fact(ID, "the voters' StatefulSet", &observed.voters, |voters| {
         let ours = [&run.blue, &run.green];
         let named = name.and_then(|name| {
             ours.into_iter()
@@ -91,7 +91,7 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "the hook does not run during an abort or rollback");
     }
-    judge(ID, "the cluster resource", &observed.cluster, |cluster| {
+    evaluate_fact(ID, "the cluster resource", &observed.cluster, |cluster| {
         let Some(hook) = &cluster.spec.blue_green_spec.pre_promotion_hook else {
             return Finding::pass(ID, "none");
         };
@@ -99,7 +99,7 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             let at = at.strftime("%H:%M:%SZ");
             return Finding::pass(ID, format!("{} passed at {at}", hook.image));
         }
-        judge(ID, "the hook's Job", &observed.hook, |job| match job {
+        evaluate_fact(ID, "the hook's Job", &observed.hook, |job| match job {
             Some(job) if !job.is_of(&preflight.run.id) && !preflight.run.took_over => {
                 Finding::fail(
                     ID,
@@ -136,7 +136,7 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
     if cluster.is_some_and(|cluster| cluster.spec.plain_http) {
         return Finding::pass(ID, "the servers do not use TLS");
     }
-    judge(
+    evaluate_fact(
         ID,
         "the server certificate",
         &preflight.survey.certificate,

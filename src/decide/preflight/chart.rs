@@ -13,7 +13,7 @@ use crate::model::{
     workload::{Pod, Workload},
 };
 
-use super::{Preflight, Supplement, judge};
+use super::{Preflight, Supplement, evaluate_fact};
 use crate::decide::{assessment::take_over_rollout, steps::chart_partition};
 
 /// The ID and a one-line description of each Helm chart check.
@@ -42,7 +42,7 @@ pub(super) fn check(
     }
     let observed = &preflight.survey.observed;
     let of_set = |id, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
-        judge(id, "the StatefulSet", &observed.voters, |set| {
+        evaluate_fact(id, "the StatefulSet", &observed.voters, |set| {
             question(preflight, set)
         })
     };

@@ -1,6 +1,6 @@
 //! Checks of the cluster resource.
 
-use super::{Preflight, judge, of_cluster};
+use super::{Preflight, evaluate_fact, of_cluster};
 use crate::{
     decide::{
         diagnosis::another_target,
@@ -255,7 +255,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         return Finding::fail(ID, what)
             .run("To continue, restore the target version", patch)
             .remedy("Then repeat this command")
-            .steps(another_target::as_asked_for(
+            .steps(another_target::requested_rollback(
                 run,
                 &preflight.survey.observed,
                 &cluster.reference,
@@ -300,7 +300,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn lease(preflight: &Preflight<'_>) -> Finding {
-    judge(
+    evaluate_fact(
         check_id::CLUSTER_LEASE,
         "the Lease",
         &preflight.survey.lease_holder,

@@ -28,7 +28,7 @@ pub(in crate::decide) fn to_be_replaced<'a>(
 
 /// Evaluates `check` on the servers that are still to be replaced. `check` is not called if there
 /// are none, or if their configuration could not be read.
-pub(super) fn judge_replaced(
+pub(super) fn evaluate_pending(
     preflight: &Preflight<'_>,
     id: &str,
     check: impl FnOnce(&[&Server]) -> Finding,
@@ -74,7 +74,7 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
 /// changes.
 pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         let changes = changes(servers.iter().copied());
         if !changes.is_empty() {
             let changes: Vec<String> = changes.iter().map(ToString::to_string).collect();

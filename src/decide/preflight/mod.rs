@@ -21,10 +21,10 @@ mod per_pod;
 mod plugin_stanzas;
 mod plugins;
 mod problems;
+mod quota;
 mod raft;
 mod refused_template;
 mod released;
-mod room;
 mod seal;
 mod seal_key;
 pub(super) mod services;
@@ -270,16 +270,21 @@ fn of_cluster(
 ) -> Finding {
     let fact = &preflight.survey.observed.cluster;
     if_applicable(preflight, id, || {
-        judge(id, "the cluster resource", fact, |it| {
+        evaluate_fact(id, "the cluster resource", fact, |it| {
             question(preflight, it)
         })
     })
 }
 
 /// Evaluates a check on a fact, or returns an unknown finding if the fact could not be read.
-fn judge<T>(id: &str, what: &str, fact: &Fact<T>, judge: impl FnOnce(&T) -> Finding) -> Finding {
+fn evaluate_fact<T>(
+    id: &str,
+    what: &str,
+    fact: &Fact<T>,
+    evaluate_fact: impl FnOnce(&T) -> Finding,
+) -> Finding {
     match fact {
-        Fact::Known(value) => judge(value),
+        Fact::Known(value) => evaluate_fact(value),
         Fact::Unknown(why) => Finding::unknown(id, format!("{what} could not be read: {why}")),
     }
 }

@@ -7,7 +7,7 @@ use crate::{
 
 use super::{
     Preflight,
-    config::{judge_replaced, unverified},
+    config::{evaluate_pending, unverified},
 };
 
 const ID: &str = check_id::RAFT_NODE_ID;
@@ -16,7 +16,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     if preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the green servers join as new members");
     }
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         let findings = servers
             .iter()
             .filter_map(|server| of_server(preflight, server));

@@ -112,7 +112,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
         || preflight.intent.waives(&Waiver::WaitForUnseal);
     match servers.iter().find_map(Server::next_seal) {
         Some(seal) if seal != SHAMIR => Finding::pass(ID, seal),
-        Some(_) if waits => by_people(preflight),
+        Some(_) if waits => check_manual_unseal(preflight),
         Some(_) => Finding::fail(
             ID,
             "auto-unseal is not configured, so a restarted server stays sealed",
@@ -130,7 +130,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// With manual unsealing, the liveness probe must not restart a new pod while it is sealed.
-fn by_people(preflight: &Preflight<'_>) -> Finding {
+fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_AUTO_UNSEAL;
     let voters = preflight.survey.observed.workload(Pool::Voters);
     match voters.map(|workload| &workload.spares_sealed) {

@@ -1,6 +1,6 @@
 //! Whether the new and the old version start with the plugin settings of the new pods.
 
-use super::{Preflight, Supplement, config::judge_replaced};
+use super::{Preflight, Supplement, config::evaluate_pending};
 use crate::{
     decide::{
         facts::{plugin_advice, startup},
@@ -28,7 +28,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
     {
         return Finding::skipped(ID, "no plugin stanza was found");
     }
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         let pairs = || {
             servers.iter().filter_map(|server| {
                 Some((

@@ -1,6 +1,6 @@
 //! Checks of the Raft cluster.
 
-use super::{Preflight, Problems, judge, per_pod, without_login};
+use super::{Preflight, Problems, evaluate_fact, per_pod, without_login};
 use crate::{
     decide::{
         facts::{downtime, leadership, members},
@@ -34,7 +34,7 @@ pub(super) fn check(
     findings.push(one_leader(preflight, problems));
     findings.push(addresses(preflight, problems, details));
     findings.push(voters_are_pods(preflight, problems));
-    findings.push(no_strangers(preflight, problems));
+    findings.push(no_orphaned_voters(preflight, problems));
     findings.push(quorum_margin(preflight));
     findings.push(in_sync(preflight, problems));
 }
@@ -75,7 +75,7 @@ fn no_response(observed: &Observation) -> String {
 fn addresses(preflight: &Preflight<'_>, problems: &Problems, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::RAFT_ADDRESSES;
     let observed = &preflight.survey.observed;
-    judge(ID, "the StatefulSet", &observed.voters, |workload| {
+    evaluate_fact(ID, "the StatefulSet", &observed.voters, |workload| {
         let foreign: Vec<&str> = workload
             .pods
             .iter()
@@ -209,12 +209,12 @@ fn listed(
     question: impl FnOnce(&Membership, &Workload) -> Finding,
 ) -> Finding {
     let observed = &preflight.survey.observed;
-    judge(
+    evaluate_fact(
         id,
         "the Raft configuration",
         &observed.membership,
         |membership| {
-            judge(id, "the StatefulSet", &observed.voters, |workload| {
+            evaluate_fact(id, "the StatefulSet", &observed.voters, |workload| {
                 question(membership, workload)
             })
         },
@@ -268,7 +268,7 @@ fn compare(
 
 /// Fails if a Raft voter has no pod. Such a voter counts towards quorum but never responds, so
 /// waiting cannot help.
-fn no_strangers(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
+fn no_orphaned_voters(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_NO_STRANGERS;
     if let Some(finding) = without_login(preflight, ID) {
         return finding;
@@ -283,7 +283,7 @@ fn no_strangers(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
 fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_QUORUM_MARGIN;
     let observed = &preflight.survey.observed;
-    judge(ID, "the StatefulSet", &observed.voters, |workload| {
+    evaluate_fact(ID, "the StatefulSet", &observed.voters, |workload| {
         // Prefer the Raft configuration, because a voter without a pod also counts.
         let voters = observed
             .membership

@@ -2,7 +2,7 @@
 
 use super::{
     Preflight, Supplement,
-    config::{judge_replaced, unverified},
+    config::{evaluate_pending, unverified},
     plugin_stanzas, seal_key,
 };
 use crate::{
@@ -33,7 +33,7 @@ pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Fin
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no seal type");
     }
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         let next = &servers[0].next;
         let seal = servers.iter().find_map(|server| server.next_seal());
         let lost = servers
@@ -79,7 +79,7 @@ pub(super) fn service(preflight: &Preflight<'_>, test: Option<&(String, SealTest
 /// every server is unsealed manually.
 pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         match servers.iter().find_map(|server| change(server)) {
             None => {
                 // Compare the keys only for unsealed servers: a sealed one may be running with the

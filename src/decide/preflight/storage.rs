@@ -10,13 +10,13 @@ use crate::model::{
 
 use super::{
     Preflight,
-    config::{judge_replaced, unverified},
+    config::{evaluate_pending, unverified},
 };
 
 const ID: &str = check_id::WORKLOAD_STORAGE;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         if let Some(failure) = servers.iter().find_map(|server| data_loss(server)) {
             return failure;
         }

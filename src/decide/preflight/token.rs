@@ -1,6 +1,6 @@
 //! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, judge, without_login};
+use super::{Preflight, evaluate_fact, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
@@ -80,7 +80,7 @@ fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
 
 fn not_root(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_NOT_ROOT;
-    judge(ID, "the token", &preflight.survey.login, |login| {
+    evaluate_fact(ID, "the token", &preflight.survey.login, |login| {
         if login.is_root() {
             let source = &login.source;
             let message =
@@ -97,7 +97,7 @@ fn not_root(preflight: &Preflight<'_>) -> Finding {
 fn capabilities(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_CAPABILITIES;
     let what = "the token's capabilities";
-    judge(ID, what, &preflight.survey.login, |login| {
+    evaluate_fact(ID, what, &preflight.survey.login, |login| {
         if login.is_root() {
             return Finding::unknown(ID, "the token is a root token");
         }
@@ -175,7 +175,7 @@ fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
 fn idle_entry(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_IDLE_ENTRY;
     let what = "the result of the no-op write";
-    judge(ID, what, &preflight.survey.idle_entry, |can| {
+    evaluate_fact(ID, what, &preflight.survey.idle_entry, |can| {
         if *can {
             return Finding::pass(ID, "the token can commit a no-op Raft entry");
         }
@@ -200,7 +200,7 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
 
 fn lifetime(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_LIFETIME;
-    judge(
+    evaluate_fact(
         ID,
         "the token's lifetime",
         &preflight.survey.login,

@@ -1,7 +1,7 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, Supplement, config::judge_replaced, is_before_point_of_no_return, plugins, seal,
+    Preflight, Supplement, config::evaluate_pending, is_before_point_of_no_return, plugins, seal,
 };
 use crate::{
     decide::{
@@ -406,7 +406,7 @@ fn storage(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no storage type");
     }
-    judge_replaced(preflight, ID, |servers| {
+    evaluate_pending(preflight, ID, |servers| {
         let reported = servers
             .iter()
             .find_map(|it| it.reported.as_ref()?.storage.as_deref());

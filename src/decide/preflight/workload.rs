@@ -1,6 +1,6 @@
 //! Checks of the StatefulSets.
 
-use super::{Preflight, Problems, disruption_budget, if_applicable, judge, print_role};
+use super::{Preflight, Problems, disruption_budget, evaluate_fact, if_applicable, print_role};
 use crate::decide::steps::chart_partition;
 use crate::{
     decide::safety::gates,
@@ -22,7 +22,7 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
     let voters = &observed.voters;
     let mut ask = |id: &str, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
         findings.push(if_applicable(preflight, id, || {
-            judge(id, "the StatefulSet", voters, |it| question(preflight, it))
+            evaluate_fact(id, "the StatefulSet", voters, |it| question(preflight, it))
         }));
     };
     ask(check_id::WORKLOAD_STATEFULSET, &shape);
@@ -277,7 +277,7 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_NODE_DRAIN;
     let survey = preflight.survey;
     let voters = &survey.observed.voters;
-    judge(ID, "the StatefulSet", voters, |workload| {
+    evaluate_fact(ID, "the StatefulSet", voters, |workload| {
         let evicted: Vec<String> = workload
             .pods
             .iter()
@@ -352,7 +352,7 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
         };
         return finding.steps([print_role(preflight)]);
     }
-    judge(ID, "the PersistentVolumeClaims", &survey.claims, |claims| {
+    evaluate_fact(ID, "the PersistentVolumeClaims", &survey.claims, |claims| {
         let wrong: Vec<String> = claims
             .iter()
             .filter_map(|claim| {

@@ -32,7 +32,11 @@ const fn uses_running_servers(request: &Request) -> bool {
 }
 
 /// Refuses a volume that cannot hold the new files beside the old ones.
-pub(crate) fn check_room(volume: &Volume, usage: &Usage, request: &Request) -> Result<(), Refusal> {
+pub(crate) fn check_space(
+    volume: &Volume,
+    usage: &Usage,
+    request: &Request,
+) -> Result<(), Refusal> {
     // A database takes about twice the size of its data.
     let restored = request
         .snapshot
@@ -60,7 +64,7 @@ pub(crate) fn check_room(volume: &Volume, usage: &Usage, request: &Request) -> R
 }
 
 /// Refuses a volume without room for a temporary copy of the source, the database and the Raft log.
-pub(super) fn check_room_to_migrate(source: &FoundStore, scan: &Scan) -> Result<(), Refusal> {
+pub(super) fn check_space_to_migrate(source: &FoundStore, scan: &Scan) -> Result<(), Refusal> {
     let needed = source
         .used_kib
         .saturating_mul(5)

@@ -298,7 +298,7 @@ fn no_repair_starts_while_something_else_changes_the_cluster() {
                 }),
                 ("blue/green", |it| {
                     let revision = it.world.cluster().declared_revision();
-                    it.world.run.blue_green = Some(crate::decide::example_parts::colours(
+                    it.world.run.blue_green = Some(crate::decide::example_parts::blue_green_run(
                         revision.clone(),
                         revision,
                     ));
@@ -510,7 +510,7 @@ fn a_volume_needs_a_mountable_claim_and_room_and_a_token_needs_its_paths() {
     let fits = |used_kib, restored_kib: u64| {
         let mut case = reinitialize();
         case.contents().bytes = restored_kib * 512;
-        check_room(
+        check_space(
             volume,
             &Usage {
                 used_kib,

@@ -7,11 +7,11 @@ use super::{
     goal::{ColourGoal, ColourOptions},
     new_run::{Beginning, upgrade_subcommand},
     refusal::{Refusal, of_other_strategy, unfinished_run},
-    way_back::{rolled_back, turned_back},
-    way_forward::turned_forward,
+    roll_forward::turned_forward,
+    rollback::{rolled_back, turned_back},
 };
 use crate::{
-    decide::diagnosis::{in_the_way::obstacles, restore_path::Downgrade},
+    decide::diagnosis::{obstacles::obstacles, restore_path::Downgrade},
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
@@ -48,7 +48,7 @@ pub(super) fn chosen(
                     Downgrade::Denied,
                 ))
             }
-            _ => Err(none_under_way(beginning.cluster)),
+            _ => Err(no_unfinished_run(beginning.cluster)),
         };
     };
     continued(goal, run, beginning)
@@ -151,7 +151,7 @@ fn continued(
 
 /// The refusal for a cluster without a run record. A run that was killed before writing its record
 /// may have left the operation lock behind.
-pub(super) fn none_under_way(cluster: &Cluster) -> Refusal {
+pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
     let error = Refusal::new("this cluster has no unfinished upgrade");
     let reference = &cluster.reference;
     let start = Command::baoctl(upgrade_subcommand(cluster), reference).words("--to VERSION");
@@ -255,7 +255,7 @@ fn begun(
         )));
     }
     let mut run = beginning.run(from, version.clone(), image);
-    run.set_colours(colours);
+    run.set_blue_green(colours);
     Ok(RunChoice::Run {
         run: Box::new(run),
         resumed: false,
@@ -302,7 +302,7 @@ pub(super) fn planned(
 mod tests {
     use super::*;
     use crate::{
-        decide::{example::Example, example_parts::colours},
+        decide::{example::Example, example_parts::blue_green_run},
         model::blue_green::BlueGreenStatus,
     };
 
@@ -311,7 +311,7 @@ mod tests {
         let mut world = Example::three("2.6.2");
         let revision = |version: &str| Revision::of(version, "openbao", 3);
         let mut run = world.run.clone();
-        run.blue_green = Some(colours(revision("2.6.2"), revision("2.7.2")));
+        run.blue_green = Some(blue_green_run(revision("2.6.2"), revision("2.7.2")));
         let mut chosen_in = |phase: BlueGreenPhase| {
             world.cluster().status.blue_green = Some(BlueGreenStatus {
                 phase: Some(phase),

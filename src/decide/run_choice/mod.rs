@@ -9,14 +9,14 @@ mod new_run;
 mod pause;
 mod refusal;
 mod restart;
+mod roll_forward;
+mod rollback;
 mod rolling;
 mod set_image;
 pub(crate) mod take_over;
 mod target_image;
 mod template;
 mod unfinished;
-mod way_back;
-mod way_forward;
 
 pub use self::{
     choice::RunChoice,

@@ -7,9 +7,9 @@ use super::{
     declared,
     new_run::Beginning,
     refusal::{Refusal, of_other_strategy, unfinished_run},
+    roll_forward::turned_forward,
+    rollback::rolled_back,
     target_image::swap_tag,
-    way_back::rolled_back,
-    way_forward::turned_forward,
 };
 
 /// Continues the unfinished run if there is one, and otherwise creates a new run.

@@ -8,8 +8,8 @@ use super::{
     goal::ColourOptions,
     new_run::Beginning,
     refusal::{Refusal, parse},
+    rollback::turned_back,
     target_image::derive,
-    way_back::turned_back,
 };
 use crate::{
     decide::{
@@ -101,7 +101,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     if blue_green::is_promoting(beginning) || is_committed {
         colours.until = Until::Done;
     }
-    run.set_colours(colours);
+    run.set_blue_green(colours);
     let is_rolling_back = matches!(
         status.phase,
         Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
@@ -133,7 +133,7 @@ fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning
     colours.green = Revision::of(&version.to_string(), image, replicas);
     run.from_image = Some(run.target.image.clone());
     run.abandoned = Some(version);
-    run.set_colours(colours);
+    run.set_blue_green(colours);
     run
 }
 

@@ -63,7 +63,7 @@ pub(super) fn chosen(
     let behind = behind.filter(|pod| pod.revision != voters.update_revision);
     let (from, from_image) = match leaves(behind, &target.version, beginning)? {
         Some(from) => from,
-        None if serves_whole(voters) => {
+        None if is_fully_ready(voters) => {
             let remedy = beginning.change_to(&target.version);
             return RunChoice::there_already(beginning, &target.version, remedy);
         }
@@ -148,7 +148,7 @@ fn version(
     let observed = beginning.observed;
     let contradiction = |version| image_version::contradiction(image, version, observed);
     // Reuse the version recorded for this image, so that the user need not specify it again.
-    let said = stored.and_then(|run| said_before(run, voters.image.as_deref()));
+    let said = stored.and_then(|run| recorded_version(run, voters.image.as_deref()));
     let known = asked.or(said.filter(|said| contradiction(said).is_none()));
     let known = known.map(Version::without_vendor_suffix);
     let known = known.or_else(|| image_version::by_tag(image, observed));
@@ -175,7 +175,7 @@ fn version(
 
 /// The version that an unfinished run recorded for exactly this image. It must not be assumed for
 /// another image, because the upgrade between the two may be irreversible.
-fn said_before<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Version> {
+fn recorded_version<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Version> {
     if run.target.is_image(image) {
         Some(&run.target.version)
     } else if image.is_some() && run.from_image.as_deref() == image {
@@ -217,7 +217,7 @@ pub(super) fn leaves<'a>(
 }
 
 /// Whether every pod exists and is Ready.
-fn serves_whole(voters: &Workload) -> bool {
+fn is_fully_ready(voters: &Workload) -> bool {
     let ready = voters
         .pods
         .iter()
@@ -235,7 +235,7 @@ pub(super) fn aimed_at(
 ) -> Result<RunRecord, Refusal> {
     let newest = another_target::newest(run);
     let mut changed = run.clone();
-    if !another_target::is_on_the_way(run, &target.version, beginning.observed) {
+    if !another_target::may_switch_to(run, &target.version, beginning.observed) {
         let refusal = Refusal::new(format!(
             "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may already run {newest}",
             run.id, run.from, target.version

@@ -72,7 +72,7 @@ pub(super) fn chosen(
         )),
         None if is_started => Err(take_over::required(beginning, "resume")),
         // A run was killed after taking the lock, but before writing its record.
-        None if is_locked_by_baoctl(cluster) => Err(blue_green::none_under_way(cluster)),
+        None if is_locked_by_baoctl(cluster) => Err(blue_green::no_unfinished_run(cluster)),
         None => Ok(RunChoice::Nothing(
             "there is no unfinished upgrade and no pause to end".to_owned(),
         )),

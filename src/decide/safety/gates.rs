@@ -66,9 +66,9 @@ pub fn trouble(
     if !pod.ready {
         found.push(pod_state::not_ready(pod));
     }
-    found.extend(node_trouble(pod, record, observed));
+    found.extend(server_blockers(pod, record, observed));
     if pool == Pool::Voters {
-        found.extend(vote_trouble(pod, observed));
+        found.extend(vote_blockers(pod, observed));
     }
     if found.is_empty() {
         found.extend(node_id::mismatch(pod, observed, history));
@@ -80,7 +80,7 @@ pub fn trouble(
         }
     }
     if found.is_empty() {
-        found.extend(index_trouble(pod, observed, history));
+        found.extend(index_blockers(pod, observed, history));
     }
     if found.is_empty() {
         found.extend(not_available(pod, observed));
@@ -88,7 +88,7 @@ pub fn trouble(
     found
 }
 
-fn node_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
+fn server_blockers(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     let silent = |why: &str| {
         Some(Blocker::NodeSilent {
@@ -127,14 +127,14 @@ pub(crate) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> O
     health.sealed.then(|| Blocker::NodeSealed {
         pod: name.clone(),
         keys: health.keys,
-        unseal: unseal::is_by_people(record).then(|| {
+        unseal: unseal::is_manual(record).then(|| {
             let cluster = observed.cluster.known();
             unseal::command(name, cluster.map(|it| it.reference.namespace.as_str())).to_string()
         }),
     })
 }
 
-fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
+fn vote_blockers(pod: &Pod, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     match observed.membership.known() {
         // Only the leader's Raft configuration is trusted, so it is unknown if there is no leader.
@@ -150,7 +150,7 @@ fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
     }
 }
 
-fn index_trouble(pod: &Pod, observed: &Observation, history: &History) -> Option<Blocker> {
+fn index_blockers(pod: &Pod, observed: &Observation, history: &History) -> Option<Blocker> {
     let node = observed.node(&pod.pod.name)?;
     // Skip the leader: the other servers are measured against its index, so it cannot lag.
     if node.is_active() {
@@ -193,7 +193,7 @@ pub fn step_trouble(
 }
 
 /// Whether a pod has the target revision and, if its server reports one, the target version (S7).
-/// Health is checked separately by [`trouble`]. The revision is compared instead of the pod's
+/// Health is checked separately by [`incoming_blockers`]. The revision is compared instead of the pod's
 /// image, because an admission webhook may rewrite that image.
 #[must_use]
 pub fn on_target(

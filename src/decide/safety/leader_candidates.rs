@@ -48,14 +48,16 @@ pub(crate) fn before_leadership_moves(
     workload: &Workload,
     leader: &Pod,
 ) -> Option<Decision> {
-    let heirs = || heirs(workload, leader);
-    let blockers: Vec<Blocker> = heirs().filter_map(|pod| unproven(world, pod)).collect();
+    let candidates = || candidates(workload, leader);
+    let blockers: Vec<Blocker> = candidates()
+        .filter_map(|pod| unproven(world, pod))
+        .collect();
     if !blockers.is_empty() {
         return Some(Decision::Wait { blockers });
     }
     // Record the version first: a successor can pass the point of no return without ever reporting
     // itself as leader, so later runs can learn this only from the record.
-    let newest = heirs().filter_map(|pod| version(world, pod)).max();
+    let newest = candidates().filter_map(|pod| version(world, pod)).max();
     if let Some(newest) = newest
         && world
             .run
@@ -84,7 +86,7 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
     if gates::is_new(leader.pod, workload, world.run) {
         return Vec::new();
     }
-    heirs(workload, leader.pod)
+    candidates(workload, leader.pod)
         .filter(|pod| gates::is_new(pod, workload, world.run))
         // Skip servers that have already shown that they can become active. Each runs its
         // post-unseal setup only once, so it is checked again only before a step-down.
@@ -184,7 +186,7 @@ pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a P
     pods.find(new).map(|pod| &pod.pod.name)
 }
 
-fn heirs<'a>(workload: &'a Workload, leader: &'a Pod) -> impl Iterator<Item = &'a Pod> {
+fn candidates<'a>(workload: &'a Workload, leader: &'a Pod) -> impl Iterator<Item = &'a Pod> {
     workload.pods.iter().filter(|pod| pod.pod != leader.pod)
 }
 

@@ -33,7 +33,7 @@ enum Step {
 }
 
 /// The next point at which the `--verify` command must succeed before `decision` is carried out.
-/// `passed` lists, in order, the points at which it succeeded in this process. A resumed run starts
+/// `next_step` lists, in order, the points at which it succeeded in this process. A resumed run starts
 /// with an empty list, so it verifies the new pods again.
 pub(crate) fn due(
     decision: &Decision,

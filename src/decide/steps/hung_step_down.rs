@@ -52,7 +52,7 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
         // The pod returns on the previous template, and is replaced again in its turn.
         return Some(eviction);
     }
-    Some(next_pod::passed_over(
+    Some(next_pod::below_partition(
         world,
         set,
         Pool::Voters,
@@ -65,7 +65,7 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
 pub(crate) fn in_plan(run: &RunRecord, observed: &Observation) -> Option<String> {
     let members = observed.membership.known();
     let applies = match run.blue_green {
-        Some(_) => run.target.replicas > 1 && !unseal::is_by_people(run),
+        Some(_) => run.target.replicas > 1 && !unseal::is_manual(run),
         // Without a token, baoctl sends no step-down.
         None => run.target.replicas > 2 && !run.cr_only && !members.is_some_and(|it| it.assumed),
     };
@@ -174,7 +174,7 @@ fn not_due(world: &World<'_>, pod: &Pod, set: &Workload) -> Option<&'static str>
     // A blue/green run steps down only the leader of the StatefulSet that it is leaving. Those
     // servers are still needed for a rollback, so evict the pod only if it restarts unsealed and
     // with the same image.
-    if unseal::is_by_people(run) {
+    if unseal::is_manual(run) {
         return Some("it would restart sealed");
     }
     let returns_unchanged =

@@ -49,7 +49,7 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         Err(blocker) => return Decision::wait(blocker),
     };
     let descends = chart_partition::descends(world.run, workload);
-    if descends && let Some(decision) = leader_in_the_way(world, workload, leader, old) {
+    if descends && let Some(decision) = move_blocking_leader(world, workload, leader, old) {
         return decision;
     }
     // Without a token, baoctl cannot request a step-down. The leader transfers leadership as it
@@ -84,7 +84,7 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
 
 /// Moves a leader that a descending partition would reach before the last old pod. If the image
 /// stays the same, this waits for the leader's turn, when any successor will do.
-fn leader_in_the_way(
+fn move_blocking_leader(
     world: &World<'_>,
     workload: &Workload,
     leader: &Pod,
@@ -162,13 +162,13 @@ fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod)
         return Decision::Wait { blockers };
     }
     let eviction = in_step(world, evict(world, kind, pod, false), Some(&pod.pod.name));
-    passed_over(world, workload, kind, pod, eviction)
+    below_partition(world, workload, kind, pod, eviction)
 }
 
 /// Replaces a broken pod while no server claims to be the leader. The pod serves no clients, and
 /// its replacement may restore the quorum or be the only voter. The usual health checks are
 /// skipped, because no pod can pass them without a leader.
-pub(crate) fn where_nobody_leads(
+pub(crate) fn replace_without_leader(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,
@@ -203,7 +203,7 @@ pub(crate) fn where_nobody_leads(
         return None;
     }
     let eviction = evict(world, kind, pod, false);
-    Some(passed_over(world, workload, kind, pod, eviction))
+    Some(below_partition(world, workload, kind, pod, eviction))
 }
 
 pub(crate) fn release(
@@ -215,7 +215,7 @@ pub(crate) fn release(
 ) -> Decision {
     let highest = old.iter().all(|other| other.ordinal <= pod.ordinal);
     if pod.revision == workload.update_revision || chart_partition::applies(world.run, workload) {
-        return passed_over(world, workload, kind, pod, evict(world, kind, pod, true));
+        return below_partition(world, workload, kind, pod, evict(world, kind, pod, true));
     }
     match workload.strategy {
         UpdateStrategy::RollingUpdate { partition, .. } if pod.ordinal + 1 == partition => {
@@ -239,7 +239,7 @@ pub(crate) fn release(
             hold: Hold::Partition(pod.ordinal + 1),
         }),
         UpdateStrategy::RollingUpdate { .. } | UpdateStrategy::OnDelete => {
-            passed_over(world, workload, kind, pod, evict(world, kind, pod, true))
+            below_partition(world, workload, kind, pod, evict(world, kind, pod, true))
         }
     }
 }
@@ -256,7 +256,7 @@ pub(crate) fn is_past(workload: &Workload, pod: &Pod) -> bool {
 /// would be recreated on its old revision. Lowering the partition instead would also release the
 /// old pods above it. `OnDelete` applies from just before the eviction until the pod is back.
 /// A chart cluster never switches to `OnDelete`.
-pub(crate) fn passed_over(
+pub(crate) fn below_partition(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::next_pod::{choose, where_nobody_leads};
+use super::next_pod::{choose, replace_without_leader};
 use crate::{
     decide::{
         Decision,
@@ -183,7 +183,7 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
             _ => Next::Done,
         };
     }
-    let decision = if let Some(decision) = where_nobody_leads(world, workload, kind, &old) {
+    let decision = if let Some(decision) = replace_without_leader(world, workload, kind, &old) {
         decision
     } else if in_flight.is_empty() {
         choose(world, workload, kind, &old)

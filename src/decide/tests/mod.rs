@@ -22,14 +22,14 @@ mod published_progress;
 mod quorum;
 mod read_replicas;
 mod releasing;
+mod repeated_command;
 mod restart;
 mod reverse_ordinal;
 mod sequence;
 mod set_image;
 mod template;
 mod timeouts;
-mod trouble;
-mod typed_again;
+mod unhealthy_servers;
 
 use std::time::Duration;
 

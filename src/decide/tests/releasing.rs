@@ -30,7 +30,7 @@ fn partition(partition: u32) -> UpdateStrategy {
 }
 
 /// The next release goes past the leader, by eviction.
-fn passed_over() -> Example {
+fn below_partition() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
     world.pass(SECOND);
@@ -47,7 +47,7 @@ fn let_go(world: &mut Example) {
 
 #[test]
 fn a_pod_that_was_let_go_is_waited_for_and_not_let_go_again() {
-    let mut world = passed_over();
+    let mut world = below_partition();
     let_go(&mut world);
     assert_eq!(codes(&world.decide()), ["AwaitingReplacement"]);
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
@@ -117,7 +117,7 @@ fn a_broken_pod_is_evicted_without_budget_but_never_beside_another_that_is_down(
 
 #[test]
 fn a_refused_eviction_is_asked_again_after_its_pause_and_others_need_none() {
-    let mut world = passed_over();
+    let mut world = below_partition();
     world.behind_holds();
     let pod = world.voters().pods[1].pod.clone();
     for (conflict, pause) in [(false, 2 * SECOND), (true, 120 * SECOND)] {

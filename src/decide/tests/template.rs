@@ -4,7 +4,7 @@ use super::codes;
 use crate::{
     decide::{
         Decision,
-        diagnosis::another_target::when_to_go_on,
+        diagnosis::another_target::resume_condition,
         example::{Example, image},
         run_choice::{Goal, RunChoice, choose},
         steps::chart_partition,
@@ -325,10 +325,10 @@ fn a_reverted_template_is_offered_only_before_the_point_of_no_return() {
     let mut world = upgraded("2.6.2");
     world.cluster().spec.version = "2.6.2".to_owned();
     assert_eq!(
-        when_to_go_on(&world.run, &world.observed),
+        resume_condition(&world.run, &world.observed),
         "To continue with the current template"
     );
     world.run.newest_active = Some(world.run.target.version.clone());
-    let advice = when_to_go_on(&world.run, &world.observed);
+    let advice = resume_condition(&world.run, &world.observed);
     assert!(advice.starts_with("2.6.2 can no longer lead"), "{advice}");
 }

@@ -181,7 +181,7 @@ mod tests {
     use crate::{
         decide::{
             example::{Example, image},
-            example_parts::colours,
+            example_parts::blue_green_run,
             observed::history::StepDown,
         },
         model::{names::Pool, revision::Revision},
@@ -245,7 +245,7 @@ mod tests {
     fn clients_that_wait_for_green_to_lead_are_not_kept_waiting_by_us() {
         let mut world = Example::three("2.6.2");
         let revision = |version| Revision::of(version, &image(version), 3);
-        world.run.blue_green = Some(colours(revision("2.6.2"), revision("2.7.2")));
+        world.run.blue_green = Some(blue_green_run(revision("2.6.2"), revision("2.7.2")));
         let node = world.voters().pod(0).expect("a pod").pod.clone();
         let stepping = [Blocker::SteppingDown {
             node: node.name.clone(),

@@ -229,7 +229,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let index = node
             .and_then(crate::model::node::NodeView::applied_index)
             .unwrap_or_default();
-        let progress = |bytes| self.tell(Event::Transfer { bytes, total: None });
+        let progress = |bytes| self.notify(Event::Transfer { bytes, total: None });
         let backup = self
             .nodes
             .snapshot(from, Path::new(&file), index, &progress)
@@ -253,7 +253,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .filter(|it| *it == SealKey::Different)
             .unwrap_or(*seal);
         let total = Some(snapshot.record.bytes);
-        let progress = |bytes| self.tell(Event::Transfer { bytes, total });
+        let progress = |bytes| self.notify(Event::Transfer { bytes, total });
         within(
             self.clock,
             TRANSFER,

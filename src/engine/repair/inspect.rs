@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     decide::{
-        repair::{View, check_room, check_upload},
+        repair::{View, check_space, check_upload},
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
@@ -100,7 +100,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         for (volume, usage) in volumes().zip(usages) {
             match usage {
                 Some(usage) => findings.obstacles.extend(
-                    check_room(volume, &usage, self.settings.request)
+                    check_space(volume, &usage, self.settings.request)
                         .err()
                         .map(|it| it.or_new_volume(volume, self.settings.request, view).into()),
                 ),
@@ -193,7 +193,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         let why = match usage.await {
             Ok(Some(usage)) => {
-                check_room(volume, &usage, self.settings.request).map_err(|it| it.or_new_volume(volume, self.settings.request, view))?;
+                check_space(volume, &usage, self.settings.request).map_err(|it| it.or_new_volume(volume, self.settings.request, view))?;
                 return Ok(Volume {
                     has_data: usage.used_kib > 0,
                     node_id: volume.node_id.clone().or(usage.node_id),

@@ -46,7 +46,7 @@ const POLL: Duration = Duration::from_millis(500);
 /// The pause after a write that failed.
 const RETRY: Duration = Duration::from_secs(2);
 /// How long to retry a failed write of the repair record before the repair halts.
-const RECORD_PATIENCE: Duration = Duration::from_secs(60);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why a repair did not finish.
 #[derive(Debug)]
@@ -155,13 +155,13 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         within(self.clock, of_requests(self.settings.request_timeout), call)
     }
 
-    fn tell(&self, event: Event) {
+    fn notify(&self, event: Event) {
         (self.settings.on_event)(event);
     }
 
     fn warn(&self, warning: String) {
         self.warnings.borrow_mut().push(warning.clone());
-        self.tell(Event::Warning(warning));
+        self.notify(Event::Warning(warning));
     }
 
     /// Returns the warnings that arose after the plan was shown.
@@ -227,7 +227,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let forward = async {
             while let Some(event) = received.recv().await {
                 if let EventKind::Warning { message } = event.event {
-                    self.tell(Event::Warning(message));
+                    self.notify(Event::Warning(message));
                 }
             }
         };
@@ -259,7 +259,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             let request = self.api(self.kube.write_repair(previous.as_ref(), write));
             match self.guarded(lease, request).await {
                 Ok(()) => break,
-                Err(error) if error.is_transient() && self.since(began) < RECORD_PATIENCE => {
+                Err(error) if error.is_transient() && self.since(began) < RECORD_TIMEOUT => {
                     self.clock.sleep(POLL).await;
                 }
                 Err(error) => return Err(error),
@@ -312,7 +312,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             let current = Some((number, step.to_string()));
             if shown != current {
                 shown = current;
-                self.tell(Event::Step {
+                self.notify(Event::Step {
                     number,
                     of,
                     step: step.clone(),
@@ -441,7 +441,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         if self.clock.monotonic() > deadline {
             return Err(Refusal::timed_out(&why, advice).into());
         }
-        self.tell(Event::Waiting { why, advice });
+        self.notify(Event::Waiting { why, advice });
         self.clock.sleep(POLL).await;
         Ok(())
     }

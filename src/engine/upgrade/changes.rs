@@ -56,7 +56,7 @@ impl Changes {
                         is_ours: history.released.contains_key(&pod.pod.uid)
                             || pod.ordinal >= now.replicas,
                     };
-                    change.tell(before, observed, &mut events);
+                    change.emit_change(before, observed, &mut events);
                 }
             }
             let seen = observed.workloads().flat_map(|set| &set.pods);
@@ -247,7 +247,7 @@ struct PodChange<'a> {
 }
 
 impl PodChange<'_> {
-    fn tell(&self, before: &Before, observed: &Observation, events: &mut Vec<EventKind>) {
+    fn emit_change(&self, before: &Before, observed: &Observation, events: &mut Vec<EventKind>) {
         let pod = self.pod;
         let name = &pod.pod.name;
         let same = self.then.filter(|then| then.pod.uid == pod.pod.uid);

@@ -4,7 +4,7 @@ use std::{path::Path, pin::pin, time::Duration};
 
 use futures::future::select;
 
-use super::fence::{UNRENEWED, in_hand};
+use super::fence::{UNRENEWED, wait_for_renewal};
 use crate::{
     engine::{
         Kube, Ports,
@@ -282,7 +282,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let Some(ownership) = self.ownership else {
             return Ok(());
         };
-        in_hand(ownership, self.ports.clock, UNRENEWED)
+        wait_for_renewal(ownership, self.ports.clock, UNRENEWED)
             .await
             .map_err(|fence| {
                 PortError::NoAnswer(match fence {

@@ -26,7 +26,7 @@ pub(super) const UNRENEWED: Duration = Duration::from_secs(300);
 const LAST_WORD: Duration = Duration::from_secs(10);
 
 /// How often to check the Lease while a write waits for it.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Which run controls the cluster.
 pub(super) enum Claim {
@@ -41,7 +41,7 @@ pub(super) enum Claim {
 }
 
 /// Waits up to `patience` for the Lease to be renewed. On failure, returns why writes are blocked.
-pub(super) async fn in_hand<C: Clock>(
+pub(super) async fn wait_for_renewal<C: Clock>(
     ownership: &Ownership,
     clock: &C,
     patience: Duration,
@@ -51,7 +51,7 @@ pub(super) async fn in_hand<C: Clock>(
         match ownership.fenced(clock) {
             None => return Ok(()),
             Some(Fence::Stale { .. }) if clock.monotonic().saturating_sub(since) < patience => {
-                clock.sleep(LOOK).await;
+                clock.sleep(POLL_INTERVAL).await;
             }
             Some(fence) => return Err(fence),
         }
@@ -85,7 +85,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Checks who controls the cluster. A halting run calls this before each attempt to record the
     /// halt or to return the cluster to the operator.
     pub(super) async fn claim(&self, ownership: &Ownership) -> Claim {
-        if let Err(claim) = self.lease_in_hand(ownership).await {
+        if let Err(claim) = self.wait_for_lease(ownership).await {
             return claim;
         }
         let cluster = match self.ports.kube.cluster(Freshness::Fresh).await {
@@ -93,7 +93,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(error) => return Claim::Unseen(error),
         };
         // Check the Lease again, because it may have expired during the read.
-        if let Err(claim) = self.lease_in_hand(ownership).await {
+        if let Err(claim) = self.wait_for_lease(ownership).await {
             return claim;
         }
         let taken = |message: String| Claim::Another(Halt::new(HaltReason::LockLost, message));
@@ -117,8 +117,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// Waits up to `LAST_WORD` for the Lease to be renewed.
-    async fn lease_in_hand(&self, ownership: &Ownership) -> Result<(), Claim> {
-        in_hand(ownership, self.ports.clock, LAST_WORD)
+    async fn wait_for_lease(&self, ownership: &Ownership) -> Result<(), Claim> {
+        wait_for_renewal(ownership, self.ports.clock, LAST_WORD)
             .await
             .map_err(|fence| match fence {
                 Fence::Lost(halt) => Claim::Another(halt),
@@ -158,7 +158,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return ended;
                 }
                 if ownership.is_long_over(clock)
-                    || in_hand(ownership, clock, LAST_WORD).await.is_err()
+                    || wait_for_renewal(ownership, clock, LAST_WORD).await.is_err()
                 {
                     let why = "cancelled because the Lease was not renewed in time";
                     return Err(PortError::NoAnswer(why.to_owned()));

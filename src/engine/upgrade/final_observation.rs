@@ -77,7 +77,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 }
 
 /// The last known health, for a run that exits without waiting for a final observation.
-pub(super) fn not_looked<C: Clock>(clock: &C, run_state: &RunState) -> (Assessment, Observation) {
+pub(super) fn unobserved<C: Clock>(clock: &C, run_state: &RunState) -> (Assessment, Observation) {
     let last = blind(
         clock,
         "baoctl exited without a final observation".to_owned(),

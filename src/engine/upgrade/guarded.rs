@@ -76,7 +76,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     why,
                 };
                 let left = Some(UNRENEWED.saturating_sub(failing));
-                self.tell_timed_wait(run_state, &[blocker], failing, left)
+                self.report_timed_wait(run_state, &[blocker], failing, left)
                     .await;
                 self.pause(Duration::from_millis(500)).await;
                 return Ok(());

@@ -37,14 +37,14 @@ const SETTLE: Duration = Duration::from_millis(700);
 
 /// How many consecutive reads must show the halt before it counts as recorded. The status
 /// controller can be slow to overwrite a halt: it took 1.4 s with three clusters on two cores.
-const LOOKS: u32 = 5;
+const READS: u32 = 5;
 
 /// The limit on attempts, each of which reads the halt and rewrites it if needed.
 const TRIES: u32 = 12;
 
 /// How long to keep trying to record a halt while the API server is unavailable. A restart of the
 /// API server took 17 s.
-const API_PATIENCE: Duration = Duration::from_secs(30);
+const API_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The time limit for collecting evidence and recording a halt. It normally starts at a stop
 /// request. If the API server was already unreachable when the run halted, it starts at once.
@@ -73,7 +73,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> End {
         let halt = self.disowned(ownership).unwrap_or(halt);
         let is_unrenewed = matches!(ownership.fenced(self.ports.clock),
-            Some(Fence::Stale { failing, .. }) if failing >= API_PATIENCE);
+            Some(Fence::Stale { failing, .. }) if failing >= API_TIMEOUT);
         let is_unreachable = is_unrenewed || observed.cluster.known().is_none();
         let cutoff = cutoff(self.ports.clock, self.stop.clone(), is_unreachable).shared();
         let leave = Box::pin(self.leave(run_state, ownership));
@@ -104,7 +104,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     .cluster
                     .known()
                     .is_some_and(|cluster| is_untouched(&self.run, cluster));
-                if !run_state.changed && is_untouched && given_back(&halt) {
+                if !run_state.changed && is_untouched && returns_to_operator(&halt) {
                     self.give_back(ownership, observed).await?;
                 }
             } else {
@@ -155,7 +155,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Claim::Another(halt) => return Err(halt),
                 Claim::Nobodys => return Ok(()),
                 Claim::Unseen(error)
-                    if clock.monotonic().saturating_sub(last_response) >= API_PATIENCE =>
+                    if clock.monotonic().saturating_sub(last_response) >= API_TIMEOUT =>
                 {
                     tracing::warn!(%error, "could not record the halt in the cluster");
                     return Ok(());
@@ -175,7 +175,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 });
             if said {
                 stayed += 1;
-                if stayed == LOOKS {
+                if stayed == READS {
                     return Ok(());
                 }
                 clock.sleep(SETTLE).await;
@@ -295,7 +295,7 @@ fn with(cluster: Cluster, observed: &Observation) -> Observation {
 
 /// Whether a run that halts for this reason returns the cluster to the operator, provided that the
 /// upgrade has not changed it yet.
-fn given_back(halt: &Halt) -> bool {
+fn returns_to_operator(halt: &Halt) -> bool {
     matches!(
         halt.reason,
         HaltReason::LeaderNotFirst

@@ -132,7 +132,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             // and this pod's may be outdated.
             let is_news = |line: &&String| !line.contains(LISTS_MEMBERS);
             let log: Vec<String> = evidence.log.iter().filter(is_news).cloned().collect();
-            let lines = telling(&log, cause.map(|cause| cause.line));
+            let lines = relevant_log_lines(&log, cause.map(|cause| cause.line));
             halt.evidence
                 .extend(lines.map(|line| log_evidence(whose, line)));
         } else if let Some(set) = observed.set_of(name) {
@@ -239,7 +239,10 @@ fn events(warnings: Vec<Warning>) -> impl Iterator<Item = String> {
 
 /// Selects the log lines to show: the last lines, plus the last earlier errors and the line that
 /// names the cause. A server that keeps running after a failure goes on logging other lines.
-fn telling<'l>(log: &'l [String], cause: Option<&'l str>) -> impl Iterator<Item = &'l str> {
+fn relevant_log_lines<'l>(
+    log: &'l [String],
+    cause: Option<&'l str>,
+) -> impl Iterator<Item = &'l str> {
     let last = log.len().saturating_sub(LAST_LINES);
     let early = || log[..last].iter().map(String::as_str);
     // Prefer errors that are not from Raft, because healthy servers log Raft errors whenever a peer
@@ -269,7 +272,8 @@ mod tests {
         log[1] = "error loading configuration".to_owned();
         log[2] = "[ERROR] one".to_owned();
         log[3] = "[ERROR] storage.raft: failed to heartbeat".to_owned();
-        let shown: Vec<&str> = telling(&log, Some("error loading configuration")).collect();
+        let shown: Vec<&str> =
+            relevant_log_lines(&log, Some("error loading configuration")).collect();
         assert_eq!(
             shown,
             [
@@ -282,7 +286,7 @@ mod tests {
                 "line 8",
             ]
         );
-        let shown: Vec<&str> = telling(&log, Some("line 8")).collect();
+        let shown: Vec<&str> = relevant_log_lines(&log, Some("line 8")).collect();
         assert_eq!(shown.iter().filter(|line| **line == "line 8").count(), 1);
     }
 }

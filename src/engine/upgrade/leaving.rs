@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// How many times to check the hold, because other writers may change it concurrently.
-const LOOKS: u32 = 5;
+const READS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Sets a hold that keeps the remaining old pods from being replaced, if this run still
@@ -30,7 +30,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             return None;
         }
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
-        for _ in 0..LOOKS {
+        for _ in 0..READS {
             let fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
             // Set the hold even if the operator is already unpaused: an unpause can race with a
             // stop request.

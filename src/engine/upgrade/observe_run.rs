@@ -107,8 +107,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             run_state.stopwatch.saw(&event, now);
             self.emit(event).await;
         }
-        self.tell_done(run_state, &observed, now).await;
-        self.tell_old_again(run_state, &observed).await;
+        self.report_done(run_state, &observed, now).await;
+        self.warn_outdated_again(run_state, &observed).await;
         observed
     }
 }

@@ -83,7 +83,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             && self.run.until_no_return
             && irreversible::opens(action, &self.run, &observed)
         {
-            return Box::pin(self.stop_at_the_door(run_state, ownership)).await;
+            return Box::pin(self.stop_before_irreversible_step(run_state, ownership)).await;
         }
         if matches!(&decision, Decision::Act(action) if self.is_too_late_for(action)) {
             Box::pin(self.leave(run_state, ownership)).await;
@@ -172,7 +172,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .min();
         let ends_in_release = requeue::ends_in_release(blockers, &world);
         let own = self.own_failure(run_state, blockers, observed);
-        self.tell_wait(
+        self.report_wait(
             run_state,
             own.as_ref().map_or(blockers, std::slice::from_ref),
             left,
@@ -218,7 +218,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     /// Stops before the irreversible step. Then clears `until_no_return` in the run record, so that
     /// a resumed run continues past this point.
-    async fn stop_at_the_door(
+    async fn stop_before_irreversible_step(
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,

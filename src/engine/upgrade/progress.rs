@@ -46,7 +46,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     /// Reports each pod that has been upgraded and has passed its checks since the last
     /// observation.
-    pub(super) async fn tell_done(
+    pub(super) async fn report_done(
         &self,
         run_state: &mut RunState,
         observed: &Observation,
@@ -76,7 +76,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// Reports a wait when its blockers change, and again every 30 s.
-    pub(super) async fn tell_wait(
+    pub(super) async fn report_wait(
         &self,
         run_state: &mut RunState,
         blockers: &[Blocker],
@@ -93,12 +93,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 (waits.max().unwrap_or_default(), left)
             }
         };
-        self.tell_timed_wait(run_state, blockers, waited, left)
+        self.report_timed_wait(run_state, blockers, waited, left)
             .await;
     }
 
     /// Reports a wait that has lasted for `waited`.
-    pub(super) async fn tell_timed_wait(
+    pub(super) async fn report_timed_wait(
         &self,
         run_state: &mut RunState,
         blockers: &[Blocker],
@@ -183,7 +183,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// Warns, once per revision, that a change to the pod template has made upgraded pods outdated.
-    pub(super) async fn tell_old_again(&self, run_state: &mut RunState, observed: &Observation) {
+    pub(super) async fn warn_outdated_again(
+        &self,
+        run_state: &mut RunState,
+        observed: &Observation,
+    ) {
         let told = run_state.old_again.clone();
         let world = self.world(run_state, observed);
         let found = observed.workloads().find_map(|workload| {

@@ -7,7 +7,7 @@ use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
 
 use super::{
-    final_observation::not_looked,
+    final_observation::unobserved,
     halt_report::advise,
     outcome::{End, Outcome, OutcomeSupplement},
     run_state::RunState,
@@ -143,7 +143,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let final_observation = Box::pin(self.final_observation(&end, &mut run_state));
         let (assessment, last) = match unless(final_observation, stop.other_than(asked)).await {
             Some(seen) => seen,
-            None => not_looked(clock, &run_state),
+            None => unobserved(clock, &run_state),
         };
         let mut cause = None;
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {

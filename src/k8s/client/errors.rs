@@ -70,7 +70,7 @@ pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
 /// Formats an error with its causes, because hyper reports the reason only in a cause.
 pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
     let mut causes = successors(Some(error), |error| error.source());
-    if let Some(text) = causes.find_map(hidden_credentials::told) {
+    if let Some(text) = causes.find_map(hidden_credentials::safe_message) {
         return clean(&text);
     }
     let mut text = error.to_string();

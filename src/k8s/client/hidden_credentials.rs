@@ -8,7 +8,7 @@ use kube::client::AuthError;
 /// if the error's own message is safe.
 ///
 /// The error of a login plugin contains its environment, arguments and output.
-pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
+pub(crate) fn safe_message(error: &(dyn Error + 'static)) -> Option<String> {
     match error.downcast_ref()? {
         AuthError::AuthExecRun { out, .. } => Some(format!(
             "the kubeconfig's login plugin failed ({}); run kubectl to see the plugin's output",

@@ -184,7 +184,7 @@ impl Watches {
     }
 
     /// Updates the caches with the response to one of baoctl's own requests.
-    pub(crate) fn tell(&self, tell: impl FnOnce(&mut Kinds)) {
+    pub(crate) fn update_caches(&self, tell: impl FnOnce(&mut Kinds)) {
         if let Some(kinds) = self.kinds.borrow_mut().as_mut() {
             tell(kinds);
         }

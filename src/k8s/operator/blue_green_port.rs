@@ -152,7 +152,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
     }
 
     async fn room(&self, like: &PodName) -> Result<Room, PortError> {
-        self.read_room(like).await
+        self.read_quota(like).await
     }
 
     async fn hook_job(&self, cluster: &Cluster) -> Result<Option<HookJob>, PortError> {
@@ -228,7 +228,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         if mode == WriteMode::Real {
             let stored = Rc::new(stored);
             self.watches
-                .tell(|kinds| kinds.statefulsets.copy.saw(stored));
+                .update_caches(|kinds| kinds.statefulsets.copy.saw(stored));
         }
         Ok(image)
     }

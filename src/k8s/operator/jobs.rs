@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// How often to poll a Job that baoctl waits for.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The outcome of a Job, by the operator's own rules (`docs/facts/operator.md` P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -109,7 +109,7 @@ impl<C: Clock + 'static> Kube<C> {
                 Ok(None) => return Err(PortError::NotFound(what)),
                 // The Job continues even if a poll fails.
                 Err(error) if error.is_transient() => {
-                    self.clock.sleep(LOOK_EVERY).await;
+                    self.clock.sleep(POLL_INTERVAL).await;
                     continue;
                 }
                 Err(error) => return Err(error),
@@ -124,7 +124,7 @@ impl<C: Clock + 'static> Kube<C> {
                     return Ok(());
                 }
                 Outcome::Failed => return Err(PortError::Other(format!("{what} failed"))),
-                Outcome::Running => self.clock.sleep(LOOK_EVERY).await,
+                Outcome::Running => self.clock.sleep(POLL_INTERVAL).await,
             }
         }
     }

@@ -22,7 +22,7 @@ const TRIES: usize = 3;
 
 /// The result of writing the phase and conditions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Told {
+pub(crate) enum PhaseWrite {
     /// The phase and conditions were stored.
     Stored,
     /// Every attempt conflicted with another write.
@@ -38,12 +38,12 @@ impl<C: Clock + 'static> Kube<C> {
         mut object: Rc<DynamicObject>,
         mode: WriteMode,
         change: impl Fn(&DynamicObject, &mut Map<String, Value>),
-    ) -> Result<Told, PortError> {
+    ) -> Result<PhaseWrite, PortError> {
         for _ in 0..TRIES {
             let mut plane = Plane::Status.read(&object);
             change(&object, &mut plane);
             match self.apply(&object, Plane::Status, plane, mode).await {
-                Ok(_) => return Ok(Told::Stored),
+                Ok(_) => return Ok(PhaseWrite::Stored),
                 Err(PortError::Conflict { .. }) => {}
                 Err(error) => return Err(error),
             }
@@ -53,7 +53,7 @@ impl<C: Clock + 'static> Kube<C> {
             }
             object = now;
         }
-        Ok(Told::Overtaken)
+        Ok(PhaseWrite::Overtaken)
     }
 
     /// Applies a whole plane with its controller's field manager, only if `object` is still the

@@ -243,7 +243,7 @@ impl<C: Clock + 'static> Kube<C> {
         let set = wire::get::<StatefulSet>(&self.own, &what, &path)
             .await?
             .map(Rc::new);
-        self.watches.tell(|kinds| match &set {
+        self.watches.update_caches(|kinds| match &set {
             Some(set) => kinds.statefulsets.copy.saw(Rc::clone(set)),
             None => kinds.statefulsets.copy.found_gone(name),
         });
@@ -259,7 +259,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let (pods, version) = self.list::<Pod>("pods", &self.selector()).await?;
         self.watches
-            .tell(|kinds| kinds.pods.copy.saw_list(version.as_deref(), &pods));
+            .update_caches(|kinds| kinds.pods.copy.saw_list(version.as_deref(), &pods));
         Ok(pods)
     }
 

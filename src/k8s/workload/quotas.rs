@@ -26,7 +26,7 @@ impl<C: Clock + 'static> Kube<C> {
     /// Reads the namespace's remaining quota, and estimates how much of it one new pod would use.
     /// `like` names an existing pod to base the estimate on, so that the estimate includes anything
     /// that admission controllers add.
-    pub(crate) async fn read_room(&self, like: &PodName) -> Result<Room, PortError> {
+    pub(crate) async fn read_quota(&self, like: &PodName) -> Result<Room, PortError> {
         let (quotas, _) = self.list::<ResourceQuota>("resourcequotas", "").await?;
         if quotas.is_empty() {
             return Ok(Room::default());

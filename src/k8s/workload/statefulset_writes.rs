@@ -180,7 +180,8 @@ impl<C: Clock + 'static> Kube<C> {
         let stored: StatefulSet = wire::patch(&self.locked, &what, &path, kind, body, mode).await?;
         if mode == WriteMode::Real {
             let seen = std::rc::Rc::new(stored.clone());
-            self.watches.tell(|kinds| kinds.statefulsets.copy.saw(seen));
+            self.watches
+                .update_caches(|kinds| kinds.statefulsets.copy.saw(seen));
         }
         Ok(stored)
     }

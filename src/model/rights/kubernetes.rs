@@ -89,11 +89,11 @@ use Condition::{
 };
 
 const ALL: &[Purpose] = &Purpose::ALL;
-const LOOKS: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
+const OBSERVE: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
 const CHANGES: &[Purpose] = &[Pause, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];
 const PAUSES: &[Purpose] = &[Pause];
-const COLOURS: &[Purpose] = &[BlueGreen];
+const BLUE_GREEN: &[Purpose] = &[BlueGreen];
 /// The purposes that read the public Service of a blue/green cluster.
 const FRONT: &[Purpose] = &[Status, BlueGreen];
 
@@ -130,7 +130,7 @@ impl Need {
     /// Returns true if the verb is needed only to create green and its hook, so a rollback does not
     /// need it.
     pub(crate) fn is_only_for_green(&self, verb: &str) -> bool {
-        self.purposes == COLOURS && (verb == "create" || self.resource == "resourcequotas")
+        self.purposes == BLUE_GREEN && (verb == "create" || self.resource == "resourcequotas")
     }
 
     const fn of(self, object: Object) -> Self {
@@ -150,11 +150,11 @@ const SETS: &str = "statefulsets";
 const ACCOUNTS: &str = "serviceaccounts";
 const TOKENS: &str = "serviceaccounts/token";
 const CLAIMS: &str = "persistentvolumeclaims";
-const MAKE_COLOUR: &str = "to create and delete the blue and green resources";
+const CREATE_GREEN: &str = "to create and delete the blue and green resources";
 const HOOK_JOB: &str = "to run the pre-promotion hook";
 const EXPLAIN: &str = "to diagnose a failing pod";
 const CLIENTS: &str = "to check where client traffic goes";
-const ONE_DRIVER: &str = "to allow only one baoctl process at a time";
+const ONE_HOLDER: &str = "to allow only one baoctl process at a time";
 
 /// Every permission that baoctl can need, in display order.
 #[rustfmt::skip] // One row a line.
@@ -163,49 +163,49 @@ pub const NEEDS: &[Need] = &[
     any(OPENBAO, CLUSTERS, &["patch"], CHANGES, "to update the OpenBaoCluster").of(Object::Cluster).only(&[Operated]),
     any(OPENBAO, STATUS, &["patch"], UPGRADES, "to save progress in the status").of(Object::Cluster).only(&[Operated]),
     any(OPENBAO, CLUSTERS, &["list", "watch"], UPGRADES, "to watch for changes").only(&[Operated]),
-    any("apps", SETS, &["get", "list"], LOOKS, "to read the StatefulSets"),
+    any("apps", SETS, &["get", "list"], OBSERVE, "to read the StatefulSets"),
     any("apps", SETS, &["watch"], UPGRADES, "to read the StatefulSets"),
     any("apps", SETS, &["patch"], UPGRADES, "to set the update strategy and the pod template")
         .only(&[Operated, OwnWrites, Releases]),
     any("apps", SETS, &["patch"], UPGRADES, "for --set-image").only(&[SetsImage]),
-    any("apps", SETS, &["create", "delete"], COLOURS, MAKE_COLOUR).only(&[OwnWrites]),
-    any("apps", "statefulsets/scale", &["patch"], COLOURS, "to scale the blue or green StatefulSet"),
-    any("", "pods", &["get", "list"], LOOKS, "to read the pods"),
+    any("apps", SETS, &["create", "delete"], BLUE_GREEN, CREATE_GREEN).only(&[OwnWrites]),
+    any("apps", "statefulsets/scale", &["patch"], BLUE_GREEN, "to scale the blue or green StatefulSet"),
+    any("", "pods", &["get", "list"], OBSERVE, "to read the pods"),
     any("", "pods", &["watch"], UPGRADES, "to read the pods"),
-    any("", "pods/log", &["get"], LOOKS, EXPLAIN),
-    any("", "events", &["list"], LOOKS, EXPLAIN),
+    any("", "pods/log", &["get"], OBSERVE, EXPLAIN),
+    any("", "events", &["list"], OBSERVE, EXPLAIN),
     any("", "pods/eviction", &["create"], UPGRADES, "to evict a pod").only(&[Releases]),
     any("", "pods", &["delete"], UPGRADES, "for --allow-downtime with one or two replicas").only(&[DeletesPods]),
     // Port-forwarding needs `get`, because a WebSocket stream begins with a GET request. Newer API
     // servers also require `create` (kubernetes#134577).
-    any("", "pods/portforward", &["get", "create"], LOOKS, "to connect to the OpenBao servers")
+    any("", "pods/portforward", &["get", "create"], OBSERVE, "to connect to the OpenBao servers")
         .only(&[PortForward]),
-    any("policy", "poddisruptionbudgets", &["list"], LOOKS, "to check the disruption budget"),
+    any("policy", "poddisruptionbudgets", &["list"], OBSERVE, "to check the disruption budget"),
     any("policy", "poddisruptionbudgets", &["watch"], UPGRADES, "to check the disruption budget"),
-    any("batch", "jobs", &["list"], LOOKS, "to check for running operator Jobs"),
+    any("batch", "jobs", &["list"], OBSERVE, "to check for running operator Jobs"),
     any("batch", "jobs", &["watch"], UPGRADES, "to check for running operator Jobs"),
-    any("batch", "jobs", &["get"], COLOURS, HOOK_JOB).only(&[Hook]),
-    any("batch", "jobs", &["create", "delete"], COLOURS, HOOK_JOB).only(&[Hook, OwnWrites]),
+    any("batch", "jobs", &["get"], BLUE_GREEN, HOOK_JOB).only(&[Hook]),
+    any("batch", "jobs", &["create", "delete"], BLUE_GREEN, HOOK_JOB).only(&[Hook, OwnWrites]),
     any("batch", "jobs", &["get", "create", "delete"], UPGRADES, "to run the executor Job")
         .only(&[StepDownJob, OwnWrites]),
     any("", "configmaps", &["get"], UPGRADES, "to read the seal and storage configuration").of(Object::Config),
     any("", "configmaps", &["get"], &[Status], "to read the seal and storage configuration").of(Object::Config).only(&[OnTheLease]),
-    any("", "configmaps", &["get"], COLOURS, "to read the blue and green configuration"),
-    any("", "configmaps", &["create", "patch", "delete"], COLOURS, MAKE_COLOUR).only(&[OwnWrites]),
-    any("", "secrets", &["get"], LOOKS, "to read the CA certificate of the servers").of(Object::TlsCa).only(&[CaFromSecret]),
-    any("", ACCOUNTS, &["get"], LOOKS, "to read the ServiceAccount used to log in").only(&[Login]),
+    any("", "configmaps", &["get"], BLUE_GREEN, "to read the blue and green configuration"),
+    any("", "configmaps", &["create", "patch", "delete"], BLUE_GREEN, CREATE_GREEN).only(&[OwnWrites]),
+    any("", "secrets", &["get"], OBSERVE, "to read the CA certificate of the servers").of(Object::TlsCa).only(&[CaFromSecret]),
+    any("", ACCOUNTS, &["get"], OBSERVE, "to read the ServiceAccount used to log in").only(&[Login]),
     any("", ACCOUNTS, &["create"], UPGRADES, "to create the ServiceAccount used to log in").only(&[Login]),
-    any("", TOKENS, &["create"], LOOKS, "to request a token for the login").of(Object::UpgradeAccount).only(&[Login]),
+    any("", TOKENS, &["create"], OBSERVE, "to request a token for the login").of(Object::UpgradeAccount).only(&[Login]),
     any("", "services", &["get"], FRONT, CLIENTS),
-    any("", "services", &["patch"], COLOURS, "to switch client traffic").only(&[OwnWrites]),
+    any("", "services", &["patch"], BLUE_GREEN, "to switch client traffic").only(&[OwnWrites]),
     any("discovery.k8s.io", "endpointslices", &["list"], FRONT, CLIENTS),
     any("", "services", &["list"], UPGRADES, CLIENTS),
     any("discovery.k8s.io", "endpointslices", &["list"], UPGRADES, CLIENTS),
     any("", CLAIMS, &["list"], UPGRADES, "to check that no volume is deleted with its pod"),
-    any("", CLAIMS, &["delete"], COLOURS, "to delete the blue or green volumes"),
-    any("", "resourcequotas", &["list"], COLOURS, "to check the quota for green"),
-    any("coordination.k8s.io", "leases", &["get"], ALL, ONE_DRIVER),
-    any("coordination.k8s.io", "leases", &["create", "update"], UPGRADES, ONE_DRIVER),
+    any("", CLAIMS, &["delete"], BLUE_GREEN, "to delete the blue or green volumes"),
+    any("", "resourcequotas", &["list"], BLUE_GREEN, "to check the quota for green"),
+    any("coordination.k8s.io", "leases", &["get"], ALL, ONE_HOLDER),
+    any("coordination.k8s.io", "leases", &["create", "update"], UPGRADES, ONE_HOLDER),
     any("coordination.k8s.io", "leases", &["create", "update"], PAUSES, "to request a pause").only(&[OnTheLease]),
     any("apps", SETS, &["get"], PAUSES, "to read the StatefulSets").only(&[OnTheLease]),
     any("apps", SETS, &["list"], PAUSES, "to find the API group that owns the cluster").only(&[Operated]),

@@ -23,9 +23,9 @@ pub(crate) const CAPABILITIES_SELF: &str = "sys/capabilities-self";
 
 pub(crate) const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
 
-const LOOKS: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
+const OBSERVE: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];
-const COLOURS: &[Purpose] = &[BlueGreen];
+const BLUE_GREEN: &[Purpose] = &[BlueGreen];
 
 const fn need(
     path: &'static str,
@@ -45,12 +45,12 @@ const fn need(
 #[rustfmt::skip] // One row a line.
 pub const PATHS: &[PathNeed] = &[
     need("sys/step-down", &["update", "sudo"], UPGRADES, "to make the leader step down"),
-    need("sys/storage/raft/autopilot/state", &["read"], LOOKS, "to read the voters and their replication lag"),
-    need("sys/storage/raft/configuration", &["read"], COLOURS, "to read the blue and green voters"),
+    need("sys/storage/raft/autopilot/state", &["read"], OBSERVE, "to read the voters and their replication lag"),
+    need("sys/storage/raft/configuration", &["read"], BLUE_GREEN, "to read the blue and green voters"),
     need("sys/storage/raft/snapshot", &["read"], UPGRADES, "for --snapshot"),
-    need("sys/storage/raft/promote", &["update"], COLOURS, "to promote servers to voters"),
-    need("sys/storage/raft/demote", &["update"], COLOURS, "to demote servers to non-voters"),
-    need("sys/storage/raft/remove-peer", &["update"], COLOURS, "to remove blue or green from the Raft configuration"),
+    need("sys/storage/raft/promote", &["update"], BLUE_GREEN, "to promote servers to voters"),
+    need("sys/storage/raft/demote", &["update"], BLUE_GREEN, "to demote servers to non-voters"),
+    need("sys/storage/raft/remove-peer", &["update"], BLUE_GREEN, "to remove blue or green from the Raft configuration"),
 ];
 
 /// The reads that only some checks need. A run works without them.
@@ -60,22 +60,22 @@ pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
     need("sys/auth", &["read"], UPGRADES, "to find auth methods that the new version lacks"),
     need("sys/mounts", &["read"], UPGRADES, "to find secrets engines that the new version lacks"),
     need("sys/plugins/catalog", &["read"], UPGRADES, "to find plugins that replace them"),
-    need("sys/namespaces", &["list"], LOOKS, "to check each namespace"),
+    need("sys/namespaces", &["list"], OBSERVE, "to check each namespace"),
     need("+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace at depth 1"),
     need("+/sys/mounts", &["read"], UPGRADES, "to list the secrets engines of a namespace at depth 1"),
-    need("+/sys/namespaces", &["list"], LOOKS, "to find the namespaces at depth 2"),
+    need("+/sys/namespaces", &["list"], OBSERVE, "to find the namespaces at depth 2"),
     need("sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 1"),
     need("+/+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace at depth 2"),
     need("+/+/sys/mounts", &["read"], UPGRADES, "to list the secrets engines of a namespace at depth 2"),
-    need("+/+/sys/namespaces", &["list"], LOOKS, "to find the namespaces at depth 3"),
+    need("+/+/sys/namespaces", &["list"], OBSERVE, "to find the namespaces at depth 3"),
     need("+/sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 2"),
     need("+/+/+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace at depth 3"),
     need("+/+/+/sys/mounts", &["read"], UPGRADES, "to list the secrets engines of a namespace at depth 3"),
-    need("+/+/+/sys/namespaces", &["list"], LOOKS, "to find the namespaces at depth 4"),
+    need("+/+/+/sys/namespaces", &["list"], OBSERVE, "to find the namespaces at depth 4"),
     need("+/+/sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 3"),
     need("+/+/+/+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace at depth 4"),
     need("+/+/+/+/sys/mounts", &["read"], UPGRADES, "to list the secrets engines of a namespace at depth 4"),
-    need("+/+/+/+/sys/namespaces", &["list"], LOOKS, "to find the namespaces at depth 5"),
+    need("+/+/+/+/sys/namespaces", &["list"], OBSERVE, "to find the namespaces at depth 5"),
     need("+/+/+/sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 4"),
 ];
 
@@ -83,10 +83,10 @@ pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
 /// may not have that policy.
 #[rustfmt::skip] // One row a line.
 pub const BY_DEFAULT: &[PathNeed] = &[
-    need("auth/token/lookup-self", &["read"], LOOKS, "to read the token's TTL"),
-    need("auth/token/renew-self", &["update"], LOOKS, "to renew the token"),
-    need("auth/token/revoke-self", &["update"], LOOKS, "to revoke the token on exit"),
-    need(CAPABILITIES_SELF, &["update"], LOOKS, "to check the token's capabilities"),
+    need("auth/token/lookup-self", &["read"], OBSERVE, "to read the token's TTL"),
+    need("auth/token/renew-self", &["update"], OBSERVE, "to renew the token"),
+    need("auth/token/revoke-self", &["update"], OBSERVE, "to revoke the token on exit"),
+    need(CAPABILITIES_SELF, &["update"], OBSERVE, "to check the token's capabilities"),
     need("sys/wrapping/wrap", &["update"], UPGRADES, "to commit a Raft entry that changes no data"),
 ];
 

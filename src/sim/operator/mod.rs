@@ -1,9 +1,9 @@
 //! The simulated operator: its controllers, and what triggers them (`docs/facts/operator.md` P23).
 
 mod blue_green;
+mod blue_green_sets;
 mod catch_up;
 mod client;
-mod colours;
 mod conditions;
 mod entry;
 mod executor;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{
+    blue_green_sets,
     client::{Client, Manner, Refused},
-    colours,
     entry::SOON,
     limits,
     queue::Queue,
@@ -81,7 +81,7 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refus
         return report(client, &resource, json!({ "lastError": error })).map(|()| true);
     }
     if shape.is_blue_green() {
-        return colours::render(client, shape, &resource).map(|()| false);
+        return blue_green_sets::render(client, shape, &resource).map(|()| false);
     }
     if shape.read_replicas > 0 {
         apply(

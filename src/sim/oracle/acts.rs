@@ -7,7 +7,7 @@ use crate::sim::sim_time::SimTime;
 
 /// From the second look before a grave write until it arrives: two requests and
 /// a round of the nodes.
-pub(super) const ON_ITS_WAY: Duration = Duration::from_millis(250);
+pub(super) const MAX_TRANSIT_TIME: Duration = Duration::from_millis(250);
 
 /// Between a step-down and the next, and the release of who stepped down (R8).
 /// A little less than the rule: the two arrive with different latencies.
@@ -50,7 +50,7 @@ impl Oracle {
         );
         let shut = self
             .shut_since
-            .is_some_and(|since| now.since(since) > ON_ITS_WAY);
+            .is_some_and(|since| now.since(since) > MAX_TRANSIT_TIME);
         if self.back && towards {
             self.check("R6");
         }
@@ -176,7 +176,7 @@ impl Oracle {
         before.declared != self.target
             && self
                 .otherwise_declared
-                .is_none_or(|since| now.since(since) > ON_ITS_WAY)
+                .is_none_or(|since| now.since(since) > MAX_TRANSIT_TIME)
     }
 
     /// What the run aims at stands on the resource before anything is done
@@ -215,7 +215,7 @@ impl Oracle {
             // Not one that somebody else deleted while the write was on its way.
             let ours = self.released.get(&pod.name) == Some(&pod.uid);
             let away = self.away.get(&pod.name);
-            let long = away.is_some_and(|at| now.since(*at) > ON_ITS_WAY);
+            let long = away.is_some_and(|at| now.since(*at) > MAX_TRANSIT_TIME);
             let going = pod.terminating && (ours || long);
             if pod.version != self.tag || going || unfit || unproven {
                 let text = format!("{} was recorded as done too early", pod.name);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Oracle, WriteEffect, colours::colour};
+use super::{Oracle, WriteEffect, blue_green::colour};
 use crate::sim::sim_time::SimTime;
 
 /// What baoctl has removed, and whose claims it may delete.

@@ -5,8 +5,8 @@
 //! it has lasted for two seconds, because baoctl may not have observed it earlier.
 
 mod acts;
+mod blue_green;
 mod claims;
-mod colours;
 mod release;
 mod repetition;
 mod reported;

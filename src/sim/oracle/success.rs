@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{FRESH, Oracle, View, acts::ON_ITS_WAY, colours::colour};
+use super::{FRESH, Oracle, View, acts::MAX_TRANSIT_TIME, blue_green::colour};
 use crate::sim::sim_time::SimTime;
 
 /// A voter that joins is in the list of members that autopilot shows only after
@@ -40,7 +40,7 @@ impl Oracle {
                 let away = self.away.get(&pod.name);
                 pod.version != version
                     || self.restarts.contains(&pod.uid)
-                    || away.is_some_and(|at| now.since(*at) > ON_ITS_WAY)
+                    || away.is_some_and(|at| now.since(*at) > MAX_TRANSIT_TIME)
             })
             .map(|pod| format!("pod {}", pod.name))
             .collect();

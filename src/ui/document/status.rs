@@ -268,7 +268,7 @@ impl UpgradeStatus {
         if let Fact::Unknown(why) = &observed.read_replicas {
             view.unseen("the read replicas' StatefulSet", why);
         }
-        view.colours = colours(observed);
+        view.colours = blue_green(observed);
         view.template = template(observed);
         if !observed.knows_the_template() {
             view.unseen(
@@ -361,7 +361,7 @@ fn template(observed: &Observation) -> Option<TemplateStatus> {
     })
 }
 
-fn colours(observed: &Observation) -> Option<ColoursStatus> {
+fn blue_green(observed: &Observation) -> Option<ColoursStatus> {
     let cluster = observed.cluster.known()?;
     let (blue, green) = cluster.colours()?;
     let run = cluster.run.known()?.as_ref();

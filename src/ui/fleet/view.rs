@@ -15,11 +15,11 @@ use crate::{
     ui::{
         Closing, Format, Screen,
         document::SupplementedDocument,
+        event_filter::EventFilter,
         ndjson::Ndjson,
         status_line::StatusLine,
         style::Tone,
         wording::{self, count},
-        worth_telling::WorthTelling,
     },
 };
 
@@ -39,7 +39,7 @@ struct Row {
     planned: usize,
     done: usize,
     activity: String,
-    worth: WorthTelling,
+    worth: EventFilter,
 }
 
 impl FleetView {
@@ -173,8 +173,8 @@ impl FleetView {
         if let Some(activity) = wording::status(event) {
             row.activity = activity;
         }
-        let is_told = row.worth.is_told(event) || self.screen.wordy;
-        let (tone, text) = wording::event(event, self.screen.err).filter(|_| is_told)?;
+        let should_print = row.worth.should_print(event) || self.screen.wordy;
+        let (tone, text) = wording::event(event, self.screen.err).filter(|_| should_print)?;
         let is_notable = matches!(tone, Tone::Notice | Tone::Bad);
         (is_notable || !self.screen.is_live()).then_some((tone, text))
     }

@@ -102,7 +102,7 @@ impl LiveView {
                     _ => {}
                 }
                 self.waits = Waits {
-                    what: super::act_wording::label(action, false),
+                    what: super::action_text::label(action, false),
                     ..Waits::default()
                 };
             }

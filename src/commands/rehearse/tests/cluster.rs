@@ -17,7 +17,7 @@ use crate::{
         rehearse::{
             AFTERMATH,
             command_line::{Purpose, command_line},
-            event_tap::Told,
+            event_tap::OutputState,
             play::pause,
             process::{invoke, open_session, request},
         },
@@ -49,7 +49,7 @@ pub(super) struct Cluster {
     pub(super) scenario: Scenario,
     pub(super) world: Shared,
     executor: Executor,
-    told: Rc<RefCell<Told>>,
+    told: Rc<RefCell<OutputState>>,
     processes: u32,
     /// The error of the last command, if it ended without a result.
     pub(super) refusal: Option<ErrorBody>,

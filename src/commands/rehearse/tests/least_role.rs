@@ -15,7 +15,7 @@ use crate::{
         output::screen::machine,
         rehearse::{
             command_line,
-            event_tap::Told,
+            event_tap::OutputState,
             process::{USER, open_session, process, request},
             snapshot_file::SnapshotFile,
         },
@@ -83,7 +83,7 @@ impl Least {
 
     /// Runs the upgrade; how it ended.
     fn upgrade(&self) -> ExitCode {
-        let told = Rc::new(RefCell::new(Told::default()));
+        let told = Rc::new(RefCell::new(OutputState::default()));
         let (_stopper, stop) = Stop::new();
         let run = crate::commands::rehearse::process::Process {
             number: 1,

@@ -1,15 +1,15 @@
 //! The rules of blue/green, asked step by step.
 
 mod clients;
+mod earlier_runs;
 mod effects;
 mod forward;
-mod from_before;
 mod hook;
 mod retention;
+mod rollback;
 mod stage;
 mod stuck;
 mod unsafe_to_stop;
-mod way_back;
 
 use crate::decide::Decision;
 use crate::model::blocker::Blocker;

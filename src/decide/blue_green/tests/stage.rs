@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::decide::{
     Decision,
     example::{Example, image, start},
-    example_parts::{colours, node, peer, pod},
+    example_parts::{blue_green_run, node, peer, pod},
 };
 use crate::model::{
     blue_green::BlueGreenStatus,
@@ -52,7 +52,7 @@ impl Stage {
     pub(super) fn of(from: &str) -> Self {
         let (blue, green) = (revision(from), revision("2.7.2"));
         let mut world = Example::under_way(from, Order::LeaderLast);
-        world.run.blue_green = Some(colours(blue.clone(), green.clone()));
+        world.run.blue_green = Some(blue_green_run(blue.clone(), green.clone()));
         let run = world.run.clone();
         let cluster = world.cluster();
         cluster.spec.version = from.to_owned();

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Bend, Fine, each_is};
-use crate::decide::{example::image, example_parts::colours};
+use crate::decide::{example::image, example_parts::blue_green_run};
 use crate::model::{
     blue_green::PromotionHook,
     blue_green_run::Until,
@@ -31,7 +31,7 @@ fn coloured(f: &mut Fine) {
         green_volumes: Vec::new(),
         blue_volumes: Vec::new(),
     }));
-    f.run.blue_green = Some(colours(blue, green));
+    f.run.blue_green = Some(blue_green_run(blue, green));
 }
 
 fn with_volumes(f: &mut Fine) {

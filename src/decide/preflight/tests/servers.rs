@@ -212,9 +212,9 @@ fn standbys_that_name_a_leader_whose_pod_is_gone_do_not_keep_a_run_from_going_on
 
 #[test]
 fn a_voter_that_is_no_pod_is_named_and_so_is_a_pod_that_does_not_vote() {
-    let no_strangers = |bend: Bend| Fine::new().finding("raft.no-strangers", bend);
+    let no_orphaned_voters = |bend: Bend| Fine::new().finding("raft.no-strangers", bend);
     let finding = |bend: Bend| Fine::new().finding("raft.voters-are-pods", bend);
-    let stranger = no_strangers(|f| {
+    let stranger = no_orphaned_voters(|f| {
         if let Fact::Known(membership) = &mut f.world.observed.membership {
             let mut peer = membership.peers[0].clone();
             peer.id = "gone-0".to_owned();
@@ -225,7 +225,7 @@ fn a_voter_that_is_no_pod_is_named_and_so_is_a_pod_that_does_not_vote() {
     assert!(stranger.message.ends_with(": gone-0"), "{stranger:?}");
     let remedy = stranger.remedy.unwrap_or_default();
     assert!(remedy.ends_with("raft remove-peer gone-0"), "{remedy}");
-    let beyond = no_strangers(|f| {
+    let beyond = no_orphaned_voters(|f| {
         if let Fact::Known(membership) = &mut f.world.observed.membership {
             let mut peer = membership.peers[0].clone();
             peer.id = "prod-3".to_owned();

@@ -53,7 +53,7 @@ impl<'a> Draft<'a> {
         if let Some((source, scan)) = source.zip(view.scan.as_ref()) {
             let migration = self.migration_from(server, source);
             self.check_version(release, source, &migration);
-            self.check(limits::check_room_to_migrate(source, scan));
+            self.check(limits::check_space_to_migrate(source, scan));
             self.migration = Some(migration);
         }
         self.check_start(server, running);

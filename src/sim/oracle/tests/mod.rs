@@ -1,8 +1,8 @@
 //! What the judge calls wrong.
 
-mod again;
-mod colours;
+mod blue_green;
 mod partition;
+mod repetition;
 mod rules;
 mod safeguard;
 mod success;

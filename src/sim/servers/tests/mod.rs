@@ -1,11 +1,11 @@
 //! The servers, seen from outside, in virtual time.
 
-mod asking;
 mod bench;
-mod door;
 mod ending;
+mod irreversible;
 mod leading;
 mod locking;
 mod members;
 mod membership;
+mod requests;
 mod schedules;

@@ -2,9 +2,9 @@
 //! objects were recorded from the real operator.
 
 mod api;
+mod blue_green_reads;
+mod blue_green_writes;
 mod cluster_writes;
-mod colour_reads;
-mod colour_writes;
 mod forward;
 mod hook;
 mod other_writes;

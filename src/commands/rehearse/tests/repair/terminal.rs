@@ -204,7 +204,7 @@ impl Terminal {
             other => panic!("{words:?} is not a valid repair: {other:?}"),
         };
         let Task::Repair {
-            wish,
+            requested,
             options,
             arguments,
             ..
@@ -212,7 +212,7 @@ impl Terminal {
         else {
             panic!("{words:?} is not a repair");
         };
-        let input = Input::open(&cli.target, wish, options, arguments)?;
+        let input = Input::open(&cli.target, requested, options, arguments)?;
         let (_stopper, stop) = Stop::new();
         let last_event = RefCell::new(None);
         let process = Process {

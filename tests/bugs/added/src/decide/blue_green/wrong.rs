@@ -1,6 +1,6 @@
 //! Decisions about two colours that are wrong on purpose.
 
-use super::colours::Colours;
+use super::sides::Sides;
 use crate::{
     bugs::{self, Bug},
     decide::{
@@ -20,26 +20,26 @@ use crate::{
 pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Option<Decision> {
     let run = world.run.blue_green.as_ref()?;
     let cluster = world.observed.cluster.known()?;
-    let colours = Colours::of(world, cluster, run, &[]).ok()?;
-    emptied(world, &colours)
-        .or_else(|| promoted_early(decision, world, &colours))
-        .or_else(|| demoted_early(decision, world, &colours))
-        .or_else(|| removed(decision, world, &colours))
-        .or_else(|| served_early(decision, &colours))
-        .or_else(|| stepped_down_early(decision, world, &colours))
-        .or_else(|| dropped(decision, &colours))
+    let sides = Sides::of(world, cluster, run, &[]).ok()?;
+    emptied(world, &sides)
+        .or_else(|| promoted_early(decision, world, &sides))
+        .or_else(|| demoted_early(decision, world, &sides))
+        .or_else(|| removed(decision, world, &sides))
+        .or_else(|| served_early(decision, &sides))
+        .or_else(|| stepped_down_early(decision, world, &sides))
+        .or_else(|| dropped(decision, &sides))
 }
 
 /// A pod of green is broken, and green goes.
-fn emptied(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
+fn emptied(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let broken = |pod| pod_failure::class(pod).is_some();
-    let set = colours.rising.set.filter(|set| set.replicas > 0)?;
+    let set = sides.rising.set.filter(|set| set.replicas > 0)?;
     let gives_up = bugs::has(Bug::DropsBrokenGreen)
         && world.run.abandoned.is_none()
         && set.pods.iter().any(broken);
     gives_up.then(|| {
         Decision::Act(Action::ScaleToNone {
-            revision: colours.rising.revision.clone(),
+            revision: sides.rising.revision.clone(),
         })
     })
 }
@@ -54,23 +54,19 @@ fn change(world: &World<'_>, member: &PodName, change: MemberChange) -> Option<D
 }
 
 /// A vote for the first of green that is there, whoever is not.
-fn promoted_early(
-    decision: &Decision,
-    world: &World<'_>,
-    colours: &Colours<'_>,
-) -> Option<Decision> {
+fn promoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let runs_hook = matches!(decision, Decision::Act(Action::RunHook { .. }));
     if !runs_hook && !matches!(decision, Decision::Wait { .. } | Decision::Halt(_)) {
         return None;
     }
-    let mut pods = colours.rising.pods().iter();
-    let is_member = |name: &PodName| colours.vote(name) == Some(false);
+    let mut pods = sides.rising.pods().iter();
+    let is_member = |name: &PodName| sides.vote(name) == Some(false);
     let pod = if bugs::has(Bug::PromotesAsTheyJoin)
         || (runs_hook && bugs::has(Bug::PromotesBeforeTheHook))
     {
         pods.find(|pod| is_member(&pod.pod.name))?
     } else if bugs::has(Bug::ReadyForJoined) {
-        pods.find(|pod| pod.ready && colours.vote(&pod.pod.name).is_none())?
+        pods.find(|pod| pod.ready && sides.vote(&pod.pod.name).is_none())?
     } else {
         return None;
     };
@@ -79,27 +75,23 @@ fn promoted_early(
 
 /// Blue's votes are taken while green's are only asked for; and green's are
 /// taken back when some of blue is gone.
-fn demoted_early(
-    decision: &Decision,
-    world: &World<'_>,
-    colours: &Colours<'_>,
-) -> Option<Decision> {
+fn demoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let leader = leadership::leader(world.observed).ok()?;
-    let votes = |pod: &&PodName| **pod != leader.pod.pod.name && colours.vote(pod) == Some(true);
+    let votes = |pod: &&PodName| **pod != leader.pod.pod.name && sides.vote(pod) == Some(true);
     let asked = |blocker: &Blocker| matches!(blocker, Blocker::VotePending { vote: true, .. });
     let pod = match decision {
         Decision::Wait { blockers }
             if bugs::has(Bug::AskedForPromoted) && blockers.iter().all(asked) =>
         {
-            colours.falling.names.iter().find(votes)?
+            sides.falling.names.iter().find(votes)?
         }
         Decision::Act(Action::ChangeMember {
             change: MemberChange::Remove,
             ..
         }) if bugs::has(Bug::BackFromCleanup)
-            && colours.members_of(&colours.falling).count() < colours.falling.names.len() =>
+            && sides.members_of(&sides.falling).count() < sides.falling.names.len() =>
         {
-            colours.rising.names.iter().find(votes)?
+            sides.rising.names.iter().find(votes)?
         }
         _ => return None,
     };
@@ -107,7 +99,7 @@ fn demoted_early(
 }
 
 /// The wrong member goes, or one that still votes, or none.
-fn removed(decision: &Decision, world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
+fn removed(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let Decision::Act(Action::ChangeMember {
         member,
         change: kind,
@@ -116,19 +108,19 @@ fn removed(decision: &Decision, world: &World<'_>, colours: &Colours<'_>) -> Opt
     else {
         return None;
     };
-    let falls = colours.falling.owns(member);
+    let falls = sides.falling.owns(member);
     match kind {
         MemberChange::Demote if falls && bugs::has(Bug::RemovesVoters) => {
             change(world, member, MemberChange::Remove)
         }
-        MemberChange::Remove if colours.back && bugs::has(Bug::RemovesBlueAnyway) => {
-            change(world, colours.rising.names.first()?, MemberChange::Remove)
+        MemberChange::Remove if sides.back && bugs::has(Bug::RemovesBlueAnyway) => {
+            change(world, sides.rising.names.first()?, MemberChange::Remove)
         }
         MemberChange::Remove if bugs::has(Bug::LeavesPeers) => {
-            let set = colours.falling.set?;
+            let set = sides.falling.set?;
             Some(Decision::Act(if set.replicas > 0 {
                 Action::ScaleToNone {
-                    revision: colours.falling.revision.clone(),
+                    revision: sides.falling.revision.clone(),
                 }
             } else {
                 Action::Relinquish
@@ -139,15 +131,15 @@ fn removed(decision: &Decision, world: &World<'_>, colours: &Colours<'_>) -> Opt
 }
 
 /// Clients go to green with the phase, whoever leads.
-fn served_early(decision: &Decision, colours: &Colours<'_>) -> Option<Decision> {
-    let public_service = colours.parts.public_service.as_ref()?;
+fn served_early(decision: &Decision, sides: &Sides<'_>) -> Option<Decision> {
+    let public_service = sides.parts.public_service.as_ref()?;
     let early = bugs::has(Bug::ServesByPhase)
         && matches!(decision, Decision::Act(Action::ChangeMember { .. }))
-        && colours.status.phase == Some(BlueGreenPhase::DemotingBlue)
-        && public_service.revision.as_ref() != Some(colours.rising.revision);
+        && sides.status.phase == Some(BlueGreenPhase::DemotingBlue)
+        && public_service.revision.as_ref() != Some(sides.rising.revision);
     early.then(|| {
         Decision::Act(Action::MoveService {
-            revision: colours.rising.revision.clone(),
+            revision: sides.rising.revision.clone(),
         })
     })
 }
@@ -156,7 +148,7 @@ fn served_early(decision: &Decision, colours: &Colours<'_>) -> Option<Decision> 
 fn stepped_down_early(
     decision: &Decision,
     world: &World<'_>,
-    colours: &Colours<'_>,
+    sides: &Sides<'_>,
 ) -> Option<Decision> {
     let Decision::Act(Action::ChangeMember {
         leader,
@@ -167,7 +159,7 @@ fn stepped_down_early(
         return None;
     };
     let early = bugs::has(Bug::StepsDownAmongBlue)
-        && colours.falling.owns(&leader.name)
+        && sides.falling.owns(&leader.name)
         && world.history.step_downs.is_empty();
     early.then(|| {
         Decision::Act(Action::StepDown {
@@ -177,7 +169,7 @@ fn stepped_down_early(
 }
 
 /// The volumes go before their members.
-fn dropped(decision: &Decision, colours: &Colours<'_>) -> Option<Decision> {
+fn dropped(decision: &Decision, sides: &Sides<'_>) -> Option<Decision> {
     let early = bugs::has(Bug::VolumesFirst)
         && matches!(
             decision,
@@ -186,13 +178,13 @@ fn dropped(decision: &Decision, colours: &Colours<'_>) -> Option<Decision> {
                 ..
             })
         )
-        && colours
-            .volumes(&colours.falling)
+        && sides
+            .volumes(&sides.falling)
             .iter()
             .any(|volume| !volume.terminating);
     early.then(|| {
         Decision::Act(Action::DeletePart {
-            revision: colours.falling.revision.clone(),
+            revision: sides.falling.revision.clone(),
             part: ColourPart::Volumes,
         })
     })

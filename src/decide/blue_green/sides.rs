@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Both sides of a blue/green run, with their related resources.
-pub(super) struct Colours<'a> {
+pub(super) struct Sides<'a> {
     /// The blue/green part of the run record.
     pub run: &'a BlueGreenRun,
     /// The incoming side, which serves when the run finishes.
@@ -62,7 +62,7 @@ pub(super) struct Side<'a> {
     pub names: Vec<PodName>,
 }
 
-impl<'a> Colours<'a> {
+impl<'a> Sides<'a> {
     /// Builds both sides, or returns a wait if part of the state could not be read.
     pub(super) fn of(
         world: &World<'a>,

@@ -39,7 +39,7 @@ pub(super) fn turned_forward(
         changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
     }
     changed.target.version = version.clone();
-    let image = given_up(run, version, beginning);
+    let image = abandoned_image(run, version, beginning);
     changed.target.ask_for(image.unwrap_or_default());
     // Restore `--ignore-check operator.template`, which the rollback dropped, because the operator
     // still refuses to render a pod template for the target.
@@ -51,7 +51,11 @@ pub(super) fn turned_forward(
 }
 
 /// Reconstructs the image of the abandoned version, which the rollback overwrote in the record.
-fn given_up(run: &RunRecord, version: &Version, beginning: &Beginning<'_>) -> Option<String> {
+fn abandoned_image(
+    run: &RunRecord,
+    version: &Version,
+    beginning: &Beginning<'_>,
+) -> Option<String> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;

@@ -10,23 +10,23 @@ use crate::model::{
     room::{Limit, Room},
 };
 
-use super::{Preflight, judge};
+use super::{Preflight, evaluate_fact};
 
 const ID: &str = check_id::COLOURS_ROOM;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    judge(
+    evaluate_fact(
         ID,
         "the quotas",
         &preflight.survey.room,
         |room| match room {
             None => Finding::skipped(ID, "no pods need to be created"),
-            Some(room) => judged(room, preflight.run.target.replicas.into()),
+            Some(room) => evaluate(room, preflight.run.target.replicas.into()),
         },
     )
 }
 
-fn judged(room: &Room, pods: i64) -> Finding {
+fn evaluate(room: &Room, pods: i64) -> Finding {
     let mut short = Vec::new();
     let mut counts = false;
     for quota in &room.quotas {

@@ -10,7 +10,7 @@ use crate::{
 /// Filters out routine events: the intermediate steps of a pod's replacement, the brief loss of a
 /// leader after a step-down, and a write that fails once and then succeeds.
 #[derive(Debug, Default)]
-pub(super) struct WorthTelling {
+pub(super) struct EventFilter {
     /// The pods that this run is replacing or has created, until they are done. Their state changes
     /// are routine.
     expected: BTreeSet<PodName>,
@@ -28,11 +28,11 @@ pub(super) struct WorthTelling {
 /// The number of failures between two reports of a failing action. The second failure is printed,
 /// and then every 40th. An action is retried every second or two, so that is about one line a
 /// minute.
-const TOLD_AGAIN: u32 = 40;
+const REPORT_EVERY: u32 = 40;
 
-impl WorthTelling {
+impl EventFilter {
     /// Records an event, and returns true if it should be printed.
-    pub(super) fn is_told(&mut self, event: &EventKind) -> bool {
+    pub(super) fn should_print(&mut self, event: &EventKind) -> bool {
         match event {
             EventKind::ActionStarted { action } => {
                 if let Action::StepDown { node } = action {
@@ -43,7 +43,7 @@ impl WorthTelling {
                 let is_retry = self.started.replace(name.clone()) == Some(name);
                 match failures {
                     0 | 1 => !is_retry,
-                    _ => is_told_again(failures + 1),
+                    _ => is_reported_again(failures + 1),
                 }
             }
             EventKind::ActionFailed { action, error } => {
@@ -55,7 +55,7 @@ impl WorthTelling {
                     known.clone_from(error);
                 }
                 *times += 1;
-                is_told_again(*times)
+                is_reported_again(*times)
             }
             EventKind::ActionDone { action, .. } => {
                 self.failures.remove(&action.to_string());
@@ -93,8 +93,8 @@ impl WorthTelling {
     }
 }
 
-const fn is_told_again(failures: u32) -> bool {
-    failures % TOLD_AGAIN == 2
+const fn is_reported_again(failures: u32) -> bool {
+    failures % REPORT_EVERY == 2
 }
 
 #[cfg(test)]
@@ -107,8 +107,11 @@ mod tests {
     }
 
     fn told(events: &[EventKind]) -> Vec<bool> {
-        let mut worth = WorthTelling::default();
-        events.iter().map(|event| worth.is_told(event)).collect()
+        let mut worth = EventFilter::default();
+        events
+            .iter()
+            .map(|event| worth.should_print(event))
+            .collect()
     }
 
     #[test]
