@@ -268,7 +268,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 self.pause(Duration::from_secs(1)).await;
                 Ok(())
             }
-            PortError::TooManyRequests(_) => {
+            // A failed Job may have sent its step-down, so another one is not started.
+            PortError::Other(_)
+                if matches!(action, Action::StepDown { .. })
+                    && self.step_down != StepDownVia::Direct =>
+            {
+                Err(Halt::new(
+                    HaltReason::StepDownFailed,
+                    format!("{action}: {error}"),
+                ))
+            }
+            PortError::TooManyRequests(_) | PortError::Other(_) => {
                 self.pause(Duration::from_secs(1)).await;
                 Ok(())
             }
@@ -284,8 +294,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             PortError::Denied { .. }
             | PortError::Forbidden(_)
             | PortError::Unauthenticated(_)
-            | PortError::Invalid(_)
-            | PortError::Other(_) => {
+            | PortError::Invalid(_) => {
                 Err(Halt::new(HaltReason::Denied, format!("{action}: {error}")))
             }
         }

@@ -44,3 +44,10 @@ fn sigterm_ends_the_attempts_to_record_the_halt() {
     let seconds = seconds_until(HaltReason::Unobservable, DOWN, Some(DEADLINE + 3));
     assert!(seconds <= DEADLINE + 8, "{seconds} s");
 }
+
+#[test]
+fn an_unclassified_server_error_is_retried_and_is_not_reported_as_a_denial() {
+    let fault = "answer: { status: 507, times: 1000, to: eviction }";
+    let seconds = seconds_until(HaltReason::WaitedTooLong, fault, None);
+    assert!(seconds >= 300, "{seconds} s");
+}
