@@ -172,14 +172,15 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         found: &mut Vec<NamespaceSeal>,
     ) -> Result<(), PortError> {
         let mut parents = vec![String::new()];
-        while let Some(parent) = parents.pop().filter(|_| self.may_have_namespaces()) {
+        while let Some(parent) = parents.pop().filter(|_| self.may_list_namespaces()) {
             let path = format!("{}{NAMESPACES}", encoded_path(&parent));
             let list = self.read_patiently(leader, &path).await?;
             // Skip a namespace whose children cannot be listed: 404 means that it has none, 403
             // that the token is denied, and 503 that it is locked.
             let is_locked = list.status() == StatusCode::SERVICE_UNAVAILABLE && !parent.is_empty();
             if is_locked || matches!(list.status(), StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
-                self.lacks_namespaces.set(parent.is_empty());
+                self.is_denied_namespaces
+                    .set(parent.is_empty() && list.status() == StatusCode::FORBIDDEN);
                 continue;
             }
             for key in data::<Keys>(&list)?.keys {
@@ -199,9 +200,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(())
     }
 
-    /// Returns false once the root namespace is known to have no children that the token can list.
-    pub(crate) fn may_have_namespaces(&self) -> bool {
-        !self.lacks_namespaces.get()
+    /// Returns false once the token has been denied the list of namespaces.
+    pub(crate) fn may_list_namespaces(&self) -> bool {
+        !self.is_denied_namespaces.get()
     }
 
     /// Returns whether a namespace is sealed, or `None` if the namespace is not known to have its

@@ -53,9 +53,9 @@ pub struct BaoClient<T, J, C> {
     /// sent a request with the token. Token revocations are sent to this pod.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
-    /// Set once listing the root namespace's children finds none or is denied. The list request is
+    /// Set once listing the root namespace's children is denied. The list request is
     /// then not repeated, because each attempt could add a denial to the audit log.
-    pub(super) lacks_namespaces: Cell<bool>,
+    pub(super) is_denied_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
     pub(super) backend_details: RefCell<BackendDetails>,
     /// The seal type that a server last reported.
@@ -70,7 +70,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             tokens: Tokens::new(source, clock),
             active: RefCell::default(),
             overwrites: Cell::new(false),
-            lacks_namespaces: Cell::new(false),
+            is_denied_namespaces: Cell::new(false),
             cleanup: Cell::new(None),
             backend_details: RefCell::default(),
             seal_type: RefCell::default(),

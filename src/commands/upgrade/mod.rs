@@ -215,8 +215,8 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     if let Some(cause) = supplement.cause {
         show.cause.get_or_init(|| cause);
     }
-    if outcome.end == End::Finished && session.nodes.may_have_namespaces() {
-        let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+    if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
+        let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;
         let namespaces = Box::pin(super::evidence::namespace_seals(session, &observed)).await;
         let sealed = sealed_namespaces(&namespaces.found);
         show.result.warnings.extend(namespaces.unchecked());

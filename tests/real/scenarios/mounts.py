@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from fixture.chart import ChartCluster
+from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, check, entry, image_of
@@ -83,8 +84,21 @@ def namespace_on_three_servers(ctx: Context) -> Entry:
     return entry(FROM, TO, [run])
 
 
+def namespace_during_the_run(ctx: Context) -> Entry:
+    """The result reports a sealed namespace, although the cluster had no namespaces at preflight."""
+    cluster = pending(ctx)
+    run = _run(ctx, cluster, least_privilege_token(ctx, cluster), "upgrade", "rolling", "--yes")
+    until(lambda: any(it.leaving for it in cluster.nodes()), 60, "the first pod is replaced", every=0.05)
+    _sealable_namespace(cluster, "bank")
+    cluster.admin("POST", "sys/namespaces/bank/seal")
+    warnings = run.finish().result.get("warnings")
+    check("unseal them: bank/" in json.dumps(warnings), f"the warnings: {warnings}")
+    return entry(FROM, TO, [run])
+
+
 SCENARIOS = [
     Scenario("mounts-nested-ldap", GROUP, "LDAP two namespaces down: refused, or halted in time", nested_ldap),
     Scenario("mounts-seal-one-server", GROUP, "a restart seals a namespace", namespace_on_one_server),
     Scenario("mounts-seal-three-servers", GROUP, "a namespace stays unsealed", namespace_on_three_servers),
+    Scenario("mounts-seal-late", GROUP, "a namespace is sealed during the run", namespace_during_the_run),
 ]
