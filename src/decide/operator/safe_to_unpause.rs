@@ -29,9 +29,7 @@ use crate::{
 /// again when the upgrade continues.
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
-    if !world.run.kind().uses_partition() {
-        // A chart cluster has no operator. The voters of a blue/green cluster use `OnDelete`, and
-        // switching to a partition could only cause pods to be replaced.
+    if !world.run.kind().replaces_operator() {
         return None;
     }
     let cluster = world.observed.cluster.known()?;
@@ -39,7 +37,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         return Some(pause);
     }
     let declared = is(&cluster.spec.version, &world.run.target.version);
-    if !declared && cluster.status.upgrade.is_none() {
+    if !declared && cluster.status.upgrade.is_none() && cluster.colours().is_none() {
         // The spec does not have the target yet, so the operator cannot render a template for it.
         return None;
     }
@@ -48,6 +46,13 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         .filter(|kind| !is_on_delete_at_rest(world, *kind))
         .find_map(|kind| {
             let workload = world.observed.workload(kind)?;
+            // A blue/green run rolls only its read replicas, from the time that it sets their image.
+            let is_rolled = world.run.kind().uses_partition()
+                || kind == Pool::ReadReplicas
+                    && world.run.target.is_image(workload.image.as_deref());
+            if !is_rolled {
+                return None;
+            }
             let changes = changes_template(world.run, cluster, workload);
             let hold = match fitting(world, workload, kind, &not_on_target(world, workload)) {
                 // Below a partition, a lost new pod would be recreated on the old version, which

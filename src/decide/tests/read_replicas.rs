@@ -7,6 +7,8 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image},
+        example_parts::blue_green_run,
+        operator::safe_to_unpause::before_leaving,
         steps::statefulset_step,
         strategy::safe_point::safe_point,
     },
@@ -15,6 +17,7 @@ use crate::{
         fact::Fact,
         intent::Order,
         names::{PodName, Pool},
+        revision::Revision,
         workload::{UpdateStrategy, Workload},
     },
 };
@@ -257,4 +260,23 @@ fn a_run_stops_for_a_person_only_when_none_of_them_is_on_its_way() {
     let new = replicas(&mut world).update_revision.clone();
     replicas(&mut world).pods[1].revision = new;
     assert!(safe(&world), "a replica takes no part in the quorum");
+}
+
+#[test]
+fn a_blue_green_run_holds_only_its_read_replicas_before_it_stops() {
+    let mut world = beside(Order::LeaderLast);
+    let [blue, green] = ["b1", "a2"].map(|it| Revision::named(it).expect("a revision"));
+    world.run.set_blue_green(blue_green_run(blue, green));
+    world.voters_mut().strategy = UpdateStrategy::OnDelete;
+    let hold = Action::Hold {
+        pool: Pool::ReadReplicas,
+        hold: Hold::Partition(2),
+    };
+    assert_eq!(before_leaving(&world.world()), None);
+    let set = replicas(&mut world);
+    (set.image, set.update_revision) = (Some(image("2.7.2")), "new".to_owned());
+    set.strategy = UpdateStrategy::OnDelete;
+    assert_eq!(before_leaving(&world.world()), Some(hold));
+    replicas(&mut world).strategy = held_at(2);
+    assert_eq!(before_leaving(&world.world()), None);
 }
