@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::{
-    api::core::v1::{Container, PersistentVolumeClaim, Pod, ResourceQuota},
+    api::core::v1::{Container, PersistentVolumeClaim, Pod, ResourceQuota, ResourceRequirements},
     apimachinery::pkg::api::resource::Quantity,
 };
 use kube::ResourceExt;
@@ -127,36 +127,68 @@ fn each(pod: &Pod, claims: &[&PersistentVolumeClaim]) -> Result<Amounts, PortErr
 }
 
 fn requests(pod: &Pod) -> Result<Amounts, PortError> {
-    effective(pod, |container| {
-        container.resources.as_ref()?.requests.as_ref()
-    })
+    let mut sum = effective(pod, |it| it.requests.as_ref())?;
+    add(&mut sum, overhead(pod))?;
+    Ok(sum)
 }
 
 fn limits(pod: &Pod) -> Result<Amounts, PortError> {
-    effective(pod, |container| {
-        container.resources.as_ref()?.limits.as_ref()
-    })
+    let mut sum = effective(pod, |it| it.limits.as_ref())?;
+    // A resource without a limit stays unlimited.
+    let limited: Vec<_> = overhead(pod)
+        .filter(|(it, _)| sum.contains_key(*it))
+        .collect();
+    add(&mut sum, limited)?;
+    Ok(sum)
 }
 
-/// A pod's effective requests or limits: the sum over its containers and sidecars, or the largest
-/// init container's value if that is higher.
+/// The resources that the pod's RuntimeClass adds.
+fn overhead(pod: &Pod) -> impl Iterator<Item = (&String, &Quantity)> {
+    pod.spec.iter().flat_map(|it| &it.overhead).flatten()
+}
+
+fn add<'a>(
+    sum: &mut Amounts,
+    amounts: impl IntoIterator<Item = (&'a String, &'a Quantity)>,
+) -> Result<(), PortError> {
+    for (resource, amount) in amounts {
+        let total = sum.entry(resource.clone()).or_default();
+        *total = total.saturating_add(thousandths(amount)?);
+    }
+    Ok(())
+}
+
+/// A pod's requests or limits without its overhead: the pod-level value, or else the highest sum
+/// over the containers that run at the same time.
 fn effective(
     pod: &Pod,
-    asked: fn(&Container) -> Option<&BTreeMap<String, Quantity>>,
+    select: fn(&ResourceRequirements) -> Option<&BTreeMap<String, Quantity>>,
 ) -> Result<Amounts, PortError> {
     let Some(spec) = &pod.spec else {
         return Ok(Amounts::new());
     };
-    let mut sum = Amounts::new();
-    let beside = |container: &&Container| container.restart_policy.as_deref() == Some("Always");
-    let before = spec.init_containers.iter().flatten();
-    let together = spec.containers.iter().chain(before.clone().filter(beside));
-    for (resource, amount) in together.filter_map(asked).flatten() {
-        *sum.entry(resource.clone()).or_default() += thousandths(amount)?;
+    let include = |sum: &mut Amounts, container: &Container| {
+        add(sum, container.resources.iter().filter_map(select).flatten())
+    };
+    let (mut sum, mut during_init) = (Amounts::new(), Vec::new());
+    for container in spec.init_containers.iter().flatten() {
+        let mut running = sum.clone();
+        include(&mut running, container)?;
+        if container.restart_policy.as_deref() == Some("Always") {
+            sum = running;
+        } else {
+            during_init.extend(running);
+        }
     }
-    for (resource, amount) in before.filter_map(asked).flatten() {
-        let most = sum.entry(resource.clone()).or_default();
-        *most = (*most).max(thousandths(amount)?);
+    for container in &spec.containers {
+        include(&mut sum, container)?;
+    }
+    for (resource, amount) in during_init {
+        let most = sum.entry(resource).or_default();
+        *most = amount.max(*most);
+    }
+    for (resource, amount) in spec.resources.iter().filter_map(select).flatten() {
+        sum.insert(resource.clone(), thousandths(amount)?);
     }
     Ok(sum)
 }
@@ -220,5 +252,22 @@ mod tests {
         assert_eq!(left, [("pods", 5000), ("requests.cpu", 500)]);
         let odd: ResourceQuota = read(json!({ "status": { "hard": { "pods": "many" } } }));
         assert!(super::quota(&odd).is_err());
+    }
+
+    #[test]
+    fn overhead_sidecars_and_pod_level_resources_count_towards_the_quota() {
+        let cpu = |it: &str| json!({ "requests": { "cpu": it } });
+        let pod: Pod = read(json!({ "spec": {
+        "overhead": { "cpu": "250m", "memory": "1" },
+        "resources": { "limits": { "memory": "8" } },
+        "initContainers": [
+            { "name": "proxy", "restartPolicy": "Always", "resources": cpu("100m") },
+            { "name": "init", "resources": cpu("2") },
+        ],
+        "containers": [{ "name": "openbao", "resources": cpu("1") }],
+    } }));
+        let each = each(&pod, &[]).expect("amounts");
+        assert_eq!((each["requests.cpu"], each["limits.memory"]), (2350, 9000));
+        assert_eq!(each.get("limits.cpu"), None);
     }
 }
