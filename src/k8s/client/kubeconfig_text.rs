@@ -7,6 +7,8 @@ use kube::config::Kubeconfig;
 use serde_json::{Map, Value, json};
 use serde_yaml::{DuplicateKeyPolicy, NonFiniteFloatPolicy, Options};
 
+use super::yaml_limits;
+
 /// The type that kube's parser expects for a kubeconfig value.
 enum Shape {
     Text,
@@ -67,8 +69,11 @@ const FILE: Shape = Fields(&[
 /// Parses a kubeconfig. An error never quotes a value, because it can be a credential.
 pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
     let mut reader = text.as_bytes();
-    let mut documents = serde_yaml::read_with_options(&mut reader, options());
+    let mut documents = serde_yaml::read_with_options(&mut reader, options(text));
     let first = documents.next().transpose().map_err(|error| {
+        if matches!(error, serde_yaml::Error::Budget { .. }) {
+            return format!("the kubeconfig {}", yaml_limits::EXCEEDED);
+        }
         let line = error.location().map(|at| format!(", line {}", at.line()));
         let line = line.unwrap_or_default();
         format!("the kubeconfig is not valid YAML{line}")
@@ -81,17 +86,15 @@ pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
     merged.map_err(|error| error.to_string())
 }
 
-fn options() -> Options {
-    let mut options = Options::default();
+fn options(text: &str) -> Options {
+    let mut options = yaml_limits::options_for(text);
     options.duplicate_keys = DuplicateKeyPolicy::LastWins;
     // Keep values such as `no` or `007` as text. `conform` converts them if the field is a boolean.
     options.strict_booleans = true;
     options.leading_zero_numbers_as_strings = true;
     options.underscored_numbers_as_strings = true;
     options.non_finite_float_policy = NonFiniteFloatPolicy::AsString;
-    if let Some(budget) = &mut options.budget {
-        budget.enforce_alias_anchor_ratio = false;
-    }
+    options.with_snippet = false;
     options
 }
 
@@ -244,5 +247,15 @@ mod tests {
             assert!(error.contains(expected), "{error}");
             assert!(!error.contains("s3cret"), "{error}");
         }
+    }
+
+    #[test]
+    fn a_dense_file_is_read_and_a_deeply_nested_one_is_not_called_invalid() {
+        let entries = "- {name: a, context: {cluster: c, user: u}}\n".repeat(30_000);
+        let config = parse(&format!("contexts:\n{entries}")).expect("a kubeconfig");
+        assert_eq!(config.contexts.len(), 30_000);
+        let error =
+            parse(&format!("a: {}{}", "[".repeat(80), "]".repeat(80))).expect_err("too deep");
+        assert!(error.contains(yaml_limits::EXCEEDED), "{error}");
     }
 }

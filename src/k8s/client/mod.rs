@@ -23,3 +23,4 @@ pub(super) mod unverified;
 pub(super) mod watch;
 pub(super) mod watch_cache;
 pub(super) mod wire;
+pub(super) mod yaml_limits;

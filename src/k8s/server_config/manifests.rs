@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::sources::{Source, decoded};
 use crate::{
     k8s::{
-        client::errors::clean,
+        client::{errors::clean, yaml_limits},
         workload::{quotas::thousandths, statefulsets},
     },
     model::{image, names::ClusterRef, workload::Workload},
@@ -32,7 +32,7 @@ pub(crate) struct Proposed {
 
 impl Manifests {
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
-        let mut options = serde_yaml::Options::default();
+        let mut options = yaml_limits::options_for(text);
         options.with_snippet = false;
         // Charts can repeat a key, such as a label, and Helm uses the last value.
         options.duplicate_keys = serde_yaml::DuplicateKeyPolicy::LastWins;
@@ -41,7 +41,7 @@ impl Manifests {
             serde_yaml::from_multiple_with_options(text, options).map_err(|error| {
                 match (&error, error.location()) {
                     (serde_yaml::Error::Budget { .. }, _) => {
-                        "it is too large or too deeply nested".to_owned()
+                        format!("it {}", yaml_limits::EXCEEDED)
                     }
                     (_, Some(at)) => format!(
                         "it is not valid YAML at line {}, column {}",
