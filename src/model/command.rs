@@ -101,10 +101,19 @@ impl Command {
         values.into_iter().fold(self, Self::arg)
     }
 
-    /// Appends a flag and its value.
+    /// Appends a flag and its value. A value that looks like a flag is attached with `=`.
     #[must_use]
-    pub(crate) fn flag(self, name: &'static str, value: impl fmt::Display) -> Self {
-        self.arg(name).arg(value)
+    pub(crate) fn flag(self, name: &str, value: impl fmt::Display) -> Self {
+        match value.to_string() {
+            value if value.starts_with('-') && value != "-" => self.arg(format!("{name}={value}")),
+            value => self.arg(name).arg(value),
+        }
+    }
+
+    /// Whether the command sets this flag.
+    pub(crate) fn has_flag(&self, name: &str) -> bool {
+        let mut rests = self.args.iter().filter_map(|it| it.strip_prefix(name));
+        rests.any(|it| it.is_empty() || it.starts_with('='))
     }
 
     /// Appends a flag and its value, if there is one.

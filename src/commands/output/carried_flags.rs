@@ -226,8 +226,13 @@ impl CarriedFlags {
             _ => return command,
         };
         // Skip any flag that the suggested command already sets.
-        flags.retain(|flag| !args.contains(&flag[0]));
-        command.args.splice(at..at, flags.into_iter().flatten());
+        flags.retain(|flag| !command.has_flag(&flag[0]));
+        let rest = command.args.split_off(at);
+        let append = |command: Command, flag: &Flag| match &flag[..] {
+            [name, value] => command.flag(name, value),
+            words => command.args(words),
+        };
+        let command = flags.iter().fold(command, append).args(rest);
         #[cfg(test)]
         tests::assert_parses(&command);
         match self

@@ -273,3 +273,15 @@ fn a_loop_passes_the_flags_to_the_command_for_each_pod() {
         "vault --context eu exec prod-0\nvault --context eu exec $(false)\n"
     );
 }
+
+#[test]
+fn a_value_that_starts_with_a_hyphen_is_parsed_as_a_value() {
+    let flags = typed("baoctl --context=-eu status prod --token-file=-token");
+    let command = Command::new(Command::BAOCTL, "resume prod").flag("--snapshot", "-a.snap");
+    let command = flags.command(command);
+    assert_eq!(
+        command.to_string(),
+        "baoctl resume prod --snapshot=-a.snap --context=-eu --token-file=-token"
+    );
+    assert_eq!(flags.command(command.clone()), command);
+}
