@@ -99,6 +99,7 @@ fn add_vulnerabilities(clusters: &mut [ClusterSummary], data: &VersionData) -> V
         let version = text.parse().ok();
         let ids = version.iter().flat_map(|it| data.advisories(it));
         cluster.vulnerabilities = ids.map(str::to_owned).collect();
+        cluster.vulnerabilities.shrink_to_fit();
         if !version.is_some_and(|it| data.covers(&it)) {
             unknown.insert(text.clone());
         }

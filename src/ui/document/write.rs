@@ -1,6 +1,6 @@
 //! Writes result documents as JSON, YAML, templated text or names.
 
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 
 use serde::Serialize;
 
@@ -20,9 +20,35 @@ pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 }
 
 pub(crate) fn json_of(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
-    let mut text = serde_json::to_string_pretty(document)?;
-    text.push('\n');
-    out.write_all(escape_json(&text).as_bytes())
+    let mut lines = EscapedLines {
+        out: BufWriter::new(out),
+        line: Vec::new(),
+    };
+    serde_json::to_writer_pretty(&mut lines, document)?;
+    lines.write_all(b"\n")?;
+    lines.flush()
+}
+
+/// Escapes JSON line by line, because the list of a large fleet has many megabytes.
+struct EscapedLines<W> {
+    out: W,
+    line: Vec<u8>,
+}
+
+impl<W: Write> Write for EscapedLines<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.line.extend_from_slice(bytes);
+        if bytes.ends_with(b"\n") {
+            self.out
+                .write_all(escape_json(&String::from_utf8_lossy(&self.line)).as_bytes())?;
+            self.line.clear();
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
 }
 
 /// Writes the document as YAML.
