@@ -52,7 +52,7 @@ fn faults_are_told_as_they_strike_and_those_that_did_not_are_named() {
             .contains("not injected: baoctl is killed before its next request (planned for write"),
         "{result}"
     );
-    assert!(!result.contains("every invariant"), "{result}");
+    assert!(result.contains(" not exercised"), "{result}");
 }
 
 #[test]
