@@ -12,7 +12,7 @@ use crate::{
         transport::{Chunks, Transport},
         wire::{Envelope, Errors, clean, parse},
     },
-    model::workload::Pod,
+    model::{http_status::HttpStatus, workload::Pod},
     ports::PortError,
 };
 
@@ -222,9 +222,9 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
     let text = errors.as_ref().map(Errors::text).unwrap_or_default();
     let says = |texts: &[&str]| errors.as_ref().is_some_and(|it| it.mentions(texts));
     let described = if text.is_empty() {
-        format!("status {}", status.as_u16())
+        HttpStatus(status.as_u16()).to_string()
     } else {
-        format!("status {}: {text}", status.as_u16())
+        format!("{}: {text}", HttpStatus(status.as_u16()))
     };
     match status {
         _ if status.is_redirection() => not_active(),

@@ -15,7 +15,7 @@ const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
 pub fn parse(text: &str) -> Result<Duration, String> {
     match Duration::try_from(signed(text)?) {
         Ok(duration) if !duration.is_zero() => at_most_a_year(duration),
-        _ => Err("must be greater than zero; omit the flag to use the default".to_owned()),
+        _ => Err("must be greater than zero; omit it to use the default".to_owned()),
     }
 }
 

@@ -31,17 +31,20 @@ pub struct Halt {
     pub next_steps: Box<[NextStep]>,
 }
 
+const OWN_LOG: &str = "log: ";
+const CONTAINER_LOG: &str = "log of ";
+
 /// Formats a log line as evidence. `container` is `None` for the server's or the hook's own log.
 pub(crate) fn log_evidence(container: Option<&str>, line: &str) -> String {
     match container {
-        Some(container) => format!("log of {container}: {line}"),
-        None => format!("log: {line}"),
+        Some(container) => format!("{CONTAINER_LOG}{container}: {line}"),
+        None => format!("{OWN_LOG}{line}"),
     }
 }
 
 /// Whether [`log_evidence`] wrote this line.
 pub(crate) fn is_log_evidence(line: &str) -> bool {
-    line.starts_with("log: ") || line.starts_with("log of ")
+    line.starts_with(OWN_LOG) || line.starts_with(CONTAINER_LOG)
 }
 
 impl Halt {

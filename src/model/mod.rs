@@ -34,6 +34,7 @@ pub mod halt;
 pub(crate) mod halt_cause;
 pub(crate) mod health_fields;
 pub mod hook;
+pub(crate) mod http_status;
 pub mod image;
 pub mod intent;
 pub mod json_template;

@@ -458,7 +458,7 @@ mod tests {
             ),
             (wave("  soak: 30\n"), "line 7", "a unit is required"),
             (wave("  soak: -1\n"), "line 7", "must not be negative"),
-            (named("startTimeout: 0"), "line 8", "omit the field"),
+            (named("startTimeout: 0"), "line 8", "omit it"),
             (HEAD.replace(" 2.7.2", ""), "line 4", "the value is blank"),
             (HEAD.replacen(' ', "\u{a0}", 1), "line 1", "no-break space"),
             (

@@ -163,10 +163,7 @@ impl TryFrom<String> for Span {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let duration = cli::duration::parse(&text);
-        duration
-            .map(Self)
-            .map_err(|why| why.replace("the flag", "the field"))
+        cli::duration::parse(&text).map(Self)
     }
 }
 

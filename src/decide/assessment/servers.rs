@@ -16,6 +16,7 @@ use crate::{
         fact::Fact,
         halt::log_evidence,
         halt_cause::HaltCause,
+        http_status::HttpStatus,
         names::{PodName, Pool},
         next_step::NextStep,
         node::{Health, NodeView},
@@ -330,7 +331,7 @@ impl<'a> Context<'a> {
         let is_wanted = |cause: &Cause<'_>| match read {
             Fact::Known(is_served) => !is_served && server_log::is_setup_failure(cause),
             Fact::Unknown(why) => {
-                why.contains("status 500") && cause.what == server_log::AUDIT_WRITE_FAILED
+                HttpStatus(500).is_in(why) && cause.what == server_log::AUDIT_WRITE_FAILED
             }
         };
         let cause = server_log::causes(self.log(name)).find(is_wanted)?;
