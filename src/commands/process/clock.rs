@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
+use rustix::time::{ClockId, clock_gettime};
 
 use crate::ports::Clock;
 
@@ -34,22 +35,20 @@ impl Clock for SystemClock {
     }
 }
 
-/// Time since boot, including suspended time, because a Lease also ages while a laptop sleeps.
+/// A clock that counts suspended time, because a Lease also ages while a laptop sleeps.
 #[cfg(any(target_os = "linux", target_os = "android"))]
+const CLOCK: ClockId = ClockId::Boottime;
+/// On macOS, this clock counts suspended time, and that of `std::time::Instant` does not.
+#[cfg(not(any(target_os = "linux", target_os = "android")))]
+const CLOCK: ClockId = ClockId::Monotonic;
+
+/// Time since boot.
 fn running() -> Duration {
-    let now = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
+    let now = clock_gettime(CLOCK);
     Duration::new(
         u64::try_from(now.tv_sec).unwrap_or_default(),
         u32::try_from(now.tv_nsec).unwrap_or_default(),
     )
-}
-
-/// Time since the first call, measured by the system's monotonic clock.
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-fn running() -> Duration {
-    use std::{sync::OnceLock, time::Instant};
-    static FIRST: OnceLock<Instant> = OnceLock::new();
-    FIRST.get_or_init(Instant::now).elapsed()
 }
 
 #[cfg(all(test, target_os = "linux"))]

@@ -1,6 +1,11 @@
 //! Turns signals and `--timeout` into stop requests.
 
-use std::{pin::pin, sync::Arc, time::Duration};
+use std::{
+    pin::pin,
+    process::{Command, Stdio},
+    sync::Arc,
+    time::Duration,
+};
 
 use futures::future::{Either, select};
 use tokio::{
@@ -67,7 +72,7 @@ pub(crate) fn stop_signals() -> impl Iterator<Item = (SignalKind, StopReason)> {
         (SignalKind::hangup(), StopReason::HungUp),
     ]
     .into_iter()
-    .filter(|(kind, _)| *kind != SignalKind::hangup() || !ignored(*kind))
+    .filter(|(kind, _)| *kind != SignalKind::hangup() || !is_hangup_ignored())
 }
 
 fn on(kind: SignalKind, reason: StopReason, stopper: &Arc<Stopper>) -> std::io::Result<()> {
@@ -81,13 +86,39 @@ fn on(kind: SignalKind, reason: StopReason, stopper: &Arc<Stopper>) -> std::io::
     Ok(())
 }
 
-/// Whether the parent process set this signal to be ignored, as `nohup` does. Installing a handler
-/// would override that setting. Returns false if `/proc` is not available.
-fn ignored(kind: SignalKind) -> bool {
+/// Whether the parent process set SIGHUP to be ignored, as `nohup` does. Installing a handler
+/// would override that setting.
+fn is_hangup_ignored() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status
         .lines()
         .find_map(|line| line.strip_prefix("SigIgn:"))
         .and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    mask.is_some_and(|mask| mask >> (kind.as_raw_value() - 1) & 1 == 1)
+    match mask {
+        Some(mask) => mask >> (SignalKind::hangup().as_raw_value() - 1) & 1 == 1,
+        // macOS has no `/proc`, and `sigaction` requires unsafe code.
+        None => survives_hangup(&mut Command::new("/bin/sh")),
+    }
+}
+
+/// A child process inherits ignored signals, so a shell survives SIGHUP only if its parent would.
+fn survives_hangup(shell: &mut Command) -> bool {
+    let shell = shell
+        .args(["-c", "kill -HUP $$"])
+        .env_clear()
+        .stdin(Stdio::null());
+    shell.output().is_ok_and(|it| it.status.success())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_shell_survives_sighup_only_under_nohup() {
+        // With a handler, children get the default action even if the tests run under `nohup`.
+        let _handler = signal(SignalKind::hangup()).expect("a handler");
+        assert!(!survives_hangup(&mut Command::new("/bin/sh")));
+        assert!(survives_hangup(Command::new("nohup").arg("/bin/sh")));
+    }
 }

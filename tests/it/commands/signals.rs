@@ -100,7 +100,6 @@ fn a_download_that_stands_still_ends_with_the_first_signal() {
     fs::remove_file(scenario).expect("the file is there");
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn a_run_that_is_to_outlive_its_terminal_does() {
     let (code, text) = signalled("HUP", "trap '' HUP;");
