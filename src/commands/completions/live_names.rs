@@ -1,43 +1,54 @@
 //! Looks up the names that a shell offers on Tab. Any failure gives an empty list and prints
 //! nothing, because an error message would disrupt the line being typed.
 
-use std::{env, sync::mpsc, thread, time::Duration};
+use std::{collections::BTreeSet, env, sync::mpsc, thread, time::Duration};
 
 use clap::{CommandFactory, FromArgMatches};
 
 use crate::{
     cli::{Cli, target::TargetArgs},
     commands::{connect::api_server::connection, wait_for},
-    k8s,
+    k8s::{self, ClusterFilter},
+    model::names::ClusterRef,
     ports::PortError,
 };
 
 /// The longest time that a completion may keep the user waiting.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Lists the OpenBaoClusters in the selected namespace. If there are none, lists those of all
-/// namespaces as `NAMESPACE/NAME`.
+/// Lists the clusters in the selected namespace. If there are none, lists those of all namespaces
+/// as `NAMESPACE/NAME`.
 pub(super) fn clusters() -> Vec<String> {
     asked(async |client, namespace| {
-        let here = k8s::clusters(&client, &namespace).await?;
-        if !here.is_empty() {
-            return Ok(here);
+        let here = names(&client, Some(&namespace), |it| it.name).await?;
+        if here.is_empty() {
+            names(&client, None, |it| it.to_string()).await
+        } else {
+            Ok(here)
         }
-        let all = k8s::all_clusters(&client).await?;
-        let mut names: Vec<String> = all.into_iter().map(|(one, _)| one.to_string()).collect();
-        names.dedup();
-        Ok(names)
     })
 }
 
-/// Lists the namespaces that have an OpenBaoCluster.
+/// Lists the namespaces that have a cluster.
 pub(super) fn namespaces() -> Vec<String> {
-    asked(async |client, _| {
-        let all = k8s::all_clusters(&client).await?;
-        let mut names: Vec<String> = all.into_iter().map(|(one, _)| one.namespace).collect();
-        names.dedup();
-        Ok(names)
+    asked(async |client, _| names(&client, None, |it| it.namespace).await)
+}
+
+async fn names(
+    client: &k8s::Client,
+    namespace: Option<&str>,
+    name: fn(ClusterRef) -> String,
+) -> Result<Vec<String>, PortError> {
+    let filter = ClusterFilter {
+        namespace,
+        ..ClusterFilter::default()
+    };
+    let mut names = BTreeSet::new();
+    k8s::each_cluster(client, &filter, |cluster, _, _| {
+        names.extend([name(cluster)]);
     })
+    .await?;
+    Ok(names.into_iter().collect())
 }
 
 /// The contexts of the kubeconfig.

@@ -92,3 +92,15 @@ fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
         "{told}"
     );
 }
+
+#[test]
+fn chart_clusters_and_their_namespaces_are_offered() {
+    let server = Server::start("chart-completion", "name: x\nto: 2.7.2\n");
+    super::chart::install(&server, "team", ["old"; 3]);
+    assert_eq!(
+        offered(&server, "baoctl status -n team", "b"),
+        ["bao-openbao"]
+    );
+    assert_eq!(offered(&server, "baoctl status", "t"), ["team/bao-openbao"]);
+    assert_eq!(offered(&server, "baoctl status -n", ""), ["team", "vault"]);
+}
