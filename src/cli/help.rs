@@ -12,8 +12,11 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "accept-one-way",
     "all-contexts",
     "all-namespaces",
+    "allow-downtime",
+    "allow-plain-http",
     "as-operator",
     "chart",
+    "check",
     "context",
     "contexts",
     "cr-only",
@@ -64,6 +67,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "verbose",
     "verify",
     "wait",
+    "wait-for-unseal",
     "watch",
     "wave",
     "yes",
@@ -125,15 +129,20 @@ pub(super) fn first_examples(examples: &str) -> String {
 pub(super) const ROOT_EXAMPLES: &str = "\
 Examples:
   Try an upgrade on a simulated cluster:
-    baoctl rehearse rolling --to 2.7.3
+    baoctl rehearse rolling --to 2.7.2
   Check whether a cluster is ready to upgrade:
-    baoctl preflight prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
-  Preview the plan, then upgrade:
-    baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap --dry-run
-    baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
+    baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
+  Upgrade a Helm chart cluster, after helm upgrade:
+    baoctl upgrade rolling prod -n vault --accept-one-way --snapshot prod.snap
+  Preview the upgrade of an operator cluster:
+    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
   Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
-    baoctl resume prod -n vault";
+    baoctl resume prod -n vault
+  Replace a damaged member, recover from lost quorum, or restore a snapshot:
+    baoctl repair member prod prod-2 -n vault
+    baoctl repair quorum prod -n vault
+    baoctl restore prod prod.snap -n vault";
 
 pub(super) const FLEET_EXAMPLES: &str = "\
 Examples:
@@ -144,17 +153,17 @@ Examples:
 
 pub(super) const PREFLIGHT_EXAMPLES: &str = "\
 Examples:
-  baoctl preflight prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
+  baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
   baoctl preflight prod -n vault -f rendered.yaml
-  baoctl preflight --to 2.7.3 --only raft --only auth.login
-  baoctl preflight prod --to 2.7.3 --fail-on warn -o json";
+  baoctl preflight --to 2.7.2 --only raft --only auth.login
+  baoctl preflight prod --to 2.7.2 --fail-on warn -o json";
 
 pub(super) const ROLLING_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap --dry-run
-  baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
-  baoctl upgrade rolling prod -n vault --to 2.7.3 --yes --timeout 30m -o ndjson
-  baoctl upgrade rolling prod --to 2.7.3 --as-operator
+  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
+  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
+  baoctl upgrade rolling prod -n vault --yes --timeout 30m -o ndjson
+  baoctl upgrade rolling prod --to 2.7.2 --as-operator
   baoctl upgrade rolling prod --restart
 
 Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
@@ -162,8 +171,8 @@ Press Ctrl-C again to exit immediately.";
 
 pub(super) const BLUE_GREEN_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade bluegreen prod -n vault --to 2.7.3 --dry-run
-  baoctl upgrade bluegreen prod -n vault --to 2.7.3 --until ready
+  baoctl upgrade bluegreen prod -n vault --to 2.7.2 --dry-run
+  baoctl upgrade bluegreen prod -n vault --to 2.7.2 --until ready
   baoctl upgrade promote prod -n vault --until cutover
   baoctl upgrade promote prod -n vault
   baoctl upgrade rollback prod -n vault
@@ -173,25 +182,26 @@ Press Ctrl-C again to exit immediately.";
 
 pub(super) const REHEARSE_EXAMPLES: &str = "\
 Examples:
-  baoctl rehearse rolling --to 2.7.3
+  baoctl rehearse rolling --to 2.7.2
   baoctl rehearse rolling --scenario examples/leader-dies.yaml --seed 7
-  baoctl rehearse rolling --to 2.7.3 --from-cluster prod -n vault --save prod.yaml
-  baoctl rehearse rolling --to 2.7.3 --seeds 0..10000 --faults all
-  baoctl rehearse rolling --to 2.7.3 --leader 0 --crashes
+  baoctl rehearse rolling --to 2.7.2 --from-cluster prod -n vault --save prod.yaml
+  baoctl rehearse rolling --to 2.7.2 --seeds 0..10000 --faults all
+  baoctl rehearse rolling --to 2.7.2 --leader 0 --crashes
 
 A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
 pub(super) const REHEARSE_BLUE_GREEN_EXAMPLES: &str = "\
 Examples:
-  baoctl rehearse bluegreen --to 2.7.3 --from 2.7.2
-  baoctl rehearse bluegreen --to 2.7.3 --leader 1 --crashes
-  baoctl rehearse bluegreen --to 2.7.3 --seeds 0..100 --faults all
+  baoctl rehearse bluegreen --to 2.6.2 --from 2.6.1
+  baoctl rehearse bluegreen --to 2.7.2 --leader 1 --crashes
+  baoctl rehearse bluegreen --to 2.7.2 --seeds 0..100 --faults all
 
 A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
 pub(super) const STATUS_EXAMPLES: &str = "\
 Examples:
   baoctl status prod -n vault
+  baoctl status prod -n vault --check
   baoctl status -o json";
 
 pub(super) const PAUSE_EXAMPLES: &str = "\
@@ -208,7 +218,7 @@ Examples:
 pub(super) const SUPPORT_BUNDLE_EXAMPLES: &str = "\
 Examples:
   baoctl support-bundle prod -n vault
-  baoctl support-bundle prod -n vault --to 2.7.3 --log-lines 0 --file prod.tar.gz";
+  baoctl support-bundle prod -n vault --to 2.7.2 --log-lines 0 --file prod.tar.gz";
 
 pub(super) const SNAPSHOT_EXAMPLES: &str = "\
 Examples:

@@ -59,7 +59,7 @@ use self::{
 #[doc(hidden)]
 pub use self::released::*;
 
-/// Upgrade OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
+/// Upgrade and repair OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
 ///
 /// baoctl checks that each step is safe before it takes it, and reports what it is
 /// waiting for. If a run is interrupted, run the same command again to finish it.

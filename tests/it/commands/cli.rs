@@ -27,7 +27,11 @@ fn usage_error(line: &str, expected: &str) {
 #[test]
 fn help_is_there_for_each_command_without_escape_codes() {
     for (line, expected) in [
-        ("--help", "baoctl upgrade rolling prod -n vault --to 2.7.3"),
+        ("--help", "baoctl upgrade rolling prod -n vault --to 2.7.2"),
+        ("--help", "baoctl repair quorum"),
+        ("upgrade rolling -h", "--allow-plain-http"),
+        ("upgrade rolling -h", "--wait-for-unseal"),
+        ("status -h", "    --check"),
         ("preflight --help", "--only <ID>"),
         ("upgrade --help", "rolling"),
         ("upgrade rolling --help", "--accept-one-way"),
