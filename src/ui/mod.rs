@@ -138,7 +138,22 @@ impl Screen {
 
     /// Like [`Self::renderer`], and adds `cause` to the halt of a machine-readable result.
     pub(crate) fn renderer_with(self, cause: SharedCause) -> Box<dyn Renderer + Send> {
-        let progress = self.progress();
+        self.combined(self.progress(), cause)
+    }
+
+    /// Like [`Self::renderer`], but a terminal only names the warnings about the simulated cluster.
+    pub(crate) fn rehearsal_renderer(self) -> Box<dyn Renderer + Send> {
+        self.combined(
+            self.progress().map(Plain::with_brief_warnings),
+            SharedCause::default(),
+        )
+    }
+
+    fn combined(
+        self,
+        progress: Option<Plain<io::Stderr>>,
+        cause: SharedCause,
+    ) -> Box<dyn Renderer + Send> {
         match self.format {
             Format::Ndjson => Box::new(Streamed {
                 progress,

@@ -41,6 +41,7 @@ pub struct Plain<W> {
     wait: Option<(Timestamp, String)>,
     /// Filters out routine events. `None` with `-v`.
     worth: Option<EventFilter>,
+    has_brief_warnings: bool,
 }
 
 /// An ordinary wait that is shorter than this is not printed.
@@ -59,7 +60,14 @@ impl<W: Write> Plain<W> {
             troubles: BTreeSet::new(),
             wait: None,
             worth: (!wordy).then(EventFilter::default),
+            has_brief_warnings: false,
         }
+    }
+
+    /// On a terminal without `-v`, lists only the IDs of warnings if preflight passes.
+    pub(crate) fn with_brief_warnings(mut self) -> Self {
+        self.has_brief_warnings = self.look.terminal && !self.look.is_verbose();
+        self
     }
 
     /// Returns true if the reasons for waiting differ from the previous ones, ignoring their
@@ -129,6 +137,11 @@ impl<W: Write> Plain<W> {
             }
         }
         match &event.event {
+            EventKind::PreflightDone { findings }
+                if self.has_brief_warnings && !findings.iter().any(|it| it.verdict.stops()) =>
+            {
+                preflight_table::warning_ids(&mut lines, look, findings)?;
+            }
             EventKind::PreflightDone { findings } => {
                 preflight_table::notable(&mut lines, look, findings)?;
             }
@@ -221,7 +234,7 @@ impl<W: Write> Renderer for Plain<W> {
 
 #[cfg(test)]
 mod tests {
-    use crate::model::names::PodName;
+    use crate::model::{finding::Finding, names::PodName};
 
     use super::*;
 
@@ -328,5 +341,31 @@ mod tests {
             .expect("written");
         let text = String::from_utf8(out).expect("UTF-8");
         assert!(text.lines().any(|line| line.trim() == command), "{text}");
+    }
+
+    #[test]
+    fn brief_warnings_apply_only_on_a_terminal_and_only_if_preflight_passes() {
+        for (terminal, other, is_brief) in [
+            (true, Finding::pass("b", ""), true),
+            (true, Finding::fail("b", ""), false),
+            (false, Finding::pass("b", ""), false),
+        ] {
+            let look = Look {
+                terminal,
+                ..Look::default()
+            };
+            let findings = vec![Finding::warn("version.behavior", "the details"), other];
+            let event = Event {
+                seq: 1,
+                at: Timestamp::UNIX_EPOCH,
+                event: EventKind::PreflightDone { findings },
+            };
+            let lines = Plain::new(io::sink(), look, false, false)
+                .with_brief_warnings()
+                .lines(&event);
+            let text = String::from_utf8(lines.expect("lines")).expect("UTF-8");
+            assert!(text.contains("version.behavior"), "{text}");
+            assert_eq!(!text.contains("the details"), is_brief, "{text}");
+        }
     }
 }

@@ -82,6 +82,17 @@ pub fn notable(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Res
         .try_for_each(|(finding, blocked)| row(out, look, finding, blocked, width))
 }
 
+/// Writes only the IDs of the checks that warned.
+pub(crate) fn warning_ids(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Result<()> {
+    let warnings = findings.iter().filter(|it| it.verdict == Verdict::Warn);
+    let ids: Vec<&str> = warnings.map(|it| it.id.as_str()).collect();
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let text = format!("to read the warnings ({}), pass -v", ids.join(", "));
+    writeln!(out, "{}", look.line("  ", Tone::Faint, &text))
+}
+
 /// If `result` is a run that failed preflight, returns a copy whose error only names the failed
 /// checks, for use when their findings are already on the screen. Returns `None` for any other
 /// result.

@@ -104,9 +104,8 @@ pub(in crate::commands) fn run(
     let failures: BTreeMap<_, _> = failures.collect::<Result<_, _>>()?;
     let snapshots = SnapshotDir::create()?;
     // Ignore a failed write: the rehearsal can run without this notice.
-    let _ = screen.announce(
-        "rehearsal: this upgrade runs on simulated clusters in virtual time; no real cluster is changed",
-    );
+    let _ = screen
+        .announce("rehearsal: the clusters and the time are simulated; no real cluster is changed");
     let (stopper, stop) = Stop::new();
     calls::listen(stopper, Arc::default())?;
     let clock = FleetClock::new(match arguments.speed {

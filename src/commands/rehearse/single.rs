@@ -35,10 +35,11 @@ pub(super) fn run(
     carried_flags: &CarriedFlags,
 ) -> Result<ExitCode, Error> {
     // Ignore a failed write. If stderr is closed, the rehearsal detects that at its next event.
-    let _ = screen.announce(
-        "rehearsal: this upgrade runs on a simulated cluster in virtual time; no real cluster is changed",
-    );
-    let told = Rc::new(RefCell::new(OutputState::on(Some(screen.renderer()))));
+    let _ = screen
+        .announce("rehearsal: the cluster and the time are simulated; no real cluster is changed");
+    let told = Rc::new(RefCell::new(OutputState::on(Some(
+        screen.rehearsal_renderer(),
+    ))));
     let (stopper, stop) = Stop::new();
     let called = Arc::new(AtomicBool::new(false));
     calls::listen(stopper, Arc::clone(&called))?;
