@@ -2,7 +2,10 @@
 
 use std::borrow::Cow;
 
-use textwrap::{Options, WordSeparator, WordSplitter, core::display_width};
+use textwrap::{
+    Options, WordSeparator, WordSplitter,
+    core::{Word, display_width},
+};
 
 use crate::model::{ci_commands::escape_text, finding::Verdict};
 
@@ -56,6 +59,27 @@ pub enum Tone {
     Faint,
 }
 
+/// Splits a line at its spaces, except before the unit of a duration.
+fn words(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    let is_break = |at: &usize| {
+        let next = line[*at..].split(' ').next().unwrap_or_default();
+        !next.is_empty()
+            && !matches!(
+                next.trim_end_matches([',', '.', ';', ':', ')']),
+                "ms" | "s" | "min"
+            )
+    };
+    let ends = line
+        .match_indices(' ')
+        .map(|(at, _)| at + 1)
+        .filter(is_break);
+    let mut start = 0;
+    Box::new(
+        ends.chain([line.len()])
+            .map(move |end| Word::from(&line[std::mem::replace(&mut start, end)..end])),
+    )
+}
+
 impl Look {
     /// Whether internal details are shown: true with `-v` or `-o wide`.
     #[must_use]
@@ -97,7 +121,7 @@ impl Look {
             (Vec::new(), width)
         };
         let options = Options::new(columns - indent)
-            .word_separator(WordSeparator::AsciiSpace)
+            .word_separator(WordSeparator::Custom(words))
             .break_words(false)
             // Do not break pod and image names at their hyphens.
             .word_splitter(WordSplitter::NoHyphenation);
@@ -231,5 +255,13 @@ mod tests {
         ] {
             assert_eq!(Look::default().paint(tone, "x"), "x");
         }
+    }
+
+    #[test]
+    fn a_line_does_not_break_before_the_unit_of_a_duration() {
+        let words: Vec<&str> = words("start  6.2 s, 3 servers (1 min)")
+            .map(|it| it.word)
+            .collect();
+        assert_eq!(words, ["start", "6.2 s,", "3", "servers", "(1 min)"]);
     }
 }
