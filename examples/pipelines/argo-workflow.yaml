@@ -35,7 +35,7 @@ spec:
   arguments:
     parameters:
       # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-      #   --to 2.7.3 --accept-one-way --snapshot /backup/prod.snap
+      #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
       # Save the snapshot on storage that outlives the pod: a run that is resumed within
       # an hour does not take another.
       - name: upgrade
@@ -55,7 +55,7 @@ spec:
 
     - name: preflight
       container: &container
-        image: registry.example.com/baoctl:0.2.0
+        image: registry.example.com/baoctl:0.3.0
         command: [sh, -c]
         args:
           - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > /out/preflight.json

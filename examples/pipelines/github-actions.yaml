@@ -34,7 +34,7 @@ on:
 
 env:
   # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-  #   --to 2.7.3 --accept-one-way --snapshot /backup/prod.snap
+  #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
   # Save the snapshot on storage that outlives the runner: a run that is resumed within
   # an hour does not take another.
   UPGRADE: --to 2.6.6
@@ -51,7 +51,7 @@ jobs:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.2.0
+      image: registry.example.com/baoctl:0.3.0
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao-preflight
@@ -80,7 +80,7 @@ jobs:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.2.0
+      image: registry.example.com/baoctl:0.3.0
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao

@@ -22,14 +22,14 @@
 # and also pass it to `baoctl rbac`.
 variables:
   # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-  #   --to 2.7.3 --accept-one-way --snapshot /backup/prod.snap
+  #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
   # Save the snapshot on storage that outlives the runner: a run that is resumed within
   # an hour does not take another.
   UPGRADE: --to 2.6.6
 
 default:
   image:
-    name: registry.example.com/baoctl:0.2.0
+    name: registry.example.com/baoctl:0.3.0
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
 
