@@ -1,0 +1,109 @@
+"""Runs the commands of docs/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
+
+from __future__ import annotations
+
+import shlex
+import stat
+import tempfile
+from functools import partial
+from pathlib import Path
+
+from fixture import chart_release
+from fixture.key_holder import KeyHolder
+from stack import images
+from stack.scenarios_run import Context
+
+from .base import ON, Baoctl, Scenario, check, entry
+from .chart import served
+from .chart_case import GROUP, Entry, check_secret, installed, verdicts
+from .chart_rolling_update import check_strategy_restored
+from .readme import README, commands
+from .rest import pod_uids
+from .restarted import renewed
+from .terminal import Terminal, shell, shown
+
+FROM, TO = "2.6.2", "2.7.2"
+_PAGE = README.parent / "docs/first-upgrade.md"
+_CTRL_C, _INTERRUPTED = "\x03", 130
+
+
+class _Reader:
+    """A user who follows the page, and whose `bao` CLI has the root token."""
+
+    def __init__(self, ctx: Context, directory: Path, strategy: str) -> None:
+        self.ctx, self.directory = ctx, directory
+        root_tokens: list[str] = []
+        self.cluster = installed(
+            ctx, FROM, TO, release="openbao", shamir=True, update_strategy=strategy, keep_root_token=root_tokens.append
+        )
+        images.extract_bao(FROM, directory / "bao")
+        leader = self.cluster.node(self.cluster.leader_ordinal())
+        self.login = {"BAO_ADDR": f"http://{leader.address}:{leader.port}", "BAO_TOKEN": root_tokens[0]}
+        _, environment = shell(ctx)
+        self.environment = {**environment, **self.login, "PATH": f"{directory}:{environment['PATH']}"}
+
+    def check_root_token_is_refused(self) -> None:
+        """Check that the page's first step is necessary."""
+        flags = ("--to", TO, "--allow-plain-http")
+        run = Baoctl(self.ctx, "preflight", *ON, *flags, output="json", environment=self.login).finish(expect=3)
+        check(verdicts(run, "auth.not-root") == {"fail"}, "preflight accepts the root token")
+
+    def run(self, line: str, interrupt_at: str | None = None) -> None:
+        """Run a command and confirm its plan. If `interrupt_at` is given, press Ctrl-C when that text appears."""
+        self.ctx.say(f"  $ {line}")
+        terminal = Terminal(line, self.directory, self.environment)
+        if terminal.until("[y/N]"):
+            terminal.press("y\n")
+        if interrupt_at:
+            shown(terminal, interrupt_at)
+            terminal.press(_CTRL_C)
+        code = terminal.ended()
+        with open(self.ctx.workdir / "terminal.txt", "a") as transcript:
+            transcript.write(f"$ {line}\n{terminal.seen}\n[{code}]\n")
+        check(code == (_INTERRUPTED if interrupt_at else 0), f"`{line}` exits {code}: {terminal.seen[-2000:]}")
+
+    def run_helm(self, line: str) -> None:
+        """Run a `helm upgrade` with the chart under test instead of the published one."""
+        self.ctx.say(f"  $ {line}")
+        words = ["CHART" if word == "openbao/openbao" else word for word in shlex.split(line)[1:]]
+        cluster = self.cluster
+        cluster.values = chart_release.run_printed(self.ctx.stack, cluster.api, cluster.values, words, self.directory)
+
+
+def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool = False) -> Entry:
+    """The page's commands, in their order, upgrade every pod and lose no write."""
+    policy, token, preflight, pause, helm, upgrade, status = commands(_PAGE)
+    # The scenario's own directory is kept, and must not contain a token.
+    with tempfile.TemporaryDirectory() as scratch:
+        reader = _Reader(ctx, Path(scratch), strategy)
+        cluster, pods = reader.cluster, pod_uids(reader.cluster)
+        reader.check_root_token_is_refused()
+        for line in (policy, token, preflight):
+            reader.run(line)
+        with served(ctx, cluster, TO) as beside, KeyHolder(cluster, after=3):
+            if strategy == "RollingUpdate":
+                reader.run(pause)
+            reader.run_helm(helm)
+            check(pod_uids(cluster) == pods, "Helm replaced a pod")
+            if is_interrupted:
+                reader.run(upgrade, interrupt_at="exec -it")
+            reader.run(upgrade)
+            reader.run(status)
+        for name in ("baoctl.token", "prod.snap"):
+            check(stat.S_IMODE(Path(scratch, name).stat().st_mode) == 0o600, f"other users can read {name}")
+    if strategy == "RollingUpdate":
+        check_strategy_restored(cluster)
+    renewed(pods, cluster)
+    check_secret(cluster)
+    return entry(FROM, TO, [], beside, exit_code=0)
+
+
+SCENARIOS = [
+    Scenario("first-upgrade", GROUP, "the commands of the page about a first upgrade", follow_page),
+    Scenario(
+        "first-upgrade-held",
+        GROUP,
+        "a first upgrade with RollingUpdate, interrupted and repeated",
+        partial(follow_page, strategy="RollingUpdate", is_interrupted=True),
+    ),
+]
