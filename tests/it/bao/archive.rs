@@ -1,4 +1,4 @@
-//! Snapshots: which files pass for one.
+//! Verification of snapshot archives.
 
 use std::{fs, io::Write};
 
@@ -25,7 +25,7 @@ fn zipped(tar: &[u8], level: u32) -> Vec<u8> {
     gzip.finish().expect("memory")
 }
 
-/// The recorded members, changed, in a well-formed archive.
+/// Builds a well-formed archive from the recorded snapshot, after `change` has edited its entries.
 fn rebuilt(change: impl FnOnce(&mut Vec<(String, Vec<u8>)>)) -> Vec<u8> {
     let mut members = Vec::new();
     let tar = unzipped(&recorded_snapshot("2.7.2"));
@@ -52,21 +52,22 @@ fn error(file: &[u8]) -> ArchiveError {
 }
 
 #[test]
-pub(crate) fn recorded_snapshots_are_whole() {
+pub(crate) fn recorded_snapshots_pass_verification() {
     for version in VERSIONS {
         let file = recorded_snapshot(version);
         let verified = verify(&*file).expect(version);
         assert_eq!((verified.index, verified.term), (90, 3));
         assert_eq!(verified.bytes, file.len() as u64);
         assert_eq!(verified.sha256.len(), 64);
-        // 2.4 and 2.5 compress, and the order is no part of the format.
+        // OpenBao 2.4 and 2.5 compress the archive. The format does not define the order of
+        // entries.
         assert!(verify(&*zipped(&unzipped(&file), 6)).is_ok());
     }
     assert!(verify(&*rebuilt(|members| members.reverse())).is_ok());
 }
 
 #[test]
-fn a_file_cut_anywhere_is_not_whole() {
+fn a_truncated_snapshot_fails_verification() {
     for version in VERSIONS {
         let file = recorded_snapshot(version);
         let offsets = (0..64)
@@ -84,7 +85,7 @@ fn a_file_cut_anywhere_is_not_whole() {
 
 /// A server that fails in mid-stream may close its gzip stream properly.
 #[test]
-fn a_tar_cut_anywhere_is_not_whole_though_the_gzip_is() {
+fn a_truncated_tar_in_a_valid_gzip_stream_fails_verification() {
     let tar = unzipped(&recorded_snapshot("2.6.2"));
     for offset in (0..tar.len())
         .step_by(509)
@@ -100,14 +101,14 @@ fn a_tar_cut_anywhere_is_not_whole_though_the_gzip_is() {
 }
 
 #[test]
-fn a_changed_byte_is_found() {
+fn a_corrupted_byte_fails_verification() {
     let file = recorded_snapshot("2.7.2");
     for offset in (20..file.len()).step_by(797) {
         let mut changed = file.clone();
         changed[offset] ^= 0x10;
         assert!(verify(&*changed).is_err(), "changed at {offset}");
     }
-    // Also where the gzip checksum was made to fit.
+    // The SHA-256 digests detect corruption even if the gzip checksum is valid.
     let changed = rebuilt(|members| members[1].1[7] ^= 1);
     assert!(matches!(
         error(&changed),
@@ -121,7 +122,7 @@ fn a_changed_byte_is_found() {
 }
 
 #[test]
-fn bytes_after_the_end_are_found() {
+fn trailing_bytes_fail_verification() {
     let file = recorded_snapshot("2.6.2");
     for tail in [&b"\0"[..], b"garbage", &file] {
         let longer = [&file, tail].concat();
@@ -132,7 +133,7 @@ fn bytes_after_the_end_are_found() {
 }
 
 #[test]
-fn exactly_the_four_members_are_accepted() {
+fn a_missing_extra_duplicate_or_oversized_entry_fails_verification() {
     for member in Member::ALL {
         let without = rebuilt(|members| members.retain(|(name, _)| name != member.name()));
         assert!(matches!(error(&without), ArchiveError::Missing(missing) if missing == member));
@@ -157,7 +158,7 @@ fn exactly_the_four_members_are_accepted() {
 }
 
 #[test]
-fn a_length_beyond_the_plain_header_is_read() {
+fn an_archive_with_pax_size_headers_is_accepted() {
     let mut records = None;
     let file = rebuilt(|members| records = Some(members.clone()));
     assert!(verify(&*file).is_ok());

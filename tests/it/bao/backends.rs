@@ -63,7 +63,7 @@ async fn a_server_without_a_raft_index_is_asked_for_its_storage() {
 }
 
 #[tokio::test]
-async fn a_rate_limit_delays_the_list_of_mounts() {
+async fn listing_mounts_is_retried_after_a_rate_limit() {
     let script = Script::default();
     let limited = || errors(429, "request path \"sys/auth\": rate limit quota exceeded");
     script

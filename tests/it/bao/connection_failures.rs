@@ -171,8 +171,8 @@ fn a_port_that_one_pod_refuses_is_retried() {
     assert!(!text.contains("cannot reach"), "{text}");
 }
 
-/// Lets `prod-1` and `prod-2` use a new CA, which `publish` receives when baoctl first connects.
-/// The first connection to `prod-0`, which keeps the previous CA, fails.
+/// Simulates a CA rotation: `prod-1` and `prod-2` use a new CA, which is passed to `publish` when
+/// baoctl first connects. `prod-0` keeps the previous CA, and the first connection to it fails.
 fn rotate(
     cluster: &Cluster,
     line: &str,
@@ -201,7 +201,7 @@ fn assert_rotated(text: &str, source: &str) {
 }
 
 #[test]
-fn a_rotated_secret_is_read_again() {
+fn the_ca_secret_is_reloaded_after_a_rotation() {
     let (tls, ca) = mock_api::tls();
     let cluster = Cluster::new("rotated-secret", &ca);
     let server = Arc::clone(&cluster.server);
@@ -210,7 +210,7 @@ fn a_rotated_secret_is_read_again() {
 }
 
 #[test]
-fn a_rotated_file_is_read_again_and_no_other_source_is() {
+fn with_ca_cert_only_that_file_is_reloaded_after_a_rotation() {
     let (tls, ca) = mock_api::tls();
     let cluster = Cluster::new("rotated-file", &ca);
     let file = cluster.directory.0.join("ca.pem");
@@ -233,7 +233,7 @@ fn a_rotated_file_is_read_again_and_no_other_source_is() {
 }
 
 #[test]
-fn a_ca_that_cannot_be_read_again_is_retried() {
+fn a_failed_ca_reload_is_retried() {
     let cluster = Cluster::new("unreadable", &mock_api::tls().1);
     let server = Arc::clone(&cluster.server);
     let (tls, ca) = mock_api::tls();

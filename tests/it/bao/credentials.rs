@@ -1,4 +1,4 @@
-//! Which token and CA a command chooses, and what it says if flags are missing.
+//! Which token and CA a command chooses, and the errors for missing flags.
 
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
@@ -15,7 +15,7 @@ struct Shell {
 }
 
 impl Shell {
-    /// After `bao login`.
+    /// Creates a home directory with a stored token, as `bao login` leaves it.
     fn new(name: &str, scenario: &str) -> Self {
         let shell = Self {
             server: Server::start(name, scenario),
@@ -60,7 +60,7 @@ impl Shell {
 }
 
 #[test]
-fn a_chart_cluster_uses_what_bao_would() {
+fn a_chart_cluster_uses_the_same_token_and_ca_as_the_bao_cli() {
     let shell = Shell::new("credentials-chart", CHART);
     shell.says("", &[], ".vault-token; CA: VAULT_CACERT");
     shell.says(
@@ -80,7 +80,7 @@ fn a_chart_cluster_uses_what_bao_would() {
 }
 
 #[test]
-fn an_operator_cluster_prefers_its_login_and_its_secret() {
+fn an_operator_cluster_prefers_jwt_login_and_the_ca_secret() {
     let shell = Shell::new("credentials-operator", "name: x\nto: 2.7.2\n");
     let text = shell.stderr(
         "",
@@ -99,7 +99,7 @@ fn an_operator_cluster_prefers_its_login_and_its_secret() {
 }
 
 #[test]
-fn login_flags_apply_to_a_chart_cluster_or_are_reported() {
+fn chart_login_flags_are_used_and_incomplete_or_unused_ones_are_reported() {
     let shell = Shell::new("credentials-login", CHART);
     let login = "--auth-role ci --service-account runner";
     shell.says(
@@ -123,7 +123,7 @@ fn login_flags_apply_to_a_chart_cluster_or_are_reported() {
 }
 
 #[test]
-fn one_refusal_has_the_command_with_every_missing_flag() {
+fn a_refused_upgrade_suggests_a_command_with_every_missing_flag() {
     let server = Server::start("credentials-missing", "name: x\nto: 2.7.2\n");
     crate::commands::chart::install(&server, "bao", ["old"; 3]);
     let output = server.run("upgrade rolling -n bao --yes -o json");

@@ -1,5 +1,4 @@
-//! How a download becomes a file that can be relied on, and whose files it
-//! leaves alone.
+//! Snapshot downloads: verification, cleanup after a failure, and protection of existing files.
 
 use std::{
     cell::{Cell, RefCell},
@@ -29,7 +28,7 @@ fn pieces(file: &[u8]) -> Reply {
 }
 
 #[tokio::test]
-async fn a_download_becomes_a_file_under_its_name() {
+async fn a_snapshot_is_saved_to_the_given_path_with_mode_0600() {
     let scratch = Scratch::new("download");
     let file = scratch.0.join("before.snap");
     let script = Script::default();
@@ -57,14 +56,14 @@ async fn a_download_becomes_a_file_under_its_name() {
         "openbao-0 GET /v1/sys/storage/raft/snapshot x-vault-no-request-forwarding=1 \
          x-vault-request=true x-vault-token=s.canary-token-4711"
     );
-    // A second one asks nobody.
+    // A second download to the same path fails before it sends a request.
     let again = client.snapshot(&pod(0), &file, 90, &|_| {}).await;
     assert!(matches!(again, Err(PortError::Invalid(_))), "{again:?}");
     assert!(script.seen().is_empty());
 }
 
 #[tokio::test]
-async fn a_download_that_fails_leaves_nothing() {
+async fn a_failed_download_leaves_no_file() {
     let scratch = Scratch::new("failed");
     let file = scratch.0.join("before.snap");
     let content = recorded_snapshot("2.7.2");
@@ -109,9 +108,9 @@ async fn a_download_that_fails_leaves_nothing() {
     assert!(scratch.names().is_empty());
 }
 
-/// It would stand in the way of every step-down.
+/// A stalled download would block every leader step-down.
 #[tokio::test]
-async fn a_download_that_stands_still_is_given_up() {
+async fn a_stalled_download_times_out() {
     let scratch = Scratch::new("stalled");
     let file = scratch.0.join("before.snap");
     let content = recorded_snapshot("2.7.2");
@@ -133,7 +132,7 @@ async fn a_download_that_stands_still_is_given_up() {
 }
 
 #[tokio::test]
-async fn a_download_that_is_given_up_leaves_nothing() {
+async fn a_cancelled_download_removes_its_partial_file() {
     let scratch = Scratch::new("dropped");
     let file = scratch.0.join("before.snap");
     let script = Script::default();
@@ -154,7 +153,7 @@ async fn a_download_that_is_given_up_leaves_nothing() {
     assert!(scratch.names().is_empty());
 }
 
-/// Waits for whatever does not come.
+/// A clock whose sleeps never finish, so no timeout fires.
 #[derive(Clone)]
 struct Patient;
 
@@ -172,7 +171,7 @@ impl Clock for Patient {
     }
 }
 
-/// A disk that answers so often, and then never again.
+/// Simulates a disk that completes the given number of operations and then hangs.
 #[derive(Clone)]
 struct Disk(Rc<Cell<u32>>);
 
@@ -185,7 +184,7 @@ impl Clock for Disk {
         Duration::ZERO
     }
 
-    /// Whatever has not come by now is too late.
+    /// Returns immediately, so any pending operation times out.
     async fn sleep(&self, _: Duration) {}
 
     async fn beside<T: Send + 'static>(
@@ -201,10 +200,10 @@ impl Clock for Disk {
     }
 }
 
-/// Whatever touches the content is done on another thread, and has a deadline: this one
-/// renews the lease.
+/// File I/O runs on another thread and has a deadline, because the main thread must keep renewing
+/// the Lease.
 #[tokio::test]
-async fn a_disk_that_hangs_is_given_up_and_holds_up_nobody() {
+async fn a_download_times_out_if_the_disk_hangs() {
     let scratch = Scratch::new("disk");
     let content = recorded_snapshot("2.7.2");
     for (answers, expected) in [
@@ -234,7 +233,7 @@ async fn a_disk_that_hangs_is_given_up_and_holds_up_nobody() {
 }
 
 #[tokio::test]
-async fn another_download_s_file_is_left_alone() {
+async fn a_partial_file_locked_by_another_download_is_kept() {
     let scratch = Scratch::new("partial");
     let file = scratch.0.join("before.snap");
     fs::write(scratch.0.join("before.snap.partial"), "theirs").expect("a file");
@@ -248,7 +247,7 @@ async fn another_download_s_file_is_left_alone() {
 }
 
 #[tokio::test]
-async fn what_a_killed_run_left_half_done_is_begun_again() {
+async fn a_partial_file_from_a_killed_run_is_replaced() {
     let scratch = Scratch::new("left");
     let file = scratch.0.join("before.snap");
     let half = vec![7; 100_000];
@@ -266,10 +265,10 @@ async fn what_a_killed_run_left_half_done_is_begun_again() {
     assert_eq!(scratch.names(), ["before.snap"]);
 }
 
-/// Who made the file beforehand may read what is written into it.
+/// The user who created the partial file could read any snapshot data written to it.
 #[cfg(unix)]
 #[tokio::test]
-async fn what_was_left_half_done_is_not_written_into() {
+async fn snapshot_data_is_never_written_to_an_existing_partial_file() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new("reused");
     let file = scratch.0.join("before.snap");
@@ -295,7 +294,7 @@ async fn what_was_left_half_done_is_not_written_into() {
 
 #[cfg(unix)]
 #[tokio::test]
-async fn a_link_is_neither_followed_nor_replaced() {
+async fn a_symlink_at_the_destination_is_rejected() {
     for name in ["before.snap", "before.snap.partial"] {
         let scratch = Scratch::new("link");
         let elsewhere = scratch.0.join("elsewhere");
@@ -310,7 +309,7 @@ async fn a_link_is_neither_followed_nor_replaced() {
 }
 
 #[tokio::test]
-async fn a_file_of_that_name_that_comes_meanwhile_is_not_overwritten_unless_told_to() {
+async fn a_file_created_during_the_download_is_overwritten_only_if_allowed() {
     let content = recorded_snapshot("2.7.2");
     for (overwrite, kept) in [(false, &b"theirs"[..]), (true, &content[..])] {
         let scratch = Scratch::new("meanwhile");

@@ -1,4 +1,4 @@
-//! Which servers receive a token that the user did not give for the command.
+//! Which servers receive an implicit token, such as the one that `bao login` stored.
 
 use std::{
     fs,
@@ -30,12 +30,13 @@ type Variables<'a> = &'a [(&'a str, &'a str)];
 
 #[derive(Clone, Copy, Debug)]
 enum Platform {
-    /// Its servers refuse the login.
+    /// An operator cluster whose servers reject the JWT login.
     Operator,
     Chart,
 }
 
-/// A cluster whose servers record whether they receive the token, and a shell after `bao login`.
+/// A home directory with a token from `bao login`, and a cluster whose servers record whether they
+/// receive that token.
 struct Shell {
     name: String,
     server: Server,
@@ -174,7 +175,7 @@ impl Shell {
 }
 
 #[test]
-fn no_command_sends_it_if_the_address_is_another_clusters() {
+fn the_token_is_not_sent_if_bao_addr_points_to_another_cluster() {
     for shell in Shell::on_each_platform("address") {
         let other = shell.address("another-id");
         for line in [STATUS, UPGRADE] {
@@ -184,7 +185,7 @@ fn no_command_sends_it_if_the_address_is_another_clusters() {
                 "BAO_ADDR names another cluster",
             );
         }
-        // One CA can sign for both clusters.
+        // A matching CA is not enough, because one CA can sign certificates for both clusters.
         let variables = [
             ("VAULT_ADDR", other.as_str()),
             ("VAULT_CACERT", "own-ca.pem"),
@@ -195,7 +196,7 @@ fn no_command_sends_it_if_the_address_is_another_clusters() {
 }
 
 #[test]
-fn no_command_sends_it_if_the_ca_is_another_clusters() {
+fn the_token_is_not_sent_if_bao_cacert_belongs_to_another_cluster() {
     for shell in Shell::on_each_platform("ca") {
         let copied_id = shell.address(CLUSTER_ID);
         let variables = [("BAO_CACERT", "other-ca.pem"), ("BAO_ADDR", &copied_id)];
@@ -211,7 +212,7 @@ fn no_command_sends_it_if_the_ca_is_another_clusters() {
 }
 
 #[test]
-fn a_command_that_only_displays_needs_proof() {
+fn read_only_commands_do_not_send_the_token_to_an_unverified_cluster() {
     for shell in Shell::on_each_platform("no-proof") {
         for line in [STATUS, "support-bundle prod -n vault"] {
             shell.withholds(
@@ -235,7 +236,7 @@ fn a_command_that_only_displays_needs_proof() {
 }
 
 #[test]
-fn a_certificate_that_bao_would_trust_is_proof() {
+fn the_token_is_sent_if_the_bao_cli_would_trust_the_server_certificate() {
     for shell in Shell::on_each_platform("proof") {
         let own = shell.address(CLUSTER_ID);
         shell.sends(STATUS, &[("BAO_CACERT", "own-ca.pem")], "`bao login`");
@@ -250,7 +251,7 @@ fn a_certificate_that_bao_would_trust_is_proof() {
 }
 
 #[test]
-fn an_upgrade_sends_it_without_proof_and_warns() {
+fn an_upgrade_sends_the_token_to_an_unverified_cluster_with_a_warning() {
     for shell in Shell::on_each_platform("upgrade") {
         shell.sends(UPGRADE, &[], "although neither BAO_CACERT nor BAO_ADDR");
         let ingress = shell.address(CLUSTER_ID);
@@ -259,7 +260,8 @@ fn an_upgrade_sends_it_without_proof_and_warns() {
             &[("BAO_ADDR", &ingress)],
             "although only its cluster ID",
         );
-        // An ingress has no backend during an outage, which `resume` must be able to end.
+        // During an outage, the ingress at BAO_ADDR has no backend. `resume` still needs the token
+        // to recover the cluster.
         let empty = MockApi::start(&format!("{}-empty", shell.name), |_| Reply::Json(json!({})));
         let empty = format!("https://{}", empty.address);
         shell.sends(UPGRADE, &[("BAO_ADDR", &empty)], "could not be read");
@@ -273,7 +275,7 @@ fn an_upgrade_sends_it_without_proof_and_warns() {
 }
 
 #[test]
-fn an_explicit_token_is_sent_whatever_the_shell_names() {
+fn an_explicit_token_is_sent_regardless_of_bao_addr() {
     let shell = Shell::new("explicit", Platform::Operator);
     let other = shell.address("another-id");
     let line = format!("{STATUS} --token-file .vault-token");
@@ -283,7 +285,7 @@ fn an_explicit_token_is_sent_whatever_the_shell_names() {
 }
 
 #[test]
-fn a_helper_is_not_run_if_no_server_may_receive_its_token() {
+fn the_token_helper_is_not_run_if_no_server_may_receive_its_token() {
     let shell = Shell::new("helper", Platform::Chart);
     let helper = shell.write("helper", &format!("#!/bin/sh\ntouch asked\necho {TOKEN}\n"));
     fs::set_permissions(&helper, fs::Permissions::from_mode(0o755)).expect("executable");
@@ -296,7 +298,7 @@ fn a_helper_is_not_run_if_no_server_may_receive_its_token() {
 }
 
 #[test]
-fn a_relative_helper_runs_as_in_bao() {
+fn a_token_helper_with_a_relative_path_runs_as_in_the_bao_cli() {
     let shell = Shell::new("relative-helper", Platform::Chart);
     let script = format!("echo \"$1 $VAULT_ADDR\" > asked\necho {TOKEN}\n");
     let helper = shell.write("my helper", &script);
@@ -310,7 +312,7 @@ fn a_relative_helper_runs_as_in_bao() {
 }
 
 #[test]
-fn commands_for_many_clusters_never_send_it() {
+fn multi_cluster_commands_never_send_an_implicit_token() {
     for shell in Shell::on_each_platform("fleet") {
         let fleet = |access: &str| {
             let text = format!(

@@ -1,4 +1,4 @@
-//! Changes of the raft membership: what is sent, and what the answers come to.
+//! Raft membership changes: the requests, and how the responses are interpreted.
 
 use baoctl::{
     model::names::PodName,
@@ -12,7 +12,7 @@ use crate::support::bao_fixtures::{
 const HEAD: &str = "content-type=application/json x-vault-no-request-forwarding=1 \
                     x-vault-request=true x-vault-token=s.canary-token-4711";
 
-/// The paths with the call for each.
+/// The endpoints under `sys/storage/raft/` that change the membership.
 const CHANGES: [&str; 3] = ["promote", "demote", "remove-peer"];
 
 async fn ask(client: &Client, change: &str, id: &PodName) -> Result<(), PortError> {
@@ -40,7 +40,7 @@ async fn change(change: &str, replies: impl IntoIterator<Item = Reply>) -> Resul
 }
 
 #[tokio::test]
-async fn a_change_is_asked_of_the_leader_alone_and_sent_once() {
+async fn a_membership_change_is_sent_once_and_only_to_the_leader() {
     let conflict = Err(PortError::Conflict {
         what: "the active server".to_owned(),
     });
@@ -57,10 +57,10 @@ async fn a_change_is_asked_of_the_leader_alone_and_sent_once() {
     }
 }
 
-/// The change may be there already, or half done: none of these texts is a
-/// success or a failure of its own.
+/// The change may already be fully or partly applied, so none of these responses proves success or
+/// failure.
 #[tokio::test]
-async fn what_an_error_says_is_not_believed() {
+async fn an_ambiguous_response_leaves_the_outcome_of_a_change_unknown() {
     for name in CHANGES {
         for reply in [
             Reply::Broken,
@@ -81,7 +81,7 @@ async fn what_an_error_says_is_not_believed() {
 }
 
 #[tokio::test]
-async fn the_leader_is_never_struck_off() {
+async fn removing_the_leader_is_rejected_without_a_request() {
     let script = Script::default();
     let id = PodName::of("openbao", 0);
     let result = by_token(&script).remove_peer(&pod(0), &id).await;

@@ -1,4 +1,4 @@
-//! A port-forward that takes longer to open than a server may take to respond.
+//! A port-forward that takes longer to open than the timeout for a server's response.
 
 use std::time::Duration;
 

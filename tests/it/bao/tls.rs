@@ -47,7 +47,7 @@ async fn a_connection_is_kept_between_requests() {
 }
 
 #[tokio::test]
-async fn two_questions_at_once_share_a_connection() {
+async fn concurrent_requests_share_a_connection() {
     let server = Server::new(&[Does::Answer(OK); 2]).await;
     let client = server.client();
     let pod = pod(0);
@@ -58,7 +58,7 @@ async fn two_questions_at_once_share_a_connection() {
 }
 
 #[tokio::test]
-async fn a_new_incarnation_gets_a_new_connection() {
+async fn a_recreated_pod_gets_a_new_connection() {
     let server = Server::new(&[Does::Answer(OK); 2]).await;
     let client = server.client();
     for uid in ["1", "2"] {
@@ -69,17 +69,17 @@ async fn a_new_incarnation_gets_a_new_connection() {
 }
 
 #[tokio::test]
-async fn another_authority_is_refused() {
+async fn a_certificate_from_another_ca_is_rejected() {
     let server = Server::new(&[]).await;
     let error = server.trusting(&authority().pem()).get().await;
     let error = error.expect_err("another ca").to_string();
     assert!(error.contains("certificate failed verification"), "{error}");
-    // Of the same name, so the signature decides.
+    // Both CAs have the same subject name, so verification fails on the signature.
     assert!(error.contains("BadSignature"), "{error}");
 }
 
 #[tokio::test]
-async fn another_server_s_name_is_refused() {
+async fn a_certificate_for_another_server_is_rejected() {
     let server = Server::start("openbao-1.openbao.ns.svc", &[]).await;
     let error = server
         .client()
@@ -92,7 +92,7 @@ async fn another_server_s_name_is_refused() {
 }
 
 #[tokio::test]
-async fn a_redirect_is_an_answer() {
+async fn a_redirect_is_not_followed() {
     let script = &[Does::Answer(
         "HTTP/1.1 307 Temporary Redirect\r\nlocation: https://127.0.0.1:1/\r\ncontent-length: 0\r\n\r\n",
     )];
@@ -105,7 +105,7 @@ async fn a_redirect_is_an_answer() {
 }
 
 #[tokio::test]
-async fn an_abandoned_request_takes_its_connection_with_it() {
+async fn the_connection_of_a_cancelled_request_is_not_reused() {
     let server = Server::new(&[Does::Answer(OK), Does::Hang, Does::Answer(OK)]).await;
     let client = server.client();
     assert_eq!(client.get().await, Ok(StatusCode::OK));
@@ -165,7 +165,7 @@ async fn a_failed_dial_is_not_repeated_within_a_second() {
         "{error}"
     );
     assert_eq!(client.dials.get(), 1);
-    // Another incarnation is another matter, and so is a second later.
+    // The backoff does not apply to a recreated pod, and it expires after one second.
     assert!(
         client
             .call(&incarnation(0, "2"), Method::GET)
@@ -184,7 +184,7 @@ async fn a_failed_dial_is_not_repeated_within_a_second() {
 }
 
 #[tokio::test]
-async fn a_dial_its_caller_gave_up_on_is_finished_by_the_next() {
+async fn the_next_request_reuses_the_pending_dial_of_a_cancelled_request() {
     let server = Server::new(&[Does::Answer(OK)]).await;
     let client = server.client();
     let pod = pod(0);
@@ -198,8 +198,8 @@ async fn a_dial_its_caller_gave_up_on_is_finished_by_the_next() {
 }
 
 #[tokio::test]
-async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
-    // Accepts connections and never says a word.
+async fn a_hanging_dial_is_reported_as_slow_and_times_out_after_20_seconds() {
+    // This listener accepts connections and never responds.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0")
         .await
         .expect("a port");
@@ -246,7 +246,7 @@ async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
 }
 
 #[tokio::test]
-async fn an_endless_answer_is_cut_off() {
+async fn a_response_larger_than_4_mib_is_rejected() {
     let server = Server::new(&[Does::Answer(
         "HTTP/1.1 200 OK\r\ncontent-length: 5000000\r\n\r\n",
     )])
@@ -259,7 +259,7 @@ async fn an_endless_answer_is_cut_off() {
 }
 
 #[tokio::test]
-async fn a_streamed_body_that_ends_early_ends_with_an_error() {
+async fn a_truncated_streamed_body_returns_an_error() {
     const HEAD: &str = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
     const WHOLE: &str =
         "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n";
@@ -272,12 +272,12 @@ async fn a_streamed_body_that_ends_early_ends_with_an_error() {
         let good = items.iter().filter(|item| item.is_ok()).count();
         assert_eq!((good, items.len() == good), (pieces, whole), "{items:?}");
     }
-    // A download's connection is not kept.
+    // Each download opens its own connection.
     assert_eq!(client.dials.get(), 3);
 }
 
 #[test]
-fn a_bundle_needs_a_certificate() {
+fn a_ca_bundle_without_a_valid_certificate_is_rejected() {
     assert_eq!(Trust::from_pem(b"").err(), Some(NoTrust::Empty));
     let broken = b"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
     assert!(matches!(
@@ -287,7 +287,7 @@ fn a_bundle_needs_a_certificate() {
 }
 
 #[tokio::test]
-async fn a_server_that_demands_a_certificate_gets_one_or_is_told_as_that() {
+async fn mutual_tls_succeeds_only_with_a_trusted_client_certificate() {
     let server = Server::demanding(&[Does::Answer(OK); 2]).await;
     let named = |identity| Security::Tls {
         trust: server.trust(),
@@ -301,7 +301,7 @@ async fn a_server_that_demands_a_certificate_gets_one_or_is_told_as_that() {
     let identity = Identity::from_pem(certificate.as_bytes(), key.as_bytes()).expect("a pair");
     let client = server.spoken_to(named(Some(identity)));
     assert_eq!(client.call(&pod(0), Method::GET).await, Ok(StatusCode::OK));
-    // One of another authority's is as good as none.
+    // The server rejects a client certificate from another CA.
     let [certificate, key] = crate::support::bao_server::identity(&authority());
     let identity = Identity::from_pem(certificate.as_bytes(), key.as_bytes()).expect("a pair");
     let error = server.spoken_to(named(Some(identity))).get().await;
@@ -310,7 +310,7 @@ async fn a_server_that_demands_a_certificate_gets_one_or_is_told_as_that() {
 }
 
 #[test]
-fn a_client_certificate_and_its_key_are_read_or_named() {
+fn an_invalid_client_certificate_and_an_invalid_key_have_distinct_errors() {
     let [certificate, key] = crate::support::bao_server::identity(&authority());
     let read = |certificate: &str, key: &str| {
         Identity::from_pem(certificate.as_bytes(), key.as_bytes()).map(drop)
@@ -324,21 +324,21 @@ fn a_client_certificate_and_its_key_are_read_or_named() {
 }
 
 #[tokio::test]
-async fn listeners_without_tls_are_spoken_to_without() {
+async fn a_listener_without_tls_is_reachable_only_with_plain_http() {
     let server = Server::plain(&[Does::Answer(OK); 1]).await;
     let client = server.spoken_to(Security::Plain);
     assert_eq!(client.call(&pod(0), Method::GET).await, Ok(StatusCode::OK));
     let error = client.transport.certificate(&pod(0), &[]).await;
     let error = error.expect_err("no certificate").to_string();
     assert!(error.contains("does not use TLS"), "{error}");
-    // Whoever expects TLS there sends nothing.
+    // A client that expects TLS sends no request to this listener.
     let error = server.client().get().await.expect_err("no tls").to_string();
     assert!(error.contains("does not use TLS"), "{error}");
     assert_eq!(server.seen().len(), 1);
 }
 
 #[tokio::test]
-async fn the_scheme_follows_the_pod_only_if_that_is_allowed() {
+async fn plain_http_is_used_only_if_allowed_and_the_pod_has_no_tls() {
     let server = Server::plain(&[Does::Answer(OK); 1]).await;
     let mut plain = pod(0);
     plain.plain_http = true;
@@ -357,7 +357,7 @@ async fn a_certificate_for_another_dns_name_of_the_pod_is_accepted() {
 }
 
 #[tokio::test]
-async fn servers_of_one_name_are_asked_for_by_it() {
+async fn a_configured_tls_server_name_is_used_for_every_pod() {
     let server = Server::start("bao.example.com", &[Does::Answer(OK); 1]).await;
     let client = server.spoken_to(Security::Tls {
         trust: server.trust(),

@@ -1,4 +1,4 @@
-//! The token: obtained, renewed, refused, revoked, and never shown.
+//! The OpenBao token: login, renewal, denial, revocation and redaction.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const LOGIN: &str = "openbao-0 POST /v1/auth/jwt-operator/login content-type=app
                      x-vault-request=true {\"role\":\"upgrade\",\"jwt\":\"eyJ.canary-jwt-4711\"}";
 
 #[tokio::test]
-async fn a_login_says_what_the_token_may_do() {
+async fn a_login_returns_the_policies_ttl_and_capabilities_of_the_token() {
     let script = Script::default();
     script.then([
         recorded("2.7.2", "jwt-login"),
@@ -65,7 +65,7 @@ async fn a_login_says_what_the_token_may_do() {
 }
 
 #[tokio::test]
-async fn a_given_token_is_looked_up_and_never_revoked() {
+async fn a_user_supplied_token_is_looked_up_and_never_revoked() {
     let script = Script::default();
     script.then([
         recorded("2.6.2", "jwt-lookup-self"),
@@ -85,7 +85,7 @@ async fn a_given_token_is_looked_up_and_never_revoked() {
 }
 
 #[tokio::test]
-async fn a_given_token_that_ended_is_named() {
+async fn the_error_for_an_expired_token_names_its_source() {
     let script = Script::default();
     script.then([recorded("2.6.2", "jwt-lookup-self"), answer(204, "")]);
     let client = by_token(&script);
@@ -121,7 +121,7 @@ async fn logged_in(script: &Script, clock: &StoppedClock) -> Client {
 }
 
 #[tokio::test]
-async fn a_login_is_repeated_at_two_thirds_of_the_lease() {
+async fn a_login_is_repeated_at_two_thirds_of_the_token_ttl() {
     let (script, clock) = (Script::default(), StoppedClock::default());
     let client = logged_in(&script, &clock).await;
     clock.advance(Duration::from_secs(599));
@@ -133,14 +133,14 @@ async fn a_login_is_repeated_at_two_thirds_of_the_lease() {
     script.then([recorded("2.7.2", "jwt-login"), answer(204, "")]);
     client.step_down(&pod(0)).await.expect("queued");
     assert_eq!(script.seen()[0], LOGIN);
-    // Both tokens live.
+    // The old and the new token are still valid, so both are revoked.
     script.then([answer(204, ""), Reply::Broken]);
     client.revoke().await;
     assert_eq!(script.seen().len(), 2);
 }
 
 #[tokio::test]
-async fn a_login_that_fails_early_leaves_the_token_in_use() {
+async fn after_a_failed_relogin_the_old_token_is_used_until_it_expires() {
     let (script, clock) = (Script::default(), StoppedClock::default());
     let client = logged_in(&script, &clock).await;
     clock.advance(Duration::from_secs(600));
@@ -153,7 +153,7 @@ async fn a_login_that_fails_early_leaves_the_token_in_use() {
 }
 
 #[tokio::test]
-async fn a_token_that_ended_is_replaced_once() {
+async fn an_expired_token_triggers_at_most_one_login_per_minute() {
     let (script, clock) = (Script::default(), StoppedClock::default());
     let client = logged_in(&script, &clock).await;
     let denied = || errors(403, "permission denied");
@@ -163,7 +163,7 @@ async fn a_token_that_ended_is_replaced_once() {
     let seen = script.seen();
     assert!(seen[1].contains("sys/internal/ui/mounts"), "{seen:?}");
     assert_eq!(seen[2], LOGIN);
-    // The login did not help, so the next one waits.
+    // The new token was also denied, so the client waits before it logs in again.
     script.then([denied()]);
     client.step_down(&pod(0)).await.expect_err("denied");
     assert_eq!(script.seen().len(), 1);
@@ -193,7 +193,7 @@ async fn a_token_that_may_not_revoke_itself_stays_in_use() {
     assert!(!script.seen().contains(&LOGIN.to_owned()));
 }
 
-/// The messages are those of OpenBao 2.6.2 and 2.7.2.
+/// These error messages come from OpenBao 2.6.2 and 2.7.2.
 #[tokio::test]
 async fn a_refused_login_names_its_cause() {
     let invalid = |text: &str| vec![errors(400, &format!("error validating token: {text}"))];
@@ -268,7 +268,7 @@ async fn a_refused_login_names_its_cause() {
 }
 
 #[tokio::test]
-async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
+async fn a_probe_write_falls_back_to_response_wrapping_if_token_renewal_is_refused() {
     let denied = || errors(403, "1 error occurred: permission denied");
     let alive = valid_token;
     let renewals = [
@@ -292,7 +292,7 @@ async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
         let wrap = seen.last().expect("a request");
         assert!(wrap.contains("PUT /v1/sys/wrapping/wrap"), "{wrap}");
         assert!(wrap.contains("x-vault-wrap-ttl=1s"), "{wrap}");
-        // What was refused once is not asked for again.
+        // The client remembers that renewal was refused and does not try it again.
         script.then([answer(200, r#"{"wrap_info":{"ttl":1}}"#)]);
         client.touch(&pod(0)).await.expect("an entry");
         assert_eq!(script.seen().len(), 1);
@@ -311,13 +311,12 @@ async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
         matches!(refused, Err(PortError::Forbidden(_))),
         "{refused:?}"
     );
-    // A server that is busy says nothing about the token.
+    // A 503 is unrelated to the token's permissions, so it triggers no fallback.
     script.then([errors(503, "Vault is sealed")]);
     assert!(client.touch(&pod(0)).await.is_err());
     assert_eq!(script.seen().len(), 3);
 }
 
-/// Secrets are sent and seen nowhere else, whatever goes wrong.
 #[tokio::test]
 async fn no_error_shows_a_token() {
     let mut texts = Vec::new();
@@ -367,7 +366,7 @@ async fn no_error_shows_a_token() {
 }
 
 #[tokio::test]
-async fn a_token_that_is_no_header_is_not_quoted() {
+async fn a_token_with_invalid_header_characters_is_rejected_without_being_printed() {
     let script = Script::default();
     let source = TokenSource::Given {
         token: format!("{CANARY_TOKEN}\n").into(),
@@ -460,7 +459,7 @@ async fn the_users_token_replaces_a_refused_login_and_is_not_revoked() {
 }
 
 #[tokio::test]
-async fn preflight_learns_of_a_root_token_from_its_lookup_alone() {
+async fn login_detects_a_root_token_with_a_single_lookup() {
     let script = Script::default();
     script.then([answer(
         200,

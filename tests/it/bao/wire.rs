@@ -1,4 +1,4 @@
-//! Every call to OpenBao: what is sent, and what recorded answers come to.
+//! OpenBao API calls: the exact requests, and how recorded responses are parsed.
 
 use baoctl::{
     model::{names::PodName, node::NodeView, raft::Membership, version::Version},
@@ -37,7 +37,7 @@ async fn probe<const N: usize>(replies: [Reply; N]) -> NodeView {
     script.then(replies);
     let view = by_token(&script).probe(&pod(0)).await;
     let request = |path| format!("openbao-0 GET /v1/sys/{path} {HERE} x-vault-request=true");
-    // One that is sealed is asked for its keys as well.
+    // For a sealed server, the probe also reads the unseal progress from `sys/seal-status`.
     let all = ["health", "seal-status", "leader"].map(request);
     let asked = all.into_iter().enumerate();
     let asked: Vec<_> = asked.filter(|(at, _)| N == 3 || *at != 1).collect();
@@ -49,7 +49,7 @@ async fn probe<const N: usize>(replies: [Reply; N]) -> NodeView {
 }
 
 #[tokio::test]
-async fn a_probe_reads_health_and_leader_whatever_the_status() {
+async fn a_probe_parses_active_standby_sealed_and_uninitialized_servers() {
     for text in VERSIONS {
         let version: Version = text.parse().expect("a version");
         let view = probe([
@@ -125,7 +125,7 @@ async fn a_probe_reads_health_and_leader_whatever_the_status() {
 }
 
 #[tokio::test]
-async fn a_rate_limit_is_no_standby() {
+async fn a_429_from_a_rate_limit_is_not_mistaken_for_a_standby() {
     let limit = || {
         errors(
             429,
@@ -140,7 +140,7 @@ async fn a_rate_limit_is_no_standby() {
 }
 
 #[tokio::test]
-async fn what_is_no_answer_is_unknown() {
+async fn an_invalid_response_leaves_health_and_leader_unknown() {
     for (status, body) in [
         (200, "{}"),
         (200, "<html>"),
@@ -155,7 +155,7 @@ async fn what_is_no_answer_is_unknown() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_not_there_is_asked_once() {
+async fn a_probe_stops_after_the_first_connection_failure() {
     let script = Script::default();
     script.then([Reply::Broken]);
     let view = by_token(&script).probe(&pod(0)).await;
@@ -176,7 +176,7 @@ async fn members(replies: Vec<Reply>, leader: u32) -> (Result<Membership, PortEr
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
 
 #[tokio::test]
-async fn members_come_from_the_configuration_where_it_may_be_read() {
+async fn members_come_from_the_raft_configuration_if_the_token_can_read_it() {
     for version in VERSIONS {
         let replies = vec![
             recorded(version, "capabilities-self"),
@@ -201,7 +201,7 @@ async fn members_come_from_the_configuration_where_it_may_be_read() {
 }
 
 #[tokio::test]
-async fn members_come_from_autopilot_where_the_configuration_may_not_be_read() {
+async fn members_come_from_autopilot_if_the_raft_configuration_is_denied() {
     for version in VERSIONS {
         let replies = vec![
             may(CONFIGURATION, &["deny"]),
@@ -222,7 +222,7 @@ async fn members_come_from_autopilot_where_the_configuration_may_not_be_read() {
 }
 
 #[tokio::test]
-async fn a_token_that_may_not_ask_what_it_may_tries() {
+async fn members_are_still_read_if_the_capabilities_lookup_is_denied() {
     let state = [recorded("2.6.2", "leader-autopilot-state")];
     let replies = denied().into_iter().chain(denied()).chain(state);
     let (membership, seen) = members(replies.collect(), 0).await;
@@ -231,7 +231,7 @@ async fn a_token_that_may_not_ask_what_it_may_tries() {
 }
 
 #[tokio::test]
-async fn an_empty_version_is_none_and_the_next_ask_goes_straight_there() {
+async fn an_empty_autopilot_version_is_none_and_capabilities_are_checked_once() {
     let script = Script::default();
     let state = r#"{"data":{"healthy":false,"failure_tolerance":0,"leader":"openbao-0","servers":{
         "openbao-0":{"id":"openbao-0","address":"a:8201","status":"leader","version":""},
@@ -253,7 +253,7 @@ async fn an_empty_version_is_none_and_the_next_ask_goes_straight_there() {
 }
 
 #[tokio::test]
-async fn a_list_of_another_leader_s_is_outdated() {
+async fn reading_members_from_a_server_that_is_not_the_leader_is_a_conflict() {
     let conflict = Err(PortError::Conflict {
         what: "the active server".to_owned(),
     });
@@ -273,13 +273,13 @@ async fn could_lead(standby: Reply) -> Result<bool, PortError> {
     script.then([standby]);
     let result = by_token(&script).could_lead(&pod(1)).await;
     let asked = format!("openbao-1 GET /v1/sys/internal/ui/mounts {HERE} x-vault-request=true");
-    // No token goes to a standby for this.
+    // This request to the standby carries no token.
     assert_eq!(script.seen(), [asked]);
     result
 }
 
 #[tokio::test]
-async fn a_standby_that_redirects_a_read_of_its_own_cannot_lead() {
+async fn a_standby_that_redirects_a_local_read_cannot_become_leader() {
     let mounts = r#"{"data":{"auth":{},"secret":{}}}"#;
     assert_eq!(could_lead(answer(200, mounts)).await, Ok(true));
     assert_eq!(could_lead(answer(307, "")).await, Ok(false));
@@ -312,10 +312,10 @@ async fn forwarded(standby: Reply) -> Result<(), PortError> {
     result
 }
 
-/// A redirect is what a standby answers whose connection to its leader is dead
+/// A standby responds with a redirect if its connection to the leader is broken
 /// (`docs/facts/openbao.md` O20).
 #[tokio::test]
-async fn a_standby_sends_a_write_on_or_it_is_known_that_it_does_not() {
+async fn the_forwarding_check_passes_only_if_the_standby_forwards_a_write() {
     assert_eq!(
         forwarded(recorded("2.7.2", "jwt-lookup-self")).await,
         Ok(())
@@ -347,7 +347,7 @@ async fn step_down(replies: impl IntoIterator<Item = Reply>) -> Result<(), PortE
 }
 
 #[tokio::test]
-async fn a_step_down_goes_to_one_node_and_is_sent_once() {
+async fn a_step_down_is_sent_once_and_never_forwarded() {
     assert_eq!(step_down([answer(204, "")]).await, Ok(()));
     let conflict = Err(PortError::Conflict {
         what: "the active server".to_owned(),
