@@ -1,4 +1,4 @@
-//! Clusters of the plain Helm chart, which have no resource.
+//! Clusters installed with the Helm chart, which have no OpenBaoCluster.
 
 use std::fs;
 
@@ -11,7 +11,7 @@ use crate::{
     support::{bao_server::authority, golden, served::Server},
 };
 
-/// The chart's StatefulSet in a namespace, with a pod for each of these revisions.
+/// Creates the chart's StatefulSet in `namespace`, with one pod for each entry of `revisions`.
 pub(crate) fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -49,7 +49,7 @@ pub(crate) fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
 }
 
 #[test]
-fn status_tells_what_a_helm_upgrade_has_left_to_do() {
+fn status_shows_the_outdated_pods_after_a_helm_upgrade() {
     let server = Server::start("chart", "name: x\nto: 2.7.2\n");
     install(&server, "vault", ["old", "old", "new"]);
     let mut text = told(&server, "status bao-openbao -n vault");
@@ -65,10 +65,10 @@ fn status_tells_what_a_helm_upgrade_has_left_to_do() {
 }
 
 #[test]
-fn a_chart_that_was_brought_to_every_pod_has_nothing_left() {
+fn status_shows_no_pending_upgrade_if_every_pod_is_up_to_date() {
     let server = Server::start("chart-done", "name: x\nto: 2.7.2\n");
     install(&server, "bao", ["new", "new", "new"]);
-    // The only one there needs no name.
+    // The cluster name is optional if the namespace has only one cluster.
     golden::check("chart/done.txt", &told(&server, "status -n bao"));
 }
 
@@ -89,7 +89,7 @@ fn upgrade(server: &Server, namespace: &str, container: &Value) {
 }
 
 #[test]
-fn a_release_name_leads_to_the_statefulset() {
+fn the_error_for_a_helm_release_name_suggests_the_statefulset() {
     let server = Server::start("chart-release", "name: x\nto: 2.7.2\n");
     install(&server, "bao", ["new", "new", "new"]);
     let text = told(&server, "status bao -n bao");
@@ -142,9 +142,9 @@ fn turning_tls_on_takes_the_ca_from_the_environment() {
     assert!(status("/no/such/file").contains("BAO_CACERT /no/such/file"));
 }
 
-/// There is no resource to hold it.
+/// A chart cluster has no OpenBaoCluster in which to store the pause request.
 #[test]
-fn a_pause_is_kept_on_the_lease_until_it_is_ended() {
+fn a_pause_is_stored_on_the_lease_until_resume() {
     let server = Server::start(
         "chart-paused",
         "name: x\ncluster: { strategy: chart }\nto: 2.7.2\n",
@@ -175,10 +175,9 @@ fn a_pause_is_kept_on_the_lease_until_it_is_ended() {
     }
 }
 
-/// After `helm upgrade`, and where baoctl changes the template: the whole of it as a person
-/// sees it.
+/// Checks the full output of an upgrade after `helm upgrade`, and of one with `--set-image`.
 #[test]
-fn every_pod_is_brought_to_the_template() {
+fn a_rolling_upgrade_updates_every_pod_to_the_template() {
     for (line, file) in [
         ("--chart --to 2.7.2", "chart/rolling.txt"),
         ("--chart --set-image --to 2.7.2", "chart/set-image.txt"),
@@ -192,7 +191,7 @@ fn every_pod_is_brought_to_the_template() {
 }
 
 #[test]
-fn without_a_token_the_leader_hands_over_as_it_ends() {
+fn without_a_token_the_leader_is_evicted_without_a_step_down() {
     let output = rehearse("--chart --to 2.7.2 --no-token");
     let text = String::from_utf8(output.stderr).expect("UTF-8");
     assert_eq!(output.status.code(), Some(0), "{text}");
@@ -214,7 +213,7 @@ fn without_a_token_the_leader_hands_over_as_it_ends() {
 }
 
 #[test]
-fn whatever_goes_wrong_meanwhile_breaks_nothing() {
+fn chart_upgrades_with_random_faults_keep_every_invariant() {
     sound(
         "--chart --to 2.7.2 --faults all --any-cluster --seeds 0..20",
         20,
@@ -223,14 +222,16 @@ fn whatever_goes_wrong_meanwhile_breaks_nothing() {
         "--chart --set-image --to 2.7.2 --faults all --any-cluster --seeds 0..20",
         20,
     );
-    // Somebody put another image there while baoctl was away, and it was written over.
+    // Another user sets a different image while baoctl is not running. baoctl must not overwrite
+    // it.
     sound(
         "--chart --set-image --to 2.7.2 --faults all --any-cluster --seeds 202..203",
         1,
     );
-    // The template went back to a version between while baoctl was away (202), and had no
-    // revision yet when baoctl looked first (1873). It was changed a millisecond after baoctl
-    // had decided to let a pod go, which is nobody's fault (1934).
+    // Seed 202: the template is reverted to an intermediate version while baoctl is not running.
+    // Seed 1873: the template has no revision yet at baoctl's first observation.
+    // Seed 1934: the template changes a millisecond after baoctl decides to evict a pod. That race
+    // is unavoidable and is not a violation.
     for seed in [202, 1873, 1934] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--chart --to 2.7.2 --faults all --any-cluster --seeds {seeds}");
@@ -239,7 +240,7 @@ fn whatever_goes_wrong_meanwhile_breaks_nothing() {
 }
 
 #[test]
-fn what_only_an_operator_has_is_refused_for_the_chart() {
+fn operator_only_options_are_rejected_for_a_chart_cluster() {
     for (flags, why) in [
         ("rolling --chart --to 2.7.2 --unpauses", "--unpauses"),
         ("bluegreen --chart --to 2.7.2", "requires an OpenBaoCluster"),

@@ -1,4 +1,4 @@
-//! The binary as it is typed.
+//! General command-line behavior: help, usage errors, version and output streams.
 
 use std::process::{Command, Stdio};
 
@@ -25,7 +25,7 @@ fn usage_error(line: &str, expected: &str) {
 }
 
 #[test]
-fn help_is_there_for_each_command_without_escape_codes() {
+fn each_command_prints_help_without_escape_codes() {
     for (line, expected) in [
         ("--help", "baoctl upgrade rolling prod -n vault --to 2.7.2"),
         ("--help", "baoctl repair quorum"),
@@ -68,7 +68,7 @@ fn help_lists_every_exit_code() {
 }
 
 #[test]
-fn wrong_usage_exits_with_2_then_says_what_would_be_right() {
+fn a_usage_error_exits_with_2_and_shows_the_correct_usage() {
     usage_error("", "Usage: baoctl");
     usage_error("upgrade rolling prod --set-image", "--to <VERSION>");
     usage_error("upgrade bluegreen prod --to 0.0.0", "--to <VERSION>");
@@ -91,7 +91,7 @@ fn wrong_usage_exits_with_2_then_says_what_would_be_right() {
 }
 
 #[test]
-fn machines_get_a_document_even_of_wrong_usage() {
+fn a_usage_error_is_printed_in_the_requested_output_format() {
     let output = baoctl("-o json upgrade rolling prod --set-image");
     assert_eq!(output.status.code(), Some(2));
     let document: Value = serde_json::from_slice(&output.stdout).expect("one JSON document");
@@ -130,7 +130,7 @@ fn machines_get_a_document_even_of_wrong_usage() {
 }
 
 #[test]
-fn the_version_is_the_package_s() {
+fn the_version_flag_prints_the_package_version() {
     let output = baoctl("--version");
     assert_eq!(
         text(&output.stdout),
@@ -139,7 +139,7 @@ fn the_version_is_the_package_s() {
 }
 
 #[test]
-fn the_version_command_says_what_was_tested() {
+fn the_version_command_lists_the_tested_versions() {
     let output = baoctl("version");
     let stdout = text(&output.stdout);
     let first = format!("baoctl {}\n", env!("CARGO_PKG_VERSION"));
@@ -167,7 +167,7 @@ fn completions_are_printed_for_each_shell() {
 }
 
 #[test]
-fn the_default_of_a_flag_is_what_the_rules_say() {
+fn the_start_timeout_flag_defaults_to_the_start_timeout_constant() {
     let typed = ["baoctl", "resume"].map(Into::into);
     let Ok(cli::Command::Resume(arguments)) = Cli::of(&typed).map(|cli| cli.command) else {
         panic!("it can be resumed")
@@ -184,7 +184,7 @@ fn a_step_down_timeout_that_a_normal_step_down_could_exceed_is_rejected() {
 }
 
 #[test]
-fn a_reader_that_goes_away_is_no_panic() {
+fn a_closed_stdout_pipe_does_not_cause_a_panic() {
     let mut child = Command::new(env!("CARGO_BIN_EXE_baoctl"))
         .args(["completions", "zsh"])
         .stdout(Stdio::piped())
@@ -199,7 +199,7 @@ fn a_reader_that_goes_away_is_no_panic() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_output_that_is_full_is_an_unexpected_error() {
+fn writing_output_to_a_full_device_exits_with_1() {
     let full = std::fs::OpenOptions::new().write(true).open("/dev/full");
     let output = Command::new(env!("CARGO_BIN_EXE_baoctl"))
         .arg("version")
@@ -211,10 +211,10 @@ fn an_output_that_is_full_is_an_unexpected_error() {
     assert!(told.contains("No space left"), "{told}");
 }
 
-/// A log that was asked to be coloured by a library built without colours ends
-/// the program on every terminal, and on none of the pipes tests run in.
+/// The logging library panics if color is requested but was not compiled in. Other tests miss this,
+/// because they write to pipes, for which color is off.
 #[test]
-fn colour_on_a_terminal_is_no_panic() {
+fn colored_logging_does_not_panic() {
     let output = baoctl("--color always -vv status prod --kubeconfig no-such-file");
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(10), "{stderr}");
@@ -224,7 +224,7 @@ fn colour_on_a_terminal_is_no_panic() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_running_process_leaves_no_core_dump() {
+fn core_dumps_are_disabled_at_startup() {
     use std::io::{BufRead, BufReader};
 
     let mut process = Command::new(env!("CARGO_BIN_EXE_baoctl"))
@@ -235,7 +235,7 @@ fn a_running_process_leaves_no_core_dump() {
         .spawn()
         .expect("the binary runs");
     let stderr = process.stderr.take().expect("piped");
-    // Its first word comes after its first act.
+    // baoctl disables core dumps before it prints anything, so wait for the first line.
     let first = BufReader::new(stderr).lines().next();
     let limits = std::fs::read_to_string(format!("/proc/{}/limits", process.id()));
     process.kill().expect("killed");

@@ -34,7 +34,7 @@ fn a_chart_cluster_is_listed_with_its_pending_upgrade_and_vulnerabilities() {
 }
 
 #[test]
-fn an_unreachable_context_is_a_row_beside_the_others() {
+fn an_unreachable_context_is_listed_along_with_the_reachable_ones() {
     let server = Server::start("list-contexts", "name: x\nto: 2.7.2\n");
     let output = server.run("status -A --contexts c,gone");
     assert_eq!(output.status.code(), Some(10), "{output:?}");

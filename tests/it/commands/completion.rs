@@ -1,8 +1,8 @@
-//! What a shell offers on Tab, and the formats for scripts that want one value.
+//! Shell completion, and the `name` and `jsonpath` output formats.
 
 use crate::support::{program::command, served::Server};
 
-/// The candidates for the last word, as fish asks for them.
+/// Returns the completions for the last word, requested as the fish shell does.
 fn offered(server: &Server, line: &str, last: &str) -> Vec<String> {
     let mut asked = server.command("--");
     let output = asked
@@ -18,11 +18,11 @@ fn offered(server: &Server, line: &str, last: &str) -> Vec<String> {
 }
 
 #[test]
-fn clusters_namespaces_and_contexts_are_offered_by_their_names() {
+fn completion_offers_cluster_namespace_and_context_names() {
     let server = Server::start("completion", "name: x\nto: 2.7.2\n");
     for (line, last, names) in [
         ("baoctl status -n vault", "p", vec!["prod"]),
-        // Nothing is in the context's own namespace.
+        // The context's default namespace has no cluster, so the name includes the namespace.
         ("baoctl upgrade rolling", "v", vec!["vault/prod"]),
         ("baoctl status prod -n", "", vec!["vault"]),
         ("baoctl preflight --context", "", vec!["c"]),
@@ -38,7 +38,7 @@ fn clusters_namespaces_and_contexts_are_offered_by_their_names() {
 }
 
 #[test]
-fn a_tab_where_nothing_answers_offers_nothing_and_says_nothing() {
+fn completion_without_a_kubeconfig_prints_no_error() {
     let output = command("-- baoctl status")
         .arg("")
         .env("BAOCTL_COMPLETE", "fish")
@@ -49,9 +49,9 @@ fn a_tab_where_nothing_answers_offers_nothing_and_says_nothing() {
     assert!(output.stderr.is_empty(), "{output:?}");
 }
 
-/// A pipeline must not take an upgrade for done that never began.
+/// Otherwise baoctl could exit with 0 without upgrading, and a pipeline would report success.
 #[test]
-fn a_variable_that_somebody_exported_keeps_no_command_from_its_work() {
+fn an_exported_completion_variable_does_not_stop_a_command_from_running() {
     for shell in ["1", "bash"] {
         let output = command("version")
             .env("BAOCTL_COMPLETE", shell)
@@ -63,7 +63,7 @@ fn a_variable_that_somebody_exported_keeps_no_command_from_its_work() {
 }
 
 #[test]
-fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
+fn name_and_jsonpath_output_print_only_the_requested_value() {
     let server = Server::start("values", "name: x\nto: 2.7.2\n");
     for (line, value) in [
         (

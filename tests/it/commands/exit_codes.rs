@@ -1,4 +1,4 @@
-//! Every exit code of the table, as the process ends with it.
+//! Runs the binary once for each documented exit code.
 
 use std::{collections::BTreeSet, fs, thread};
 
@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// A rehearsal of these lines, which say how it has to end.
+/// Rehearses a scenario and returns the exit code.
 fn rehearsed(name: &str, scenario: &str) -> Option<i32> {
     let file = format!("{}/exit-{name}.yaml", env!("CARGO_TARGET_TMPDIR"));
     fs::write(&file, format!("name: {name}\nto: 2.7.2\n{scenario}")).expect("written");
@@ -24,8 +24,8 @@ fn rehearsed(name: &str, scenario: &str) -> Option<i32> {
     baoctl(&line).status.code()
 }
 
-/// With a consent that nobody can be asked for: no pod of this server answers, which
-/// is waived check by check.
+/// Returns the exit code of an upgrade that needs confirmation but has no terminal. The simulated
+/// pods do not respond, so each check that cannot be evaluated is ignored.
 fn undecided() -> Option<i32> {
     let server = Server::start(
         "undecided",
@@ -47,7 +47,7 @@ fn undecided() -> Option<i32> {
         .code()
 }
 
-/// An upgrade that somebody has paused, waited for.
+/// Returns the exit code of `status --wait` for a paused upgrade.
 fn paused() -> Option<i32> {
     let server = Server::start("stopped", "name: x\nto: 2.7.2\n");
     let pause = json!({ "by": "jane", "at": "2026-12-01T10:00:00Z" }).to_string();
@@ -67,7 +67,7 @@ fn paused() -> Option<i32> {
 type Ended<'a> = Box<dyn FnOnce() -> Option<i32> + Send + 'a>;
 
 #[test]
-fn each_code_of_the_table_is_one_that_the_process_ends_with() {
+fn the_binary_can_exit_with_every_documented_code() {
     let server = Server::start("codes", "name: x\nto: 2.6.2\ncluster: { version: 2.6.1 }\n");
     let asked = |line: &str| server.run(line).status.code();
     let alone = |line: &str| baoctl(line).status.code();
@@ -111,7 +111,7 @@ fn each_code_of_the_table_is_one_that_the_process_ends_with() {
     ];
     let told: BTreeSet<u8> = ends.iter().map(|(code, _)| code.number()).collect();
     assert_eq!(told.len(), ExitCode::ALL.len());
-    // Side by side: most of them wait for servers that do not answer.
+    // Run the cases in parallel, because most of them wait for unresponsive servers.
     thread::scope(|scope| {
         let ends: Vec<_> = ends
             .into_iter()

@@ -71,7 +71,7 @@ fn a_rehearsal_soaks_between_waves_and_reports_each_cluster() {
 }
 
 #[test]
-fn a_halt_leaves_the_next_wave_untouched_and_fails_its_test_case() {
+fn a_halt_skips_the_next_wave_and_is_a_junit_failure() {
     let scratch = Scratch::new("fleet-halt");
     let junit = scratch.0.join("junit.xml");
     let fleet = file(&scratch, TWO_WAVES);
@@ -126,7 +126,7 @@ fn an_outage_in_the_last_wave_fails_the_fleet() {
 }
 
 #[test]
-fn a_pause_of_the_same_user_after_the_plan_stops_the_fleet() {
+fn a_pause_requested_by_the_same_user_after_planning_stops_the_fleet() {
     for kind in ["openbaocluster", "statefulset"] {
         let waves = format!(
             "- {{ name: first, clusters: [{{ namespace: a, name: one, kind: {kind} }}] }}\n\
@@ -247,7 +247,7 @@ fn the_manifests_have_an_indexed_job_and_a_resolved_file_for_each_wave() {
         assert_eq!(job["spec"]["completionMode"], "Indexed");
         assert!(job["spec"].get("maxFailedIndexes").is_none());
     }
-    // The second wave only observes the cluster of the first.
+    // The second wave's Role has read-only access to the first wave's cluster.
     let mut roles = of_kind("Role").filter(|it| it["metadata"]["namespace"] == "vault");
     let observer = roles.find(|it| {
         it["metadata"]["name"]
@@ -291,7 +291,7 @@ fn a_blank_context_is_refused() {
 }
 
 #[test]
-fn the_plan_names_the_context_of_an_entry_that_has_none() {
+fn the_plan_shows_the_default_context_for_an_entry_without_one() {
     let scratch = Scratch::new("fleet-context");
     let server = Server::start("fleet-context", "name: x\nto: 2.6.3\n");
     let fleet = file(
@@ -366,7 +366,8 @@ fn the_plan_names_every_cluster_that_a_token_goes_to() {
         fits(&schema("document.json"), report, format);
         assert_eq!(report["credentials"], expected, "{format}");
     }
-    // Problems name only five clusters, but a token's destinations are never shortened.
+    // A list of problems is cut to five clusters, but the clusters that receive a token are all
+    // listed.
     let line = format!("rehearse fleet {fleet} --matches 6 --from 2.7.2");
     let text = String::from_utf8(baoctl(&line).stdout).expect("UTF-8");
     assert!(text.contains("\n  simulated/line6-match6\n"), "{text}");
@@ -401,7 +402,8 @@ fn jobs_log_in_with_a_token_that_the_kubernetes_api_does_not_accept() {
     ] {
         let (objects, access) = manifests(access);
         assert_eq!(access["jwtFile"], "/var/run/secrets/baoctl/vault_prod");
-        // The second wave logs in for its gate.
+        // The second wave's Job also needs the token, to check the health of the first wave's
+        // cluster.
         let jobs = objects.iter().filter(|it| it["kind"] == "Job");
         let tokens = jobs.map(|job| &job["spec"]["template"]["spec"]["volumes"][2]["projected"]);
         let token = json!({ "sources": [{
@@ -413,7 +415,7 @@ fn jobs_log_in_with_a_token_that_the_kubernetes_api_does_not_accept() {
 }
 
 #[test]
-fn the_manifests_name_the_context_of_an_entry_that_has_none() {
+fn the_manifests_show_the_default_context_for_an_entry_without_one() {
     let scratch = Scratch::new("fleet-jobs-context");
     let server = Server::start("fleet-jobs-context", "name: x\nto: 2.6.3\n");
     let fleet = file(
@@ -504,7 +506,7 @@ fn a_long_context_does_not_make_the_snapshot_name_too_long() {
 }
 
 #[test]
-fn only_fleet_commands_refuse_a_blank_scope_variable() {
+fn only_fleet_commands_reject_an_empty_context_or_namespace_variable() {
     let server = Server::start("fleet-blank-variable", "name: x\nto: 2.6.3\n");
     for (variable, flag) in [
         ("BAOCTL_CONTEXT", "--context c"),
@@ -537,7 +539,7 @@ fn only_fleet_commands_refuse_a_blank_scope_variable() {
 }
 
 #[test]
-fn the_manifests_report_a_login_with_which_a_job_would_fail() {
+fn the_manifests_command_reports_login_settings_that_would_fail_in_a_job() {
     let scratch = Scratch::new("fleet-jobs-login");
     let scenario = "name: x\nto: 2.6.3\ncluster: { strategy: chart }\n";
     let server = Server::start("fleet-jobs-login", scenario);
@@ -581,7 +583,7 @@ fn a_fault_on_a_cluster_that_is_not_upgraded_is_refused() {
     }
 }
 
-/// The lines of a stream, which must have one opening line and match the fleet's schema.
+/// Parses NDJSON output. Asserts that it has one header line and matches the fleet event schema.
 fn stream(output: &std::process::Output) -> Vec<Value> {
     let text = String::from_utf8_lossy(&output.stdout);
     let lines: Vec<Value> = text
@@ -601,7 +603,7 @@ fn stream(output: &std::process::Output) -> Vec<Value> {
 }
 
 #[test]
-fn an_early_failure_is_a_fleet_stream() {
+fn a_usage_error_is_printed_as_a_valid_fleet_event_stream() {
     let scratch = Scratch::new("fleet-early");
     let invalid = file(&scratch, "- {}");
     for line in [
@@ -617,7 +619,7 @@ fn an_early_failure_is_a_fleet_stream() {
 }
 
 #[test]
-fn a_job_that_fails_after_an_event_writes_one_stream() {
+fn a_job_that_fails_after_an_event_prints_the_stream_header_only_once() {
     static WAS_READ: AtomicBool = AtomicBool::new(false);
     let scratch = Scratch::new("fleet-job-stream");
     // The Job of the previous wave is running at first, and has failed at the next read.

@@ -1,4 +1,4 @@
-//! What commands say of a cluster that nobody upgrades, in full.
+//! The full output of commands for a cluster on which no upgrade is running.
 
 use std::fs;
 
@@ -16,7 +16,7 @@ use crate::{
 
 const CLUSTER: &str = "name: x\nto: 2.7.2\n";
 
-/// Edits the resource as somebody else does.
+/// Patches the OpenBaoCluster, as another user would with kubectl.
 pub(crate) fn edit(server: &Server, patch: Value) {
     let key = Key::new(Kind::OpenBaoCluster, "vault", "prod");
     let mut world = server.world();
@@ -24,7 +24,7 @@ pub(crate) fn edit(server: &Server, patch: Value) {
     assert!(world.kubernetes.edit(&key, patch, "kubectl", now));
 }
 
-/// The record of a run that has begun, as a rehearsal writes it.
+/// Returns the run record that a rehearsal writes when it starts an upgrade.
 pub(crate) fn record() -> RunRecord {
     let output = play("rolling", "--to 2.7.2 -o ndjson");
     let lines = String::from_utf8(output.stdout).expect("UTF-8");
@@ -40,7 +40,7 @@ pub(crate) fn record() -> RunRecord {
     begun.next_back().expect("a run that began")
 }
 
-/// Both what is for people and what is for the shell, with how the command ended.
+/// Runs a command and returns a transcript with its stdout, stderr and exit code.
 pub(crate) fn told(server: &Server, line: &str) -> String {
     let output = server.run(line);
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("UTF-8");
@@ -53,7 +53,7 @@ pub(crate) fn told(server: &Server, line: &str) -> String {
 }
 
 #[test]
-fn a_cluster_at_rest_is_listed_and_can_go_to_newer_versions() {
+fn an_idle_cluster_is_listed_with_its_upgrade_targets() {
     let server = Server::start("at-rest", CLUSTER);
     let mut text = String::new();
     for line in [
@@ -70,7 +70,7 @@ fn a_cluster_at_rest_is_listed_and_can_go_to_newer_versions() {
 }
 
 #[test]
-fn a_pause_is_told_with_who_asked_for_it_since_when_and_why() {
+fn a_pause_is_reported_with_its_user_time_and_reason() {
     let server = Server::start("paused", CLUSTER);
     let pause = json!({
         "by": "jane",
@@ -97,7 +97,7 @@ fn a_pause_is_told_with_who_asked_for_it_since_when_and_why() {
 }
 
 #[test]
-fn a_foreign_lock_is_told_with_its_holder() {
+fn the_operation_lock_of_another_controller_is_reported_with_its_holder() {
     let server = Server::start("locked", CLUSTER);
     let lock = json!({
         "operation": "Restore",
@@ -112,7 +112,7 @@ fn a_foreign_lock_is_told_with_its_holder() {
 }
 
 #[test]
-fn a_run_that_died_is_told_with_how_to_go_on() {
+fn status_shows_how_to_resume_an_interrupted_run() {
     let server = Server::start("died", CLUSTER);
     let record = serde_json::to_string(&record()).expect("JSON");
     edit(
@@ -134,7 +134,7 @@ fn a_run_that_died_is_told_with_how_to_go_on() {
 }
 
 #[test]
-fn a_warning_fails_preflight_where_that_was_asked_for() {
+fn a_warning_fails_preflight_only_with_fail_on_warn() {
     let server = Server::start(
         "warned",
         "name: x\nto: 2.6.2\ncluster: { version: 2.6.1 }\n",
@@ -147,7 +147,7 @@ fn a_warning_fails_preflight_where_that_was_asked_for() {
 }
 
 #[test]
-fn a_run_is_told_again_from_its_recording() {
+fn replay_and_report_reproduce_a_run_from_its_recording() {
     let output = play(
         "rolling",
         "--scenario examples/image-missing.yaml -o ndjson",
@@ -169,7 +169,7 @@ fn a_run_is_told_again_from_its_recording() {
     let last: Value = serde_json::from_str(lines.lines().last().expect("lines")).expect("JSON");
     assert_eq!(report, last["result"]);
 
-    // A process that was killed has left no result, and half a line.
+    // The recording of a killed process stops in the middle of a line and has no result.
     fs::write(&file, &lines[..lines.len() / 2]).expect("written");
     let told = text(baoctl(&format!("report {file}")).stderr);
     assert!(told.contains("the recording ends here"), "{told}");

@@ -1,4 +1,5 @@
-//! Input files work as editors and PowerShell save them, and oversized ones are refused.
+//! Input files are accepted in the encodings of common editors and PowerShell. Oversized files are
+//! rejected.
 
 use std::{fs, process::Output};
 
@@ -6,7 +7,7 @@ use baoctl::bao::Trust;
 
 use crate::support::{bao_server::authority, program::baoctl, served::Server};
 
-/// The text as different programs save it.
+/// Encodes `text` as plain UTF-8, and as UTF-16LE, UTF-16BE and UTF-8 with a BOM and CRLF.
 pub(crate) fn encodings(text: &str) -> [Vec<u8>; 4] {
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     [
@@ -50,7 +51,7 @@ fn every_certificate_of_a_ca_bundle_is_trusted_in_every_encoding() {
 }
 
 #[test]
-fn a_token_file_contains_one_token_in_any_encoding() {
+fn an_empty_or_multiline_token_file_is_rejected_in_every_encoding() {
     let server = Server::start("token-file", "name: x\nto: 2.7.2\n");
     let status = |content: &[u8]| {
         let token = file("token", content);

@@ -1,4 +1,4 @@
-//! `baoctl rbac`: what it prints is taken, and is enough for each command.
+//! `baoctl rbac` prints valid manifests that grant enough permissions for each command.
 
 use std::{process::Output, time::Duration};
 
@@ -19,11 +19,11 @@ fn printed(line: &str) -> String {
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
-/// Nothing is there to ask: the kubeconfig does not exist.
+/// Selects a missing kubeconfig, so that the command cannot contact a cluster.
 const OFFLINE: &str = "--kubeconfig no-such-file";
 
 #[test]
-fn kubernetes_knows_every_field_without_being_asked() {
+fn rbac_prints_a_valid_role_and_binding_without_a_cluster() {
     for purpose in Purpose::ALL {
         let line = format!(
             "rbac prod -n vault --for {} --subject group:ops --subject serviceaccount:ci {OFFLINE}",
@@ -48,7 +48,7 @@ fn kubernetes_knows_every_field_without_being_asked() {
 }
 
 #[test]
-fn a_policy_is_printed_in_both_forms_that_openbao_reads() {
+fn an_openbao_policy_is_printed_as_hcl_or_json() {
     let text = printed(&format!("rbac --for bluegreen --openbao-policy {OFFLINE}"));
     let step_down = "path \"sys/step-down\" {\n  capabilities = [\"update\", \"sudo\"]\n}\n";
     assert!(text.contains(step_down), "{text}");
@@ -60,7 +60,7 @@ fn a_policy_is_printed_in_both_forms_that_openbao_reads() {
 }
 
 #[test]
-fn what_nobody_could_read_is_refused() {
+fn unsupported_formats_and_invalid_arguments_are_usage_errors() {
     for (line, expected) in [
         ("rbac prod -n vault -o ndjson", "only as YAML or JSON"),
         ("rbac --openbao-policy -o yaml", "HCL or JSON"),
@@ -78,7 +78,8 @@ fn what_nobody_could_read_is_refused() {
     }
 }
 
-/// Runs a command as an account with this Role; what was refused.
+/// Runs a command with the least-privilege Role for `purpose`. Returns the output and the denied
+/// permissions.
 fn run_as(
     server: &Server,
     (kind, purpose): (ClusterKind, Purpose),
@@ -98,15 +99,17 @@ fn run_as(
 }
 
 #[test]
-fn each_command_asks_for_no_more_than_its_role() {
+fn each_command_works_with_its_least_privilege_role() {
     const ROLLING: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1 }\n";
-    const COLOURED: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: blueGreen }\n";
+    const BLUE_GREEN: &str =
+        "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: blueGreen }\n";
     const CHART: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: chart }\n";
-    // Nodes belong to no namespace; preflight says of them what it can.
+    // A Role cannot grant access to Nodes, which are cluster-scoped. Preflight tolerates the
+    // denial.
     let nodes = ["get nodes".to_owned()];
     for (name, scenario, upgrade) in [
         ("rolling", ROLLING, Purpose::Rolling),
-        ("coloured", COLOURED, Purpose::BlueGreen),
+        ("coloured", BLUE_GREEN, Purpose::BlueGreen),
         ("chart", CHART, Purpose::Rolling),
     ] {
         let kind = match name {
@@ -114,7 +117,7 @@ fn each_command_asks_for_no_more_than_its_role() {
             _ => ClusterKind::OpenBaoCluster,
         };
         let server = Server::start(name, scenario);
-        // Its controllers see what was changed last.
+        // Advance the simulation so that the controllers observe the latest change.
         let soon = server.world().now() + Duration::from_secs(1);
         server.world().go_on_alone(soon);
         let (output, refused) = run_as(&server, (kind, Purpose::Status), "status prod -n vault");

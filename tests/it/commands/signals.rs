@@ -1,4 +1,4 @@
-//! A terminal that is closed while a run is at work.
+//! Signal handling during a run, including SIGHUP from a closed terminal.
 
 use std::{
     env, fs,
@@ -10,8 +10,8 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::support::served::Server;
 
-/// A rehearsal at twenty times the pace of life, begun by this shell command, up
-/// to where it says this.
+/// Runs the shell code `before`, starts a rehearsal at 20x speed, and waits until it prints
+/// `until`.
 fn under_way(before: &str, flags: &str, until: &str) -> (Child, BufReader<ChildStderr>) {
     // Under nohup, the child would inherit the ignored SIGHUP. A handler is not inherited.
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -52,8 +52,8 @@ fn send(signals: &str, process: &Child) {
     assert!(sent.expect("a shell runs").success());
 }
 
-/// How it ends, and what it says, when it is sent a signal, or one after another, while
-/// its first pod is on its way.
+/// Sends one or more signals to a rehearsal while it replaces its first pod. Returns the exit code
+/// and stderr.
 pub(crate) fn signalled(signal: &str, before: &str) -> (Option<i32>, String) {
     ended_by(signal, under_way(before, "--to 2.7.2", "replacing prod-"))
 }
@@ -69,8 +69,8 @@ fn ended_by(
 }
 
 #[test]
-fn a_closed_terminal_stops_it_at_a_safe_point() {
-    // Shell and kernel each send one, and some that look after services send both kinds.
+fn sighup_stops_the_run_at_a_safe_point() {
+    // The shell and the kernel each send SIGHUP, and some service managers send SIGTERM and SIGHUP.
     for signals in ["HUP", "HUP HUP HUP", "TERM HUP"] {
         let (code, text) = signalled(signals, "");
         assert_eq!(code, Some(143), "{text}");
@@ -79,9 +79,9 @@ fn a_closed_terminal_stops_it_at_a_safe_point() {
     }
 }
 
-/// Its leader hangs while the snapshot is on its way, which is waited for for ten minutes.
+/// The leader hangs during the snapshot download. Without a signal, baoctl would wait ten minutes.
 #[test]
-fn a_download_that_stands_still_ends_with_the_first_signal() {
+fn the_first_signal_cancels_a_stalled_snapshot_download() {
     let path = |kind| env::temp_dir().join(format!("baoctl-stalled-{}.{kind}", process::id()));
     let (scenario, snapshot) = (path("yaml"), path("snap"));
     let text = "name: the leader hangs while a snapshot is taken\nto: 2.7.2\nfaults:\n\
@@ -101,15 +101,15 @@ fn a_download_that_stands_still_ends_with_the_first_signal() {
 }
 
 #[test]
-fn a_run_that_is_to_outlive_its_terminal_does() {
+fn a_run_started_with_sighup_ignored_finishes_after_a_hangup() {
     let (code, text) = signalled("HUP", "trap '' HUP;");
     assert_eq!(code, Some(0), "{text}");
 }
 
-/// The checks look for half a minute at servers that nobody reaches. Their login would be
-/// left valid by whoever only died.
+/// Preflight retries unreachable servers for 30 seconds. If a signal simply killed baoctl during
+/// that time, its login token would not be revoked.
 #[test]
-fn a_signal_during_the_checks_ends_them_in_order() {
+fn a_signal_during_preflight_causes_a_clean_exit() {
     let server = Server::start("signalled", "name: x\nto: 2.7.2\n");
     let mut upgrade = server.command("upgrade rolling prod -n vault --to 2.6.3 --yes -v");
     let upgrade = upgrade.stdout(Stdio::null()).stderr(Stdio::piped());

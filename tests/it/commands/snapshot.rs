@@ -83,7 +83,7 @@ fn save_refuses_a_path_that_it_cannot_use() {
 }
 
 #[test]
-fn the_printed_conversion_restores_a_repackaged_snapshot() {
+fn the_suggested_command_converts_a_repackaged_snapshot_to_a_valid_one() {
     for program in ["gzip", "gunzip"] {
         let directory = Scratch::new(&format!("snapshot-{program}"));
         let shell = |args: &[&str]| {

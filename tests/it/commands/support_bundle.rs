@@ -140,7 +140,7 @@ fn planted_credentials_do_not_reach_the_archive() {
 }
 
 #[test]
-fn parts_that_the_user_cannot_read_are_listed() {
+fn forbidden_resources_are_listed_as_missing_from_the_bundle() {
     let case = Case::new("denied", OPERATOR);
     for resource in ["openbaoclusters", "statefulsets", "events", "pods/log"] {
         case.server.world().kubernetes.deny("least", "*", resource);

@@ -1,4 +1,4 @@
-//! `--version-data`.
+//! The `--version-data` flag, which loads release and advisory data from a file.
 
 use std::fs;
 
@@ -45,7 +45,7 @@ fn json(output: &std::process::Output) -> Value {
 }
 
 #[test]
-fn lists_use_the_file_and_name_the_versions_that_are_unknown() {
+fn status_and_list_targets_use_the_version_data_file() {
     let scratch = Scratch::new("version-data-lists");
     let file = write(&scratch, "data.yaml", DATA);
     let scenario = "name: x\nto: 2.7.9\ncluster: { version: 2.7.8 }\n";
@@ -76,7 +76,7 @@ fn lists_use_the_file_and_name_the_versions_that_are_unknown() {
 }
 
 #[test]
-fn the_file_reaches_the_members_and_the_jobs_of_a_fleet() {
+fn the_version_data_file_applies_to_the_clusters_and_jobs_of_a_fleet() {
     let scratch = Scratch::new("version-data-fleet");
     let (data, fleet) = (
         write(&scratch, "data.yaml", DATA),
