@@ -1,4 +1,4 @@
-//! Every answer of OpenBao's, spoilt, and snapshots that are none.
+//! Fuzzes the OpenBao client with mutated responses and corrupt snapshots.
 
 use std::{
     cell::RefCell,
@@ -33,7 +33,7 @@ use crate::{
     support::bao_fixtures::{FixedJwt, Scratch, StoppedClock, fixture, pod},
 };
 
-/// The longest text of a node's that is passed on, with its sign of a cut.
+/// The maximum length of a string from a server after truncation, including the ellipsis.
 const LONGEST: usize = 301;
 const LOGIN: &str = "/v1/auth/jwt-operator/login";
 const LOOKUP: &str = "/v1/auth/token/lookup-self";
@@ -44,7 +44,7 @@ const HEALTH: &str = "/v1/sys/health";
 const LEADER: &str = "/v1/sys/leader";
 const STEP_DOWN: &str = "/v1/sys/step-down";
 
-/// Gives each path its answer, as often as it is asked.
+/// A transport that returns a fixed response for each path.
 #[derive(Clone, Default)]
 struct Paths(Rc<RefCell<BTreeMap<&'static str, (u16, Bytes)>>>);
 
@@ -104,7 +104,7 @@ fn by_login(paths: &Paths) -> Client {
     BaoClient::new(paths.clone(), StoppedClock::default(), source)
 }
 
-/// The body of a recorded answer, with a planted token.
+/// Returns the body of a recorded response, with `CANARY` as its token.
 fn recorded(name: &str) -> Value {
     let path = fixture("2.7.2", &format!("{name}.json"));
     let text = std::fs::read_to_string(path).expect(name);
@@ -116,7 +116,7 @@ fn bytes(value: &Value) -> Vec<u8> {
     value.to_string().into_bytes()
 }
 
-/// Answers that let everything be asked.
+/// Returns a transport on which login, token lookup and the capabilities check succeed.
 fn usual() -> Paths {
     let paths = Paths::default();
     let may = json!({ "data": { "sys/storage/raft/configuration": ["read"] } });
@@ -133,7 +133,7 @@ fn pods() -> Vec<PodName> {
         .collect()
 }
 
-/// Statuses that mean something, and some that do not.
+/// Generates HTTP status codes, both expected and unexpected.
 fn status() -> impl Strategy<Value = u16> {
     const KNOWN: [u16; 18] = [
         200, 200, 200, 200, 200, 200, 204, 307, 400, 403, 404, 429, 472, 473, 500, 501, 503, 999,
@@ -147,7 +147,7 @@ fn fit_view(view: &NodeView) -> Result<(), TestCaseError> {
 }
 
 #[test]
-fn health_and_leader() {
+fn malformed_health_and_leader_responses_are_sanitized() {
     let runtime = runtime();
     let known = ["leader-health", "standby-health", "uninit-health"].map(recorded);
     let leader = bytes(&recorded("leader-leader"));
@@ -170,7 +170,7 @@ fn health_and_leader() {
 }
 
 #[test]
-fn lists_of_members() {
+fn malformed_raft_member_lists_are_sanitized_or_rejected() {
     let runtime = runtime();
     let lists = [
         (
@@ -210,7 +210,7 @@ fn lists_of_members() {
 }
 
 #[test]
-fn tokens_and_what_they_may() {
+fn malformed_auth_responses_never_leak_the_token() {
     let runtime = runtime();
     let samples = [
         ("a login", LOGIN, "jwt-login"),
@@ -243,7 +243,7 @@ fn tokens_and_what_they_may() {
 }
 
 #[test]
-fn refusals() {
+fn malformed_error_responses_are_sanitized() {
     let runtime = runtime();
     let known =
         json!({ "errors": ["1 error occurred:\n\t* permission denied\n\n", "Vault is sealed"] });
@@ -261,10 +261,9 @@ fn refusals() {
     );
 }
 
-/// What depth, length and number of an answer's parts may not do: cost more
-/// than the answer itself did.
+/// Deep nesting, long strings and long lists must not cost more resources than the response itself.
 #[test]
-fn answers_of_the_largest_size() {
+fn huge_or_deeply_nested_responses_produce_bounded_output() {
     // 4 MiB is where the transport stops reading.
     let size: usize = if long() { 4 << 20 } else { 1 << 20 };
     let runtime = runtime();
@@ -302,7 +301,7 @@ fn zipped(tar: &[u8]) -> Vec<u8> {
     gzip.finish().expect("memory")
 }
 
-/// A small snapshot's tar.
+/// Builds the uncompressed tar archive of a small, valid snapshot.
 fn small_tar() -> Vec<u8> {
     let state = b"not much of a state".to_vec();
     let meta = json!({ "Version": 1, "ID": "x", "Index": 90, "Term": 3, "Size": state.len() });
@@ -327,7 +326,7 @@ fn small_tar() -> Vec<u8> {
     tar.into_inner().expect("memory")
 }
 
-/// Sets the checksum of the header at an offset to what it should be.
+/// Recomputes the checksum of the tar header at offset `at`.
 fn sum_up(tar: &mut [u8], at: usize) {
     let Some(block) = tar.get_mut(at..at + 512) else {
         return;
@@ -337,7 +336,7 @@ fn sum_up(tar: &mut [u8], at: usize) {
     block[148..156].copy_from_slice(format!("{sum:06o}\0 ").as_bytes());
 }
 
-fn judged(file: &[u8]) -> Result<(), TestCaseError> {
+fn check_snapshot(file: &[u8]) -> Result<(), TestCaseError> {
     match verify(file) {
         Ok(verified) => ensure((verified.index, verified.term) == (90, 3), || {
             format!("{verified:?}")
@@ -353,23 +352,23 @@ fn changes() -> impl Strategy<Value = Changes> {
 }
 
 #[test]
-fn snapshots() {
+fn a_mutated_snapshot_is_rejected_or_keeps_its_index_and_term() {
     let tar = small_tar();
     let file = zipped(&tar);
     assert_eq!(verify(&*file).expect("a snapshot").index, 90);
     feed("a snapshot's bytes", &changes(), |changes| {
-        judged(&cut(file.clone(), &changes))
+        check_snapshot(&cut(file.clone(), &changes))
     });
     feed(
         "a snapshot's tar",
         &(changes(), any::<bool>()),
         |(changes, whole)| {
             let mut tar = cut(tar.clone(), &changes);
-            // A changed header with a wrong checksum would not be looked into.
+            // Fix the checksums, or the parser would reject a mutated header without reading it.
             for at in (0..if whole { tar.len() } else { 0 }).step_by(1024) {
                 sum_up(&mut tar, at);
             }
-            judged(&zipped(&tar))
+            check_snapshot(&zipped(&tar))
         },
     );
     let number = proptest::collection::vec(any::<u8>(), 12);
@@ -385,7 +384,7 @@ fn snapshots() {
                 tar[at + 156] = b'x';
             }
             sum_up(&mut tar, at);
-            judged(&zipped(&tar))
+            check_snapshot(&zipped(&tar))
         },
     );
     let record = proptest::collection::vec(any::<u8>(), 0..60);
@@ -410,13 +409,13 @@ fn snapshots() {
             let mut archive = builder.into_inner().expect("memory");
             archive.truncate(archive.len() - 1024);
             archive.extend(&tar);
-            judged(&zipped(&archive))
+            check_snapshot(&zipped(&archive))
         },
     );
 }
 
 #[test]
-fn downloads() {
+fn a_mutated_download_leaves_a_verified_snapshot_or_no_file() {
     let runtime = runtime();
     let scratch = Scratch::new("fuzz");
     let file = zipped(&small_tar());
@@ -447,7 +446,7 @@ fn downloads() {
     });
 }
 
-/// A state that claims to have 2^63 bytes, and has as many as are read.
+/// A reader that yields a tar header, which can declare up to 2^63 bytes, and then `left` zeros.
 struct Endless {
     head: std::io::Cursor<Vec<u8>>,
     left: u64,
@@ -468,7 +467,7 @@ impl Read for Endless {
     }
 }
 
-/// The largest this process has been, in KiB, where the system tells.
+/// Returns the peak resident memory of this process in KiB, if the OS reports it.
 fn peak() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status
@@ -477,21 +476,20 @@ fn peak() -> Option<u64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// Two archives that claim more than they may, `size` bytes long unpacked.
+/// Asserts that two decompression bombs are rejected. Each unpacks to `size` bytes.
 fn refuse_bombs(size: u64) {
     let mut header = tar::Header::new_ustar();
     header.set_path("state.bin").expect("a name");
     header.set_size(1 << 63);
     header.set_cksum();
-    // Zipped piece by piece as it is read: nothing here holds it either.
+    // Compress while reading, so that the test does not hold the data in memory either.
     let endless = Endless {
         head: std::io::Cursor::new(header.as_bytes().to_vec()),
         left: size,
     };
     let bomb = flate2::read::GzEncoder::new(endless, Compression::fast());
     verify(bomb).expect_err("no end");
-    // The same as a short member, which is kept: it must be refused by its
-    // length.
+    // `meta.json` is read into memory, so it must be rejected based on its declared size.
     let mut header = tar::Header::new_ustar();
     header.set_path("meta.json").expect("a name");
     header.set_size(1 << 62);
@@ -505,13 +503,12 @@ fn refuse_bombs(size: u64) {
     assert!(error.starts_with("meta.json is too large"), "{error}");
 }
 
-/// Runs in a process of its own, below.
+/// The next test runs this one in a separate process, so that other tests do not affect the peak.
 #[test]
-#[ignore = "run by `a_bomb_is_never_held_in_memory`, alone in its process"]
-fn bomb() {
-    // The peak counts the program's own pages, which are read from the disk
-    // as they are first run: as much as 8 MiB of them. A small pass brings
-    // them in, so that what is measured is what the archive takes.
+#[ignore = "run by `a_decompression_bomb_is_never_held_in_memory`, alone in its process"]
+fn a_decompression_bomb_adds_less_than_8_mib_to_peak_memory() {
+    // Peak memory includes up to 8 MiB of code pages, which are loaded on first use. A small
+    // warm-up pass loads them, so that only the memory for the archive is measured.
     refuse_bombs(1 << 10);
     let before = peak();
     refuse_bombs(if long() { 1 << 30 } else { 16 << 20 });
@@ -521,10 +518,14 @@ fn bomb() {
 }
 
 #[test]
-fn a_bomb_is_never_held_in_memory() {
+fn a_decompression_bomb_is_never_held_in_memory() {
     let this = std::env::current_exe().expect("this program");
     let output = std::process::Command::new(this)
-        .args(["--exact", "fuzz::bao::bomb", "--ignored"])
+        .args([
+            "--exact",
+            "fuzz::bao::a_decompression_bomb_adds_less_than_8_mib_to_peak_memory",
+            "--ignored",
+        ])
         .output()
         .expect("this program again");
     let said = String::from_utf8_lossy(&output.stdout);

@@ -1,4 +1,4 @@
-//! Every object of a blue/green cluster that is read, spoilt.
+//! Fuzzes the parsers of the Kubernetes objects in a blue/green cluster.
 
 use baoctl::{
     model::{
@@ -18,7 +18,7 @@ use crate::{
     kubernetes::wire::recorded,
 };
 
-/// The longest text passed on.
+/// The maximum length of a string that the adapter returns.
 const LONGEST: usize = 401;
 const IMAGE: &str = "docker.io/openbao/openbao:2.7.2";
 
@@ -26,7 +26,7 @@ fn blue() -> Revision {
     Revision::of("2.6.2", "docker.io/openbao/openbao:2.6.2", 3)
 }
 
-/// The recorded objects, owned by this cluster and without what nobody reads.
+/// Loads recorded objects, sets `cluster` as their owner and removes `managedFields`.
 fn owned(file: &str, cluster: &Cluster) -> Vec<Value> {
     let mut all = recorded(&format!("bg-at-rest-2.6.2/{file}"));
     for object in &mut all {
@@ -46,7 +46,7 @@ fn named(all: Vec<Value>, name: &str) -> Value {
 }
 
 #[test]
-fn the_service_and_its_endpoints() {
+fn malformed_services_and_endpoints_are_sanitized_or_rejected() {
     let server = Server::new();
     let cluster = cluster(&server);
     let service = named(owned("services", &cluster), "prod-public");
@@ -76,7 +76,7 @@ fn the_service_and_its_endpoints() {
 }
 
 #[test]
-fn configurations_and_volumes() {
+fn malformed_configmaps_and_pvcs_are_sanitized_or_rejected() {
     let server = Server::new();
     let cluster = cluster(&server);
     let init = named(owned("configmaps", &cluster), "prod-config-init");
@@ -101,7 +101,7 @@ fn configurations_and_volumes() {
 }
 
 #[test]
-fn a_set_and_what_is_made_of_it() {
+fn a_malformed_blue_statefulset_yields_a_valid_green_one_or_an_error() {
     let server = Server::new();
     let cluster = cluster(&server);
     let set = owned("statefulsets", &cluster).remove(0);
@@ -135,7 +135,7 @@ fn a_set_and_what_is_made_of_it() {
             };
             match statefulset(&respoilt(&set, &spoiling.0), &green) {
                 Err(why) => fit_error(&why),
-                // Whatever came through, it is green's and selects no blue pod.
+                // A generated StatefulSet must have the green name and select no blue pod.
                 Ok(made) => ensure(
                     made["metadata"]["name"] == revision.statefulset("prod")
                         && made["spec"]["selector"]["matchLabels"][Revision::LABEL]

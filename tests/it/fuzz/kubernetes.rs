@@ -1,4 +1,4 @@
-//! Every object of Kubernetes that the adapter reads, spoilt.
+//! Fuzzes the Kubernetes adapter with mutations of every object that it reads.
 
 use std::{
     collections::VecDeque,
@@ -34,9 +34,9 @@ use crate::fuzz::mutation::{
     spoilt, text,
 };
 
-/// The most pods a pool may have before it is no cluster to upgrade.
+/// The largest replica count that baoctl accepts for a StatefulSet.
 const MOST_REPLICAS: u32 = 1000;
-/// The longest text passed on: the longest file name there is on Linux.
+/// The maximum length of a string that the adapter returns, which is Linux's limit for a path.
 const LONGEST: usize = 4096;
 
 pub(crate) struct StoppedClock;
@@ -55,7 +55,7 @@ impl Clock for StoppedClock {
 
 type Answers = Arc<Mutex<VecDeque<(u16, Vec<u8>)>>>;
 
-/// An API server that gives prepared answers, and 404 from then on.
+/// A mock API server that returns the queued responses, and then 404.
 pub(crate) struct Server {
     runtime: Runtime,
     answers: Answers,
@@ -108,7 +108,7 @@ impl Server {
         Kube::new(reference(), access, Rc::new(StoppedClock)).expect("valid names")
     }
 
-    /// What the adapter makes of these answers.
+    /// Queues the responses, calls `ask` with a new adapter and returns its result.
     pub(crate) fn asked<T>(
         &self,
         answers: impl IntoIterator<Item = (u16, Vec<u8>)>,
@@ -120,7 +120,7 @@ impl Server {
         self.runtime.block_on(ask(&kube))
     }
 
-    /// No answer may lead the adapter to ask outside of where it belongs.
+    /// Checks that no response made the adapter request an overlong path, or one with `..` or `//`.
     pub(crate) fn stayed_inside(&self) -> Result<(), TestCaseError> {
         for path in self.paths.lock().expect("no panic before").iter() {
             ensure(
@@ -139,7 +139,7 @@ fn reference() -> ClusterRef {
     }
 }
 
-/// The items of a recorded list, without most of what no parser looks at.
+/// Loads the items of a recorded list, and removes most fields that no parser reads.
 fn recorded(file: &str) -> Vec<Value> {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/operator/");
     let text = std::fs::read_to_string(format!("{folder}{file}.yaml")).expect("a fixture");
@@ -214,7 +214,7 @@ pub(crate) fn bytes(value: &Value) -> Vec<u8> {
     value.to_string().into_bytes()
 }
 
-/// The resource as recorded, read by the adapter.
+/// Returns the recorded OpenBaoCluster as the adapter parses it.
 pub(crate) fn cluster(server: &Server) -> Cluster {
     let answer = (200, bytes(&resource()));
     server
@@ -236,7 +236,7 @@ fn fit_cluster(found: &Result<Cluster, PortError>) -> Result<(), TestCaseError> 
 }
 
 #[test]
-fn resource_with_status() {
+fn a_malformed_openbaocluster_is_sanitized_or_rejected() {
     let server = Server::new();
     let resource = resource();
     feed("the OpenBaoCluster", &spoiling(), |spoiling| {
@@ -266,8 +266,8 @@ fn with_annotation(key: &str, text: &str) -> Vec<u8> {
     bytes(&resource)
 }
 
-/// A record, spoilt, is one that means the same when it is written and read
-/// again, or it is unknown; it is never absent.
+/// Checks that a mutated run record either survives a serialization round trip or is reported as
+/// unknown. It must never be treated as absent.
 fn run_of(server: &Server, text: &str) -> Result<(), TestCaseError> {
     let found = read(server, with_annotation(RunRecord::ANNOTATION, text));
     fit_cluster(&found)?;
@@ -287,7 +287,7 @@ fn run_of(server: &Server, text: &str) -> Result<(), TestCaseError> {
 }
 
 #[test]
-fn run_record() {
+fn a_malformed_run_record_is_never_treated_as_absent() {
     let server = Server::new();
     let known = record();
     let read: RunRecord = serde_json::from_value(known.clone()).expect("a record");
@@ -303,7 +303,7 @@ fn run_record() {
 }
 
 #[test]
-fn pause_request() {
+fn a_malformed_pause_request_still_counts_as_a_pause() {
     let server = Server::new();
     let known = pause();
     let strategy = (spoiling(), text(), any::<bool>());
@@ -350,7 +350,7 @@ pub(crate) fn fit_workload(
 }
 
 #[test]
-fn statefulset() {
+fn a_malformed_statefulset_is_sanitized_or_rejected() {
     let server = Server::new();
     let cluster = cluster(&server);
     let set = recorded("stuck-rolling/statefulsets").remove(0);
@@ -375,7 +375,7 @@ fn statefulset() {
 }
 
 #[test]
-fn pods() {
+fn malformed_pods_are_sanitized_or_rejected() {
     let server = Server::new();
     let cluster = cluster(&server);
     let set = bytes(&recorded("stuck-rolling/statefulsets")[0]);
@@ -411,7 +411,7 @@ fn pods() {
 }
 
 #[test]
-fn jobs_and_budgets() {
+fn malformed_jobs_and_disruption_budgets_are_sanitized_or_rejected() {
     let server = Server::new();
     let cluster = cluster(&server);
     let job = |name: &str, status: Value| json!({ "metadata": { "name": name, "uid": "1" }, "spec": { "template": {} }, "status": status });
@@ -470,7 +470,7 @@ fn jobs_and_budgets() {
 }
 
 #[test]
-fn lease() {
+fn a_malformed_lease_is_sanitized_or_rejected() {
     let server = Server::new();
     let lease = json!({
         "metadata": { "name": "baoctl-prod", "namespace": "vault", "resourceVersion": "41" },
@@ -485,7 +485,8 @@ fn lease() {
         }) {
             Ok(Some(lease)) => {
                 fit(lease.holder.as_deref().unwrap_or_default(), 400)?;
-                // What the field has room for; the engine decides how long to believe it.
+                // This is the maximum of the int32 field. The engine applies its own limit to the
+                // duration.
                 let most = Duration::from_secs(2_147_483_647);
                 ensure(lease.duration <= most, || format!("{:?}", lease.duration))
             }
@@ -496,7 +497,7 @@ fn lease() {
 }
 
 #[test]
-fn refusals() {
+fn malformed_api_server_errors_are_sanitized() {
     let server = Server::new();
     let refusal = json!({
         "kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Forbidden", "code": 403,
@@ -519,7 +520,7 @@ fn refusals() {
 }
 
 #[test]
-fn operator_and_schema() {
+fn malformed_operator_policies_deployments_and_crds_are_sanitized_or_rejected() {
     let server = Server::new();
     let deployment = json!({
         "metadata": { "name": "openbao-operator-controller", "namespace": "ops" },
@@ -592,9 +593,9 @@ fn operator_and_schema() {
     });
 }
 
-/// What is written back is made of what was read, whatever that is.
+/// Status and ownership patches are built from the stored object, which may be malformed.
 #[test]
-fn status_planes_and_ownership() {
+fn writes_based_on_a_malformed_openbaocluster_succeed_or_fail_cleanly() {
     let server = Server::new();
     let resource = resource();
     let progress = Progress {
@@ -641,12 +642,11 @@ fn status_planes_and_ownership() {
 }
 
 #[test]
-fn accounts_secrets_and_the_server() {
+fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     let server = Server::new();
     let account = bytes(&json!({ "metadata": { "name": "x" } }));
     let token = json!({ "kind": "TokenRequest", "status": { "token": CANARY, "expirationTimestamp": "2026-11-23T10:00:00Z" } });
-    // No change takes the planted text elsewhere, so wherever it shows up it
-    // was shown by the adapter.
+    // No mutation moves the canary token to another field, so any leak comes from the adapter.
     feed("a token of Kubernetes'", &spoiling(), |spoiling| {
         let answers = [(200, account.clone()), (201, spoilt(&token, &spoiling))];
         match server.asked(answers, async |kube| kube.login_token("bao").await) {
@@ -728,7 +728,7 @@ fn accounts_secrets_and_the_server() {
 }
 
 #[test]
-fn evidence() {
+fn pod_logs_and_events_are_sanitized_and_truncated() {
     let server = Server::new();
     let event = |reason: &str| json!({ "metadata": {}, "involvedObject": {}, "reason": reason, "message": "b", "lastTimestamp": "2026-11-23T10:00:00Z" });
     let events = list(&[event("BackOff"), event("Failed")]);

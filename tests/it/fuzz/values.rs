@@ -1,5 +1,4 @@
-//! Text that becomes a value: versions, durations, names, flags, images and
-//! the servers' configuration.
+//! Fuzzes the parsers of versions, durations, names, flags and images.
 
 use std::time::Duration;
 
@@ -27,10 +26,10 @@ use proptest::{
 
 use crate::fuzz::mutation::{ensure, feed, fit, fit_error, text};
 
-/// The longest version there is.
+/// The maximum length of a valid version string.
 const LONGEST_VERSION: usize = 128;
 
-/// Texts close to a version.
+/// Generates valid and almost valid version strings.
 fn version() -> impl Strategy<Value = String> {
     let number = || {
         (any::<u64>(), 0..6_u8).prop_map(|(number, kind)| match kind {
@@ -52,7 +51,7 @@ fn version() -> impl Strategy<Value = String> {
 }
 
 #[test]
-fn versions() {
+fn a_version_string_round_trips_or_is_rejected() {
     feed("versions", &version(), |text| {
         match text.parse::<Version>() {
             Ok(version) => {
@@ -67,7 +66,7 @@ fn versions() {
 }
 
 #[test]
-fn durations() {
+fn a_parsed_duration_is_positive_and_bounded() {
     let near = (any::<u64>(), 0..8_usize, any::<bool>()).prop_map(|(number, unit, small)| {
         let number = if small { number % 100 } else { number };
         let unit = ["s", "m", "h", "d", "ms", "h30m", " h 5 m", ""][unit];
@@ -87,7 +86,7 @@ fn durations() {
 }
 
 #[test]
-fn names() {
+fn a_service_account_name_round_trips_or_is_rejected() {
     let near = vec(
         (0..7_usize).prop_map(|at| ["a", "-", ".", "/", "A", "é", "0"][at]),
         0..12,
@@ -106,7 +105,7 @@ fn names() {
 }
 
 #[test]
-fn flags() {
+fn random_command_lines_do_not_panic_the_parser() {
     const WORDS: [&str; 44] = [
         "preflight",
         "upgrade",
@@ -222,7 +221,7 @@ fn survey() -> Survey {
 }
 
 #[test]
-fn pairs_of_versions_and_images() {
+fn the_downgrade_check_blocks_only_older_targets_for_random_versions() {
     let reference = ClusterRef {
         namespace: "vault".to_owned(),
         name: "prod".to_owned(),
@@ -261,7 +260,8 @@ fn pairs_of_versions_and_images() {
                 },
             });
             for finding in &findings {
-                // The image is what the user typed or the adapter has cleaned.
+                // Skip the finding that quotes the image. A real image name comes from the user or
+                // is already sanitized by the adapter.
                 if finding.id != "version.image-tag" {
                     fit(&finding.message, 1000)?;
                 }
