@@ -43,7 +43,7 @@ fn bind(server: &Server, rules: &[(&'static str, &'static str)]) {
 }
 
 #[test]
-fn the_group_that_owns_the_workload_is_used() {
+fn the_api_group_that_owns_the_statefulset_is_used() {
     for (name, shape, group) in [
         ("new", "operator: '0.7'", "kubebao.org"),
         (
@@ -66,7 +66,7 @@ fn the_group_that_owns_the_workload_is_used() {
 }
 
 #[test]
-fn another_group_is_used_only_on_request() {
+fn an_explicit_api_group_is_rejected_unless_it_owns_the_cluster() {
     let server = start("override", "operator: '0.7', migration: committed");
     exits(&server, "pause prod -n vault --api-group openbao.org", 2);
     exits(&server, "pause openbaocluster.kubebao.org/prod -n vault", 0);
@@ -88,7 +88,7 @@ fn pause_writes_neither_object_during_a_migration() {
 }
 
 #[test]
-fn a_role_that_cannot_rule_out_a_migration_does_not_pause() {
+fn pause_is_refused_without_permission_to_check_for_an_api_migration() {
     let server = start("blind", "operator: '0.7', migration: inProgress");
     bind(&server, &[("openbao.org", "openbaoclusters")]);
     let output = exits(&server, "pause prod -n vault", 3);
@@ -115,13 +115,13 @@ fn a_chart_cluster_is_not_chosen_in_place_of_a_hidden_operator_cluster() {
     exits(&server, "pause -n vault", 10);
     let lease = Key::new(Kind::Lease, "vault", "baoctl-chart");
     assert!(server.world().kubernetes.object(&lease).is_none());
-    // By its name, it needs no permission on OpenBaoClusters.
+    // Selecting the chart cluster by name requires no permission on OpenBaoClusters.
     let output = exits(&server, "pause chart -n vault -o name", 0);
     assert_eq!(stdout(&output), "statefulset.apps/chart\n");
 }
 
 #[test]
-fn the_role_names_the_group_and_what_the_spec_refers_to() {
+fn rbac_covers_the_active_api_group_and_resources_referenced_by_the_spec() {
     let server = start("role", "operator: '0.7'");
     let output = exits(
         &server,

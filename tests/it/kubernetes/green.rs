@@ -1,5 +1,5 @@
-//! Green as the operator made it: from the recorded blue comes the recorded
-//! green.
+//! Compares the green StatefulSet that baoctl derives from blue with one recorded from the
+//! operator.
 
 use baoctl::model::{
     green::{Green, GreenError, config, has_self_init, statefulset},
@@ -40,22 +40,21 @@ fn made(change: impl FnOnce(&mut Value)) -> Result<Value, GreenError> {
     statefulset(&set, &green)
 }
 
-/// Takes out of a list what holds a text.
+/// Removes the list items that contain `text`.
 fn without(list: &mut Value, text: &str) {
     let list = list.as_array_mut().expect("a list");
     list.retain(|item| !item.to_string().contains(text));
 }
 
-/// The recorded green carries the hash of the operator's own text, so the text
-/// made here is the same to the byte.
+/// The recorded StatefulSet contains a hash of the operator's configuration, so this also proves
+/// that baoctl generates a byte-identical configuration.
 #[test]
-fn from_the_recorded_blue_comes_the_recorded_green() {
+fn the_generated_green_statefulset_matches_the_one_from_the_operator() {
     let mut green = made(|_| {}).expect("green");
     let mut recorded = one("bg-after-2.7.2/statefulsets");
     assert_eq!(green["metadata"]["name"], recorded["metadata"]["name"]);
     assert_eq!(green["metadata"]["labels"], recorded["metadata"]["labels"]);
-    // The operator leaves its self-initialisation out, and cannot put it in
-    // afterwards.
+    // The operator omits self-initialization from green and cannot add it later. baoctl keeps it.
     assert!(has_self_init(&green, "prod") && !has_self_init(&recorded, "prod"));
     let pod = &mut green["spec"]["template"]["spec"];
     without(&mut pod["volumes"], "config-init");
@@ -68,7 +67,7 @@ fn from_the_recorded_blue_comes_the_recorded_green() {
 }
 
 #[test]
-fn nothing_that_the_server_sets_is_sent_back() {
+fn the_green_statefulset_omits_fields_set_by_the_api_server() {
     let green = made(|set| {
         set["spec"]["template"]["metadata"]["creationTimestamp"] = Value::Null;
         set["metadata"]["annotations"] = json!({
@@ -104,7 +103,7 @@ fn nothing_that_the_server_sets_is_sent_back() {
 }
 
 #[test]
-fn a_set_that_is_not_blue_is_no_pattern() {
+fn green_is_not_generated_from_an_unrecognized_blue_statefulset() {
     let cases: [fn(&mut Value); 4] = [
         |set| set["spec"]["selector"]["matchLabels"]["openbao.org/revision"] = json!("b"),
         |set| set["spec"]["template"]["spec"]["containers"][0]["name"] = json!("bao"),

@@ -35,7 +35,7 @@ fn pem(label: &str, der: &[u8]) -> String {
 }
 
 #[test]
-fn a_list_skips_missing_files_and_empty_values() {
+fn a_kubeconfig_list_skips_missing_files_and_empty_values() {
     let api = api("list");
     let config = api.kubeconfig("{token: second}");
     let first = "current-context: ''\nusers: [{name: u, user: {token: first, tokenFile: ''}}]\n";

@@ -117,7 +117,7 @@ async fn a_rotated_token_file_is_read_after_a_401() {
 }
 
 #[test]
-fn a_plugin_runs_once_and_knows_that_there_is_no_terminal() {
+fn an_exec_plugin_runs_once_in_non_interactive_mode() {
     let api = MockApi::start("exec-once", |_| Reply::Status(403));
     let config = plugin(
         &api,

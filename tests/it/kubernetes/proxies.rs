@@ -10,7 +10,7 @@ use std::{
 
 use crate::support::mock_api::{MockApi, Reply};
 
-/// A kubeconfig for this server, in a folder of this test's own.
+/// Writes a kubeconfig for `server` to a per-test directory and returns its path.
 fn kubeconfig(name: &str, server: &str) -> String {
     let folder = format!("{}/{name}", env!("CARGO_TARGET_TMPDIR"));
     fs::create_dir_all(&folder).expect("a folder");
@@ -39,7 +39,7 @@ fn status(kubeconfig: &str, proxy: &[(&str, String)]) -> Output {
         .expect("the binary runs")
 }
 
-/// A proxy that refuses the first that asks; what that one asked for.
+/// Starts a proxy that rejects its first request. The thread returns that request's first line.
 fn proxy() -> (SocketAddr, JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address");
@@ -55,7 +55,7 @@ fn proxy() -> (SocketAddr, JoinHandle<String>) {
 }
 
 #[test]
-fn the_proxy_of_the_environment_is_used_and_so_is_the_kubeconfigs() {
+fn the_proxy_from_https_proxy_or_the_kubeconfig_is_used() {
     let asked_for = "CONNECT kube.example:6443 HTTP/1.1";
     let server = "server: 'https://kube.example:6443'";
     let (address, asked) = proxy();
@@ -80,7 +80,7 @@ fn behind_proxy(api: &MockApi, cluster: &str) -> String {
 }
 
 #[test]
-fn no_proxy_exempts_the_api_server_and_not_the_proxy() {
+fn no_proxy_is_matched_against_the_api_server_address() {
     let api = MockApi::start("no-proxy", |_| Reply::Status(403));
     let file = behind_proxy(&api, "");
     let variables = |proxy: SocketAddr, exempt: &str| {
@@ -109,7 +109,7 @@ fn no_proxy_exempts_the_api_server_and_not_the_proxy() {
 }
 
 #[test]
-fn nothing_is_sent_over_a_network_without_tls() {
+fn a_remote_api_server_without_tls_is_rejected() {
     let file = kubeconfig("plain", "{server: 'http://kube.example:8080'}");
     let output = status(&file, &[]);
     let stderr = String::from_utf8_lossy(&output.stderr);

@@ -28,7 +28,7 @@ async fn a_read_is_repeated_after_retry_after() {
 }
 
 #[tokio::test]
-async fn a_throttled_request_is_not_sent_again_before_its_time() {
+async fn a_throttled_request_other_than_an_eviction_is_not_resent_before_retry_after() {
     let api = MockApi::start("retry-later", |_| Reply::RetryAfter(429, 3600));
     let client = client(&api.kubeconfig("{}"), Duration::from_secs(10)).await;
     for line in ["GET /x", "PUT /x", "GET /y", "POST /x/eviction"] {
@@ -50,7 +50,7 @@ async fn a_write_is_never_repeated_after_a_server_error() {
 }
 
 #[tokio::test]
-async fn an_endless_response_is_cut_off() {
+async fn a_response_larger_than_64_mib_is_rejected() {
     let api = MockApi::start("endless", |_| Reply::Endless);
     let client = client(&api.kubeconfig("{}"), Duration::from_secs(600)).await;
     let error = send(&client, "GET /x").await.expect_err("endless");

@@ -1,5 +1,4 @@
-//! A scripted API server: gives prepared answers in turn and records what it
-//! was asked.
+//! A scripted API server that returns queued responses in order and records the requests.
 
 use std::{
     cell::RefCell,
@@ -20,7 +19,7 @@ use jiff::Timestamp;
 use kube::{Client, client::Body};
 use serde_json::{Value, json};
 
-/// One request as it came over the wire.
+/// A request that the mock API server received.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Asked {
     /// Method and URI.
@@ -31,7 +30,7 @@ pub(crate) struct Asked {
     pub(crate) body: Value,
 }
 
-/// The script and the record.
+/// The mock API server, with its queued responses and recorded requests.
 #[derive(Clone, Default)]
 pub(crate) struct Api {
     answers: Arc<Mutex<VecDeque<(u16, Value)>>>,
@@ -39,7 +38,7 @@ pub(crate) struct Api {
 }
 
 impl Api {
-    /// Adds an answer; a text is sent as it is.
+    /// Queues a response. A JSON string is sent as plain text.
     pub(crate) fn answer(&self, status: u16, body: Value) -> &Self {
         self.answers
             .lock()
@@ -48,7 +47,7 @@ impl Api {
         self
     }
 
-    /// A refusal in the API server's form.
+    /// Queues an error response as a Kubernetes `Status` object.
     pub(crate) fn refuse(&self, status: u16, message: &str) -> &Self {
         let body = json!({
             "kind": "Status", "apiVersion": "v1", "status": "Failure",
@@ -57,19 +56,19 @@ impl Api {
         self.answer(status, body)
     }
 
-    /// What was asked since the last call.
+    /// Returns the requests received since the last call.
     pub(crate) fn asked(&self) -> Vec<Asked> {
         std::mem::take(&mut self.asked.lock().expect("no panic before"))
     }
 
-    /// The one request since the last call.
+    /// Asserts that exactly one request was received since the last call, and returns it.
     pub(crate) fn only(&self) -> Asked {
         let mut asked = self.asked();
         assert_eq!(asked.len(), 1, "{asked:#?}");
         asked.remove(0)
     }
 
-    /// A client of this server.
+    /// Returns a Kubernetes client that sends its requests to this mock.
     pub(crate) fn client(&self) -> Client {
         let api = self.clone();
         let service = tower::service_fn(move |request: Request<Body>| {
@@ -102,17 +101,17 @@ impl Api {
         Client::new(service, "default")
     }
 
-    /// The adapter of `vault/prod` on this server.
+    /// Returns a Kubernetes adapter for the cluster `vault/prod` on this mock.
     pub(crate) fn kube(&self) -> Kube<Noon> {
         self.kube_with(false)
     }
 
-    /// The same, with or without `--maintenance-override`.
+    /// Like `kube`, with or without `--maintenance-override`.
     pub(crate) fn kube_with(&self, maintenance_override: bool) -> Kube<Noon> {
         self.kube_in("vault", maintenance_override)
     }
 
-    /// The adapter of the cluster `prod` in a namespace.
+    /// Returns a Kubernetes adapter for the cluster `prod` in `namespace`.
     pub(crate) fn kube_in(&self, namespace: &str, maintenance_override: bool) -> Kube<Noon> {
         let access = Access {
             own: self.client(),
@@ -127,7 +126,7 @@ impl Api {
     }
 }
 
-/// A clock that stands still and notes how long it was asked to wait.
+/// A fixed clock that records the duration of each sleep.
 #[derive(Default)]
 pub(crate) struct Noon(pub(crate) RefCell<Vec<Duration>>);
 
@@ -142,14 +141,14 @@ impl Clock for Noon {
 
     async fn sleep(&self, duration: Duration) {
         self.0.borrow_mut().push(duration);
-        // Short pauses pass at once; a long one outlasts every test.
+        // Short sleeps return immediately, and long ones never return.
         if duration > Duration::from_secs(2) {
             std::future::pending::<()>().await;
         }
     }
 }
 
-/// The items of a recorded list.
+/// Loads the items of a Kubernetes list from `fixtures/operator`.
 pub(crate) fn recorded(file: &str) -> Vec<Value> {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/operator/");
     let text = std::fs::read_to_string(format!("{folder}{file}.yaml")).expect("a fixture");
@@ -157,7 +156,7 @@ pub(crate) fn recorded(file: &str) -> Vec<Value> {
     list["items"].as_array().expect("a list").clone()
 }
 
-/// The only object of a recorded list.
+/// Loads the first item of a Kubernetes list from `fixtures/operator`.
 pub(crate) fn one(file: &str) -> Value {
     recorded(file).remove(0)
 }
@@ -167,7 +166,7 @@ pub(crate) fn list(items: &[Value]) -> Value {
     json!({ "apiVersion": "v1", "kind": "List", "metadata": { "resourceVersion": "9000" }, "items": items })
 }
 
-/// The resource as recorded, read by the adapter.
+/// Returns a recorded OpenBaoCluster as the adapter parses it.
 pub(crate) async fn cluster(api: &Api, kube: &Kube<Noon>, file: &str) -> Cluster {
     api.answer(200, one(&format!("{file}/openbaoclusters")));
     let cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");
@@ -175,7 +174,7 @@ pub(crate) async fn cluster(api: &Api, kube: &Kube<Noon>, file: &str) -> Cluster
     cluster
 }
 
-/// The stored object with another version and status fields.
+/// Returns a recorded OpenBaoCluster with the given `resourceVersion` and with `change` applied.
 pub(crate) fn stored(file: &str, version: &str, change: impl FnOnce(&mut Value)) -> Value {
     let mut object = one(&format!("{file}/openbaoclusters"));
     object["metadata"]["resourceVersion"] = json!(version);
@@ -183,7 +182,7 @@ pub(crate) fn stored(file: &str, version: &str, change: impl FnOnce(&mut Value))
     object
 }
 
-/// URL path of the resource.
+/// URL path of the OpenBaoCluster.
 pub(crate) const CR: &str = "/apis/openbao.org/v1alpha1/namespaces/vault/openbaoclusters/prod";
 /// Content type of a merge patch.
 pub(crate) const MERGE: &str = "application/merge-patch+json";

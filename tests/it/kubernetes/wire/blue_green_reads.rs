@@ -1,5 +1,4 @@
-//! Reads of a blue/green cluster: what is asked and what the model makes of
-//! recorded answers.
+//! Reads of a blue/green cluster: the exact requests, and how recorded responses are parsed.
 
 use std::time::Duration;
 
@@ -39,7 +38,7 @@ async fn at_rest(api: &Api) -> (Kube<Noon>, Cluster) {
     (kube, cluster)
 }
 
-/// Blue's pods, as far as the recorded EndpointSlices tell.
+/// Builds the list of blue pods from the recorded EndpointSlices.
 fn pods() -> Value {
     let slices = recorded(&format!("{AT_REST}/endpointslices"));
     let endpoints = slices[0]["endpoints"].as_array().expect("endpoints");
@@ -58,7 +57,7 @@ fn pods() -> Value {
 }
 
 #[tokio::test]
-async fn a_cluster_before_and_after_its_first_upgrade() {
+async fn a_blue_green_cluster_is_parsed_before_and_after_its_first_upgrade() {
     let api = Api::default();
     let before = cluster(&api, &api.kube_in("vaultbg", false), "bg-at-rest-2.6.2").await;
     assert!(before.spec.blue_green);
@@ -69,7 +68,7 @@ async fn a_cluster_before_and_after_its_first_upgrade() {
     assert_eq!(spec.min_sync_duration, Fact::Known(ten));
     assert_eq!(spec.pre_promotion_hook, None);
     assert_eq!(spec.auto_rollback, AutoRollback::default());
-    // The operator makes it when first an upgrade begins.
+    // The operator creates `status.blueGreen` when the first upgrade starts.
     assert_eq!(before.status.blue_green, None);
     assert_eq!(before.status.blue_revision(), None);
 
@@ -90,7 +89,7 @@ async fn a_cluster_before_and_after_its_first_upgrade() {
 }
 
 #[tokio::test]
-async fn the_pods_of_a_colour_and_the_service_that_leads_to_them() {
+async fn the_service_matches_the_blue_pods_only_if_they_are_its_ready_endpoints() {
     let api = Api::default();
     let (kube, cluster) = at_rest(&api).await;
     api.answer(200, list(&recorded(&format!("{AT_REST}/statefulsets"))));
@@ -134,7 +133,8 @@ async fn the_pods_of_a_colour_and_the_service_that_leads_to_them() {
     assert!(found.leads_exactly_to(&workload.pods));
     assert!(!found.leads_exactly_to(&workload.pods[..2]));
 
-    // Not yet ready, a stranger among them, none at all.
+    // The Service does not match if an endpoint is unready or belongs to another pod, or if it has
+    // no endpoints.
     let mut unready = public.clone();
     unready["endpoints"][1]["conditions"]["ready"] = json!(false);
     assert!(
@@ -153,7 +153,7 @@ async fn the_pods_of_a_colour_and_the_service_that_leads_to_them() {
 }
 
 #[tokio::test]
-async fn configurations_and_volumes_of_a_revision() {
+async fn configmaps_and_pvcs_are_found_by_revision() {
     let api = Api::default();
     let (kube, cluster) = at_rest(&api).await;
     let name = format!("prod-config-{BLUE}");
@@ -181,7 +181,7 @@ async fn configurations_and_volumes_of_a_revision() {
 
     let mut claims = recorded(&format!("{AT_REST}/persistentvolumeclaims"));
     claims[2]["metadata"]["deletionTimestamp"] = json!("2026-11-23T11:00:00Z");
-    // Without a label the pod of that name takes it all the same.
+    // A pod mounts its PVC by name, so a PVC without labels must also be found.
     claims[0]["metadata"]["labels"] = json!({});
     api.answer(200, list(&claims)).answer(200, list(&claims));
     let found = kube.volumes(&cluster, &blue()).await.expect("volumes");
@@ -194,7 +194,7 @@ async fn configurations_and_volumes_of_a_revision() {
 }
 
 #[tokio::test]
-async fn what_another_cluster_owns_is_no_colour_of_this_one() {
+async fn objects_owned_by_another_cluster_are_rejected_or_ignored() {
     let api = Api::default();
     let (kube, cluster) = at_rest(&api).await;
     let stranger = |mut object: Value| {
@@ -217,7 +217,7 @@ async fn what_another_cluster_owns_is_no_colour_of_this_one() {
 }
 
 #[tokio::test]
-async fn the_pattern_is_the_object_as_it_is_stored() {
+async fn reading_the_blue_statefulset_preserves_unknown_fields() {
     let api = Api::default();
     let (kube, cluster) = at_rest(&api).await;
     let mut set = one(&format!("{AT_REST}/statefulsets"));

@@ -88,7 +88,7 @@ fn annotations(value: Option<&str>) -> Value {
 }
 
 #[tokio::test]
-async fn green_is_made_under_the_operators_name_and_only_where_nothing_is() {
+async fn green_objects_are_created_with_the_operators_field_manager_only_if_absent() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, AT_REST).await;
@@ -104,7 +104,7 @@ async fn green_is_made_under_the_operators_name_and_only_where_nothing_is() {
     assert_eq!(asked[1].kind, APPLY);
     let body = &asked[1].body;
     assert_eq!(body["data"], json!({ "config.hcl": "ui = true\n" }));
-    // Labels and owner as the operator itself gives them to blue's.
+    // The labels and owner match those that the operator sets on blue objects.
     let blue = one(&format!("{AT_REST}/statefulsets"));
     for field in ["labels", "ownerReferences"] {
         assert_eq!(body["metadata"][field], blue["metadata"][field], "{field}");
@@ -123,7 +123,7 @@ async fn green_is_made_under_the_operators_name_and_only_where_nothing_is() {
     );
     assert_eq!(asked[1].body, set);
 
-    // An apply would change what is there.
+    // An existing StatefulSet is a conflict, because a server-side apply would modify it.
     api.answer(200, set.clone());
     let there = kube.make_set(&cluster, &set, Real).await;
     assert!(
@@ -138,7 +138,7 @@ async fn green_is_made_under_the_operators_name_and_only_where_nothing_is() {
 }
 
 #[tokio::test]
-async fn changes_are_made_under_the_version_they_were_decided_on() {
+async fn patches_are_conditional_on_the_observed_resource_version() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     for _ in 0..3 {
@@ -186,7 +186,7 @@ async fn changes_are_made_under_the_version_they_were_decided_on() {
 }
 
 #[tokio::test]
-async fn a_deletion_names_the_incarnation() {
+async fn a_deletion_has_a_uid_precondition() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let volume = Volume {
@@ -222,7 +222,7 @@ async fn a_deletion_names_the_incarnation() {
 }
 
 #[tokio::test]
-async fn the_annotation_that_opens_the_lock_goes_again_and_comes_before_a_deletion() {
+async fn the_maintenance_annotation_is_removed_after_a_patch_and_set_before_a_delete() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", true);
     api.answer(200, object("80")).answer(200, object("81"));
@@ -235,7 +235,7 @@ async fn the_annotation_that_opens_the_lock_goes_again_and_comes_before_a_deleti
         annotations(Some("true"))
     );
     assert_eq!(asked[1].body["metadata"]["annotations"], annotations(None));
-    // Its controller may have written to it by then.
+    // The removal is unconditional, because a controller may have updated the object in between.
     assert!(asked[1].body["metadata"].get("resourceVersion").is_none());
 
     api.answer(200, object("80"))
@@ -249,7 +249,7 @@ async fn the_annotation_that_opens_the_lock_goes_again_and_comes_before_a_deleti
     assert_eq!(asked[0].body["metadata"]["resourceVersion"], "79");
     assert_eq!(asked[1].line, format!("DELETE {GREEN_SET}"));
 
-    // One that others opened stays open, and a dry run deletes nothing.
+    // An existing maintenance annotation needs no patch, and a dry run deletes nothing.
     let open = Workload {
         maintenance: true,
         ..workload()
@@ -267,7 +267,7 @@ async fn the_annotation_that_opens_the_lock_goes_again_and_comes_before_a_deleti
 }
 
 #[tokio::test]
-async fn the_status_stays_the_operators_and_keeps_what_is_not_known_here() {
+async fn a_status_write_uses_the_operators_field_manager_and_keeps_unknown_fields() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let of_today = stored(AFTER, "8000", |object| {
@@ -300,7 +300,7 @@ async fn the_status_stays_the_operators_and_keeps_what_is_not_known_here() {
         .await
         .expect("published");
     let asked = api.asked();
-    // First what is to go, from every owner.
+    // A merge patch first removes the cleared fields, whichever field manager owns them.
     let path = "/apis/openbao.org/v1alpha1/namespaces/vaultbg/openbaoclusters/prod/status";
     assert_eq!(asked[0].line, format!("PATCH {path}?fieldManager=baoctl"));
     assert_eq!(
@@ -330,7 +330,7 @@ async fn the_status_stays_the_operators_and_keeps_what_is_not_known_here() {
 }
 
 #[tokio::test]
-async fn the_first_status_of_a_cluster_is_written_whole() {
+async fn the_first_blue_green_status_is_written_in_one_request() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, AT_REST).await;

@@ -1,4 +1,4 @@
-//! Writes on the resource itself: exact method, URI, type and body.
+//! Writes to the OpenBaoCluster: exact method, URI, content type and body.
 
 use baoctl::{
     model::{
@@ -62,7 +62,7 @@ fn request() -> PauseRequest {
 }
 
 #[tokio::test]
-async fn the_start_of_a_run_is_one_write() {
+async fn starting_a_run_pauses_the_operator_and_stores_the_record_in_one_patch() {
     let api = Api::default();
     let kube = api.kube();
     let mut cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -94,9 +94,9 @@ async fn the_start_of_a_run_is_one_write() {
     );
 }
 
-/// A colleague asked for it after this command had looked.
+/// Another user requested the pause after this command had read the cluster.
 #[tokio::test]
-async fn a_pause_that_the_start_of_a_run_does_not_answer_stays() {
+async fn starting_a_run_keeps_the_pause_request_of_another_user() {
     let api = Api::default();
     let kube = api.kube();
     let mut cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -118,7 +118,7 @@ async fn a_pause_that_the_start_of_a_run_does_not_answer_stays() {
 }
 
 #[tokio::test]
-async fn the_other_writes_on_the_main_resource() {
+async fn version_and_pause_changes_patch_only_their_own_spec_fields() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -151,7 +151,7 @@ async fn the_other_writes_on_the_main_resource() {
 }
 
 #[tokio::test]
-async fn a_pause_that_was_asked_for_during_a_run_outlasts_it() {
+async fn a_pause_requested_during_a_run_is_kept_after_the_run() {
     let api = Api::default();
     let kube = api.kube();
     let mut object = one("at-rest-2.6.2/openbaoclusters");
@@ -171,7 +171,7 @@ async fn a_pause_that_was_asked_for_during_a_run_outlasts_it() {
 }
 
 #[tokio::test]
-async fn the_last_write_strips_and_gives_back_in_one_patch() {
+async fn the_final_patch_removes_the_field_managers_run_record_and_pause() {
     let api = Api::default();
     let kube = api.kube();
     let mut object = one("stuck-rolling/openbaoclusters");
@@ -214,7 +214,7 @@ async fn the_last_write_strips_and_gives_back_in_one_patch() {
         ])
     );
 
-    // Again, on what is stored now: nothing left to do.
+    // A second call on the cleaned-up object sends no request.
     api.answer(200, stored("at-rest-2.6.2", "9001", |_| {}));
     let cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");
     api.asked();
@@ -225,7 +225,7 @@ async fn the_last_write_strips_and_gives_back_in_one_patch() {
 }
 
 #[tokio::test]
-async fn putting_a_value_back_is_stripped_as_well() {
+async fn restoring_spec_paused_also_removes_the_baoctl_field_manager() {
     let api = Api::default();
     let kube = api.kube();
     api.answer(
@@ -242,7 +242,7 @@ async fn putting_a_value_back_is_stripped_as_well() {
             object["metadata"]["managedFields"] = json!([{ "manager": "baoctl" }]);
         })
     };
-    // The operator is quicker than the second write.
+    // The operator updates the object before baoctl's second patch, which forces a retry.
     api.answer(200, given_back("9001"))
         .refuse(
             422,
@@ -264,7 +264,7 @@ async fn putting_a_value_back_is_stripped_as_well() {
 }
 
 #[tokio::test]
-async fn a_decision_on_an_unknown_older_view_is_a_conflict_without_a_write() {
+async fn a_stale_resource_version_is_a_conflict_and_nothing_is_written() {
     let api = Api::default();
     let kube = api.kube();
     let mut cluster = cluster(&api, &kube, "at-rest-2.6.2").await;

@@ -1,5 +1,4 @@
-//! Why no port-forward is opened: a proxy without WebSockets, missing rights, or
-//! a pod that is gone.
+//! Port-forward errors: a proxy without WebSocket support, missing permissions or a deleted pod.
 
 use baoctl::{
     k8s::PortForward,
@@ -21,7 +20,7 @@ async fn refused(status: u16) -> PortError {
 }
 
 #[tokio::test]
-async fn a_proxy_that_passes_no_websockets_is_not_a_server_that_is_down() {
+async fn a_proxy_without_websocket_support_is_reported_with_a_workaround() {
     for status in [200, 400, 426] {
         let PortError::NoAnswer(text) = refused(status).await else {
             panic!("{status}")
@@ -32,7 +31,7 @@ async fn a_proxy_that_passes_no_websockets_is_not_a_server_that_is_down() {
 }
 
 #[tokio::test]
-async fn missing_rights_a_pod_that_is_gone_and_a_dead_kubelet_are_told_as_such() {
+async fn a_missing_pod_a_denial_and_a_kubelet_failure_have_distinct_errors() {
     assert!(matches!(refused(404).await, PortError::NotFound(_)));
     assert!(matches!(refused(403).await, PortError::Forbidden(_)));
     let PortError::NoAnswer(text) = refused(502).await else {

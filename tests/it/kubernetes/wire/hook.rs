@@ -1,5 +1,4 @@
-//! The Job of the pre-promotion hook: how it is made, read, explained and
-//! deleted.
+//! Creating, reading, diagnosing and deleting the Job of the pre-promotion hook.
 
 use std::time::Duration;
 
@@ -45,7 +44,7 @@ fn seen() -> HookJob {
 }
 
 #[tokio::test]
-async fn it_is_made_as_the_operator_makes_it_and_names_its_run() {
+async fn the_hook_job_matches_the_operators_and_is_annotated_with_the_run_id() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, "bg-at-rest-2.6.2").await;
@@ -90,7 +89,7 @@ async fn it_is_made_as_the_operator_makes_it_and_names_its_run() {
 }
 
 #[tokio::test]
-async fn one_that_is_there_is_a_conflict() {
+async fn creating_a_hook_job_that_already_exists_is_a_conflict() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, "bg-at-rest-2.6.2").await;
@@ -102,7 +101,7 @@ async fn one_that_is_there_is_a_conflict() {
 }
 
 #[tokio::test]
-async fn it_is_read_by_its_name() {
+async fn the_hook_job_is_read_by_name_and_a_403_is_not_treated_as_absent() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, "bg-at-rest-2.6.2").await;
@@ -121,7 +120,7 @@ async fn it_is_read_by_its_name() {
 }
 
 #[tokio::test]
-async fn exactly_this_one_is_deleted() {
+async fn the_hook_job_is_deleted_with_a_uid_precondition() {
     let api = Api::default();
     api.answer(200, json!({}));
     let kube = api.kube_in("vaultbg", false);
@@ -134,7 +133,7 @@ async fn exactly_this_one_is_deleted() {
 }
 
 #[tokio::test]
-async fn the_lock_is_opened_before_one_that_was_made_without_is_deleted() {
+async fn maintenance_override_annotates_the_hook_job_before_deleting_it() {
     let api = Api::default();
     api.answer(200, json!({})).answer(200, json!({}));
     let kube = api.kube_in("vaultbg", true);
@@ -149,7 +148,7 @@ async fn the_lock_is_opened_before_one_that_was_made_without_is_deleted() {
 }
 
 #[tokio::test]
-async fn its_failure_is_explained_by_its_own_pod() {
+async fn evidence_for_a_failed_hook_includes_the_log_of_its_pod() {
     let api = Api::default();
     let list = |items: Value| json!({ "metadata": {}, "items": items });
     api.answer(200, list(json!([])))

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::api::{Api, cluster};
 
 #[tokio::test]
-async fn the_lease_is_created_once_and_then_updated_under_its_version() {
+async fn the_lease_is_created_once_and_then_updated_with_its_resource_version() {
     let api = Api::default();
     let kube = api.kube();
     let lease = |version: &str, holder: Option<&str>| {
@@ -51,7 +51,7 @@ async fn the_lease_is_created_once_and_then_updated_under_its_version() {
 }
 
 #[tokio::test]
-async fn a_login_token_comes_from_the_upgrade_account_which_is_made_if_need_be() {
+async fn a_token_request_creates_the_missing_service_account_if_allowed() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "stuck-rolling").await;
@@ -83,7 +83,7 @@ async fn a_login_token_comes_from_the_upgrade_account_which_is_made_if_need_be()
 }
 
 #[tokio::test]
-async fn looking_makes_no_account_to_log_in_with() {
+async fn a_token_request_does_not_create_a_service_account_by_default() {
     let api = Api::default();
     api.refuse(404, "no");
     let error = api

@@ -1,4 +1,4 @@
-//! Reads: what is asked and what the model makes of recorded answers.
+//! Kubernetes reads: the exact requests, and how recorded responses are parsed.
 
 use baoctl::{
     k8s::{clusters, find_operator, serves_clusters, user},
@@ -17,7 +17,7 @@ use super::api::{Api, list, one, recorded};
 const CR: &str = "GET /apis/openbao.org/v1alpha1/namespaces/vault/openbaoclusters/prod";
 
 #[tokio::test]
-async fn a_cluster_at_rest() {
+async fn an_idle_cluster_is_parsed_with_no_upgrade_or_lock() {
     let api = Api::default();
     api.answer(200, one("at-rest-2.6.2/openbaoclusters"));
     let cluster = api
@@ -46,7 +46,7 @@ async fn a_cluster_at_rest() {
 }
 
 #[tokio::test]
-async fn a_cluster_whose_upgrade_by_the_operator_is_stuck() {
+async fn a_stuck_operator_upgrade_is_parsed_with_its_failure_and_lock() {
     let api = Api::default();
     api.answer(200, one("stuck-rolling/openbaoclusters"));
     let cluster = api
@@ -69,7 +69,7 @@ async fn a_cluster_whose_upgrade_by_the_operator_is_stuck() {
 }
 
 #[tokio::test]
-async fn todays_form_of_a_failure_and_an_unreadable_run_record() {
+async fn a_cluster_with_a_structured_failure_and_invalid_annotations_is_parsed() {
     let api = Api::default();
     let mut object = one("stuck-rolling/openbaoclusters");
     object["status"]["upgrade"] = json!({
@@ -147,7 +147,7 @@ async fn the_voters_are_the_pods_the_statefulset_owns() {
 }
 
 #[tokio::test]
-async fn no_rolling_update_stanza_is_partition_0() {
+async fn a_missing_rolling_update_field_means_partition_0() {
     let api = Api::default();
     api.answer(200, one("at-rest-2.6.2/openbaoclusters"))
         .answer(200, one("at-rest-2.6.2/statefulsets"))
@@ -163,7 +163,7 @@ async fn no_rolling_update_stanza_is_partition_0() {
 }
 
 #[tokio::test]
-async fn a_revisioned_cluster_and_read_replicas_that_are_another_clusters() {
+async fn a_statefulset_that_is_missing_or_owned_by_another_cluster_is_absent() {
     let api = Api::default();
     let mut object = one("at-rest-2.6.2/openbaoclusters");
     object["status"]["blueGreen"] = json!({ "phase": "Idle", "blueRevision": "abc" });
@@ -188,7 +188,7 @@ async fn a_revisioned_cluster_and_read_replicas_that_are_another_clusters() {
 }
 
 #[tokio::test]
-async fn reviews_answer_one_by_one() {
+async fn a_failed_access_review_does_not_affect_the_other_reviews() {
     let api = Api::default();
     api.answer(201, json!({ "spec": {}, "status": { "allowed": true } }))
         .refuse(500, "boom");
@@ -214,7 +214,7 @@ async fn reviews_answer_one_by_one() {
 }
 
 #[tokio::test]
-async fn version_and_skew_come_from_one_answer() {
+async fn the_server_version_and_clock_skew_come_from_one_request() {
     let api = Api::default();
     api.answer(200, json!({ "major": "1", "minor": "37" }));
     let server = api.kube().server().await.expect("an answer");
@@ -223,7 +223,7 @@ async fn version_and_skew_come_from_one_answer() {
 }
 
 #[tokio::test]
-async fn names_of_users_and_clusters() {
+async fn the_user_name_is_sanitized_and_clusters_are_listed_by_name() {
     let api = Api::default();
     api.answer(
         201,
@@ -247,9 +247,9 @@ fn kinds(name: &str) -> serde_json::Value {
     })
 }
 
-/// A 404 alone does not tell a wrong name from an API server without the kind.
+/// A 404 alone does not distinguish a wrong cluster name from a missing CRD.
 #[tokio::test]
-async fn a_kind_that_is_not_served_is_told_from_an_object_that_is_not_there() {
+async fn api_discovery_detects_whether_the_openbaocluster_crd_is_installed() {
     let api = Api::default();
     // Each call asks for the old group, then for the new one.
     api.refuse(404, UNSERVED)
@@ -271,10 +271,10 @@ async fn a_kind_that_is_not_served_is_told_from_an_object_that_is_not_there() {
     assert_eq!(asked[1].line, "GET /apis/kubebao.org/v1alpha1");
 }
 
-/// Whoever may create a Deployment anywhere would otherwise say whom to
-/// impersonate.
+/// Otherwise, any user who can create a Deployment could choose the account that baoctl
+/// impersonates.
 #[tokio::test]
-async fn the_operators_account_comes_from_its_policy_alone() {
+async fn the_operators_service_account_comes_only_from_its_admission_policy() {
     let api = Api::default();
     let expression = "request.userInfo.username == 'system:serviceaccount:ops:bao-controller'";
     api.answer(
@@ -293,10 +293,10 @@ async fn the_operators_account_comes_from_its_policy_alone() {
     assert!(asked.iter().all(|asked| asked.line.contains("policies")));
 }
 
-/// The executor runs with the upgrade account: its image is not for whoever may
-/// create a Deployment with the operator's labels to choose.
+/// The executor Job runs as the upgrade ServiceAccount. A user must not be able to choose its image
+/// by creating a Deployment with the operator's labels.
 #[tokio::test]
-async fn the_executors_image_is_only_that_of_the_operator_itself() {
+async fn the_executor_image_is_not_taken_from_a_deployment_that_imitates_the_operator() {
     let planted = json!({
         "metadata": {
             "name": "openbao-operator-controller", "namespace": "ops",
@@ -346,7 +346,7 @@ async fn the_executors_image_is_only_that_of_the_operator_itself() {
 }
 
 #[tokio::test]
-async fn a_refused_read_is_an_error_of_its_kind() {
+async fn a_read_reports_403_as_forbidden_and_503_as_no_response() {
     let api = Api::default();
     api.refuse(403, "User \"a\" cannot get resource")
         .refuse(503, "later");
@@ -361,7 +361,7 @@ async fn a_refused_read_is_an_error_of_its_kind() {
 }
 
 #[tokio::test]
-async fn evidence_is_clean_and_short() {
+async fn pod_evidence_has_sanitized_logs_and_the_newest_event_first() {
     let api = Api::default();
     api.answer(200, one("stuck-rolling/openbaoclusters"))
         .answer(200, one("stuck-rolling/statefulsets"))
@@ -397,7 +397,7 @@ async fn evidence_is_clean_and_short() {
     assert_eq!(voters.pods[0].pod.name, PodName("prod-0".to_owned()));
 }
 
-/// The kubelet stops at the limit of bytes, and the newest lines come last.
+/// The kubelet truncates a log at `limitBytes`, which drops the newest lines.
 #[tokio::test]
 async fn the_newest_line_of_a_log_is_read_however_long_the_lines_are() {
     let api = Api::default();
@@ -432,9 +432,9 @@ async fn the_newest_line_of_a_log_is_read_however_long_the_lines_are() {
     );
 }
 
-/// In the break-glass case the resource, or its kind, may be what is gone.
+/// In an emergency, the OpenBaoCluster or its CRD may have been deleted.
 #[tokio::test]
-async fn a_cluster_whose_resource_is_gone_is_found_by_its_name() {
+async fn the_statefulset_is_found_by_name_without_an_openbaocluster() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = kube.go_by_name().expect("a name");

@@ -34,7 +34,7 @@ fn set_version() -> Value {
 }
 
 #[tokio::test]
-async fn the_statefulset_is_changed_under_its_own_version() {
+async fn statefulset_patches_are_conditional_on_its_resource_version() {
     let api = Api::default();
     let kube = api.kube();
     let voters = voters(&api, &kube).await;
@@ -72,7 +72,7 @@ async fn the_statefulset_is_changed_under_its_own_version() {
 }
 
 #[tokio::test]
-async fn the_annotation_that_opens_the_lock_comes_and_goes_with_the_writes() {
+async fn maintenance_override_adds_its_annotation_and_removes_it_at_the_end() {
     let api = Api::default();
     let kube = api.kube_with(true);
     let voters = voters(&api, &kube).await;
@@ -99,7 +99,7 @@ async fn the_annotation_that_opens_the_lock_comes_and_goes_with_the_writes() {
 }
 
 #[tokio::test]
-async fn an_annotation_of_others_stays() {
+async fn a_maintenance_annotation_set_by_another_user_is_kept() {
     let api = Api::default();
     let kube = api.kube_with(true);
     let mut voters = voters(&api, &kube).await;
@@ -117,7 +117,7 @@ async fn an_annotation_of_others_stays() {
 }
 
 #[tokio::test]
-async fn an_outdated_or_denied_write_says_so() {
+async fn a_conflict_and_an_admission_denial_have_distinct_errors() {
     let api = Api::default();
     let kube = api.kube();
     let voters = voters(&api, &kube).await;
@@ -138,7 +138,7 @@ async fn an_outdated_or_denied_write_says_so() {
 }
 
 #[tokio::test]
-async fn an_eviction_names_the_incarnation_and_looks_first() {
+async fn an_eviction_checks_the_pod_uid_first_and_sends_it_as_a_precondition() {
     let api = Api::default();
     let kube = api.kube();
     let pod = PodRef {
@@ -164,8 +164,8 @@ async fn an_eviction_names_the_incarnation_and_looks_first() {
         json!({ "preconditions": { "uid": "u2" } })
     );
 
-    // Another incarnation: not even tried, for a refused eviction uses the
-    // budget up.
+    // If the pod was recreated, no eviction is sent: even a rejected one uses up the disruption
+    // budget.
     api.answer(
         200,
         json!({ "metadata": { "name": "prod-2", "uid": "u3" } }),
@@ -186,7 +186,7 @@ async fn an_eviction_names_the_incarnation_and_looks_first() {
     );
     api.asked();
 
-    // Where evictions are not served: a delete under the same condition.
+    // If the Eviction API is not served, the pod is deleted with the same UID precondition.
     api.answer(200, found)
         .refuse(404, "the server could not find the requested resource")
         .answer(200, json!({ "status": "Success" }));

@@ -1,4 +1,4 @@
-//! Whose the rest of a plane is: what a controller owns stays its own.
+//! Status writes preserve the fields that each of the operator's controllers owns.
 
 use baoctl::ports::{Checkpoints, Freshness, Progress, WriteMode::Real};
 use serde_json::{Value, json};
@@ -19,8 +19,8 @@ fn progress() -> Progress {
     }
 }
 
-/// The resource as an operator since 0.4 has it: a request that was handled,
-/// a restore, and a condition of another controller.
+/// An OpenBaoCluster as operator 0.4 and later store it, with a handled retry request, a restore
+/// status and a condition from another controller.
 fn of_today() -> Value {
     stored("at-rest-2.6.2", "8000", |object| {
         let status = object["status"].as_object_mut().expect("a status");
@@ -67,7 +67,7 @@ fn of_today() -> Value {
 }
 
 #[tokio::test]
-async fn what_a_controller_owns_survives_though_nobody_here_knows_it() {
+async fn a_status_write_keeps_unknown_fields_with_their_field_manager() {
     let api = Api::default();
     let kube = api.kube();
     api.answer(200, of_today());
@@ -96,7 +96,7 @@ async fn what_a_controller_owns_survives_though_nobody_here_knows_it() {
 }
 
 #[tokio::test]
-async fn the_lock_of_today_has_an_owner_of_its_own() {
+async fn since_operator_0_4_the_operation_lock_has_its_own_field_manager() {
     let api = Api::default();
     let kube = api.kube();
     api.answer(200, of_today());

@@ -1,4 +1,4 @@
-//! Writes on the status while the paused operator answers each with its own.
+//! Status writes that race with the paused operator, which reacts to each with its own write.
 
 use baoctl::ports::{Checkpoints, PortError, Progress, WriteMode::Real};
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ fn progress() -> Progress {
     }
 }
 
-/// The resource once the progress is stored.
+/// Returns the OpenBaoCluster after the upgrade progress has been stored.
 fn published(version: &str, change: impl FnOnce(&mut Value)) -> Value {
     stored("at-rest-2.6.2", version, |object| {
         object["status"]["upgrade"] = json!({
@@ -29,7 +29,7 @@ fn published(version: &str, change: impl FnOnce(&mut Value)) -> Value {
 const OUTDATED: &str = "the object has been modified";
 
 #[tokio::test]
-async fn an_answer_of_the_operators_between_the_two_planes_is_written_over() {
+async fn a_status_write_is_retried_after_a_conflict_with_the_operator() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -46,7 +46,7 @@ async fn an_answer_of_the_operators_between_the_two_planes_is_written_over() {
 }
 
 #[tokio::test]
-async fn progress_that_is_stored_counts_though_the_conditions_are_never_won() {
+async fn publishing_progress_succeeds_even_if_the_conditions_write_keeps_conflicting() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -61,7 +61,7 @@ async fn progress_that_is_stored_counts_though_the_conditions_are_never_won() {
 }
 
 #[tokio::test]
-async fn somebody_elses_write_between_the_two_planes_is_not_written_over() {
+async fn a_concurrent_change_to_progress_lock_or_pause_is_not_overwritten() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;

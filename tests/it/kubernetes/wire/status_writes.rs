@@ -1,4 +1,4 @@
-//! Writes on the status: whole planes under the operator's own names.
+//! Status writes. Each uses one of the operator's field managers and applies all of its fields.
 
 use baoctl::{
     model::halt::{Halt, HaltReason},
@@ -23,7 +23,7 @@ fn progress() -> Progress {
 }
 
 #[tokio::test]
-async fn the_lock_is_applied_as_the_operators_own_controller() {
+async fn the_operation_lock_is_applied_with_the_operators_field_manager() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
@@ -116,7 +116,7 @@ async fn progress_clears_a_stale_failure_before_it_is_applied() {
 }
 
 #[tokio::test]
-async fn a_halt_is_written_in_the_form_the_schema_has() {
+async fn a_halt_is_written_to_the_failure_fields_that_the_crd_defines() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "stuck-rolling").await;
@@ -156,7 +156,7 @@ async fn a_halt_is_written_in_the_form_the_schema_has() {
 }
 
 #[tokio::test]
-async fn the_status_at_rest_puts_the_version_first_and_leaves_no_claim() {
+async fn completion_sets_the_version_before_it_clears_the_progress_and_lock() {
     let api = Api::default();
     let kube = api.kube();
     let cluster = cluster(&api, &kube, "stuck-rolling").await;
@@ -187,7 +187,7 @@ async fn the_status_at_rest_puts_the_version_first_and_leaves_no_claim() {
             "status": { "upgrade": null, "operationLock": null, "adminOps": { "lastError": null } },
         })
     );
-    // Without its error the controller keeps the field that was around it.
+    // After `lastError` is removed, the controller must still own the enclosing `adminOps` field.
     assert_eq!(asked[2].line, apply("openbao-adminops-controller"));
     assert_eq!(asked[2].body["status"], json!({ "adminOps": {} }));
     assert_eq!(asked.len(), 3, "{asked:#?}");

@@ -1,5 +1,4 @@
-//! The watches: what is read from their copies, what wakes a waiter, and what
-//! happens where they are forbidden.
+//! Watches: cached reads, change notifications, and the fallback if watching is forbidden.
 
 use std::{
     rc::Rc,
@@ -24,11 +23,11 @@ use serde_json::{Value, json};
 
 use super::api::{Noon, list, one, recorded};
 
-/// What a watch is sent, piece by piece.
+/// One chunk of a watch response.
 type Piece = Result<Frame<Bytes>, std::io::Error>;
 /// The open watches, each with its path.
 type Feeds = Vec<(String, mpsc::UnboundedSender<Piece>)>;
-/// A body that may never end.
+/// A streaming response body, which stays open for a watch.
 type Reply = UnsyncBoxBody<Bytes, std::io::Error>;
 
 fn whole(text: &str) -> Reply {
@@ -36,7 +35,7 @@ fn whole(text: &str) -> Reply {
     StreamBody::new(futures::stream::iter([Ok(Frame::data(bytes))])).boxed_unsync()
 }
 
-/// An API server of recorded objects whose StatefulSet watch is fed by hand.
+/// A mock API server that serves recorded objects. The test sends the watch events.
 #[derive(Clone, Default)]
 struct Server {
     asked: Arc<Mutex<Vec<String>>>,
@@ -113,7 +112,7 @@ impl Server {
         }
     }
 
-    /// Ends all watches as a connection that breaks does.
+    /// Fails all open watches with a connection error.
     fn break_watches(&self) {
         for (_, feed) in self.feeds.lock().expect("no panic before").drain(..) {
             let broken = std::io::Error::other("broken");
@@ -144,7 +143,7 @@ async fn voters(kube: &Kube<Noon>, freshness: Freshness) -> Workload {
         .expect("voters")
 }
 
-/// Waits for a change, for a moment of real time only.
+/// Returns whether the adapter reports a change within 500 ms of real time.
 async fn woken(kube: &Kube<Noon>) -> bool {
     tokio::time::timeout(Duration::from_millis(500), kube.changed())
         .await
@@ -152,7 +151,7 @@ async fn woken(kube: &Kube<Noon>) -> bool {
 }
 
 #[tokio::test]
-async fn once_synced_nothing_is_asked_and_changes_wake_the_waiter() {
+async fn a_synced_watch_serves_reads_from_its_cache_and_signals_changes() {
     let server = Server::default();
     let kube = server.kube();
     kube.start_watches();
@@ -170,7 +169,7 @@ async fn once_synced_nothing_is_asked_and_changes_wake_the_waiter() {
 }
 
 #[tokio::test]
-async fn a_reader_sees_what_arrived_while_nobody_waited() {
+async fn a_cached_read_includes_all_pending_watch_events() {
     let server = Server::default();
     let kube = server.kube();
     kube.start_watches();
@@ -186,7 +185,7 @@ async fn a_reader_sees_what_arrived_while_nobody_waited() {
 }
 
 #[tokio::test]
-async fn a_late_event_does_not_take_a_fresh_read_back() {
+async fn a_stale_watch_event_does_not_overwrite_a_newer_read() {
     let server = Server::default();
     let kube = server.kube();
     kube.start_watches();
@@ -199,7 +198,7 @@ async fn a_late_event_does_not_take_a_fresh_read_back() {
 }
 
 #[tokio::test]
-async fn a_broken_watch_pauses_by_the_clock_and_lists_again() {
+async fn a_broken_watch_lists_again_and_restores_its_cache() {
     let server = Server::default();
     let kube = server.kube();
     kube.start_watches();
