@@ -8,7 +8,7 @@ use baoctl::ui::{
 use crate::{commands::input_files::file, support::program::baoctl};
 
 #[test]
-fn no_output_format_contains_a_logging_command() {
+fn ci_logging_commands_are_escaped_in_every_output_format() {
     let recording = include_str!("../fixtures/released/d775ce9/recordings/halted.ndjson");
     let planted = "##[error]planted ##vso[task.complete]";
     let recording = file("ci-commands", recording.replace("ErrImagePull", planted));

@@ -1,4 +1,4 @@
-//! What a person reads when a run halts, whole: the examples that do.
+//! Compares the halt report of each example scenario that halts with a golden file.
 
 use std::{fs, path::Path};
 
@@ -7,7 +7,7 @@ use crate::{
     support::golden,
 };
 
-/// From the halt to the last line, without what the oracle counted.
+/// Returns the halt report of a scenario, without the invariant checker's summary.
 fn halt(file: &Path) -> String {
     let output = play("rolling", &format!("--scenario {}", file.display()));
     let told = String::from_utf8(output.stderr).expect("UTF-8");
@@ -20,7 +20,7 @@ fn halt(file: &Path) -> String {
 }
 
 #[test]
-fn a_halt_says_what_was_seen_how_the_cluster_stands_and_what_to_type() {
+fn a_halt_report_shows_evidence_cluster_state_and_next_steps() {
     let mut kept = 0;
     for file in examples() {
         let text = fs::read_to_string(&file).expect("an example");

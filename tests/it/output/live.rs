@@ -1,4 +1,4 @@
-//! The view of a run on a terminal, as wide, narrow and low ones show it.
+//! The live view of a run on terminals of different sizes.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::{rehearse::scenarios::play, support::golden};
 
-/// The events of a rehearsal, as a pipe reads them.
+/// Runs a rehearsal and parses the events from its NDJSON output.
 fn events(strategy: &str, flags: &str) -> Vec<Event> {
     let output = play(strategy, &format!("{flags} -o ndjson"));
     let lines = String::from_utf8(output.stdout).expect("UTF-8");
@@ -23,7 +23,7 @@ fn events(strategy: &str, flags: &str) -> Vec<Event> {
         .collect()
 }
 
-/// The view as it last was before each turn of the run, for a terminal of this size.
+/// Renders the live view at the given terminal size just before each major step of the run.
 fn seen(events: &[Event], columns: usize, rows: usize) -> String {
     let look = Look {
         unicode: true,
@@ -56,7 +56,7 @@ fn seen(events: &[Event], columns: usize, rows: usize) -> String {
 }
 
 #[test]
-fn every_size_of_terminal_shows_the_run() {
+fn the_live_view_matches_its_golden_file_at_each_terminal_size() {
     let rolling = events("rolling", "--to 2.7.2");
     let green = events("bluegreen", "--to 2.7.2");
     let broken = events("rolling", "--scenario examples/image-missing.yaml");
@@ -72,18 +72,18 @@ fn every_size_of_terminal_shows_the_run() {
     }
 }
 
-/// Its pod ends for seconds, and clients are served meanwhile.
+/// The leader's pod takes several seconds to terminate, and clients are served during that time.
 #[test]
-fn a_leader_that_goes_last_without_a_token_is_no_risk() {
+fn evicting_the_leader_last_without_a_token_is_not_shown_as_at_risk() {
     let events = events("rolling", "--chart --to 2.7.2 --no-token");
     let view = seen(&events, 120, 24);
     assert!(view.contains("moving the leader"), "{view}");
     assert!(!view.contains("at risk"), "{view}");
 }
 
-/// What a log keeps of a run that goes well, and of one that halts.
+/// Checks the output that a CI log would contain, for runs with and without faults.
 #[test]
-fn a_pipe_gets_a_line_for_each_change() {
+fn piped_output_has_one_line_for_each_change() {
     for (name, flags) in [
         ("rolling", "--to 2.7.2"),
         ("leader-dies", "--scenario examples/leader-dies.yaml"),

@@ -1,4 +1,4 @@
-//! The files that a command leaves for a pipeline.
+//! The JUnit and Markdown reports that commands write for CI pipelines.
 
 use std::{
     fs,
@@ -27,14 +27,14 @@ fn baoctl(folder: &Path, line: &str) -> Output {
         .expect("the binary runs")
 }
 
-/// A folder of its own for each test.
+/// Creates a temporary directory for one test.
 fn folder(name: &str) -> PathBuf {
     let folder = std::env::temp_dir().join(format!("baoctl-{name}-{}", std::process::id()));
     fs::create_dir_all(&folder).expect("a folder");
     folder
 }
 
-/// What a rehearsed upgrade tells, read back from its event stream.
+/// Rehearses an upgrade, and returns the report cases and the result from its event stream.
 fn rehearsed(flags: &str) -> (Vec<Case>, Document) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let line = format!("rehearse rolling {flags} --speed max -o ndjson");
@@ -54,7 +54,7 @@ fn rehearsed(flags: &str) -> (Vec<Case>, Document) {
 }
 
 #[test]
-fn a_finished_upgrade_is_one_passed_case_for_each_check_and_pod() {
+fn a_successful_upgrade_reports_checks_and_pods_as_passed_junit_cases() {
     let (cases, document) = rehearsed("--to 2.7.2");
     let xml = junit::text(&cases).expect("XML");
     assert!(xml.contains(r#"failures="0" errors="0""#), "{xml}");
@@ -79,7 +79,7 @@ fn a_finished_upgrade_is_one_passed_case_for_each_check_and_pod() {
 }
 
 #[test]
-fn a_halt_is_the_failure_of_its_pod_and_the_rest_was_not_reached() {
+fn a_halt_fails_the_junit_case_of_its_pod_and_skips_the_remaining_pods() {
     let (cases, document) = rehearsed("--scenario examples/image-missing.yaml");
     let bad: Vec<&Case> = cases.iter().filter(|case| case.end.is_bad()).collect();
     assert_eq!(bad.len(), 1, "{bad:?}");
@@ -118,7 +118,7 @@ expect: {{ exit: 5 }}
 }
 
 #[test]
-fn an_error_is_written_too_and_the_summary_is_added_to_what_is_there() {
+fn a_failed_command_writes_junit_and_appends_to_the_summary() {
     let folder = folder("reports");
     fs::write(folder.join("summary.md"), "# Before\n").expect("written");
     for command in ["preflight prod", "upgrade rolling prod", "resume prod"] {
@@ -158,7 +158,7 @@ fn an_error_is_written_too_and_the_summary_is_added_to_what_is_there() {
 }
 
 #[test]
-fn a_file_that_cannot_be_written_is_told_before_anything_is_done() {
+fn an_unwritable_report_path_is_rejected_before_any_change() {
     let folder = folder("unwritable");
     for flag in [
         "--junit no/such/folder/x.xml",

@@ -1,4 +1,4 @@
-//! What the program writes for machines is what `docs/schema/` says of it.
+//! Machine-readable output conforms to the schemas in `docs/schema/`.
 
 use std::{fs, path::Path};
 
@@ -36,7 +36,7 @@ fn stdout(line: &str) -> String {
 }
 
 #[test]
-fn each_document_fits_its_schema() {
+fn each_json_document_matches_its_schema() {
     let schema = schema("document.json");
     for (line, kind) in [
         ("version", "VersionInfo"),
@@ -66,7 +66,7 @@ fn each_document_fits_its_schema() {
 }
 
 #[test]
-fn each_line_of_a_run_fits_its_schema_and_so_does_what_is_told_of_the_run() {
+fn the_events_plan_and_status_of_a_run_match_their_schemas() {
     let (lines, documents) = (schema("event.json"), schema("document.json"));
     for run in [
         "rehearse rolling --to 2.7.2 --faults all --seed 3",
@@ -121,7 +121,7 @@ fn status(record: RunRecord) -> UpgradeStatus {
 }
 
 #[test]
-fn a_schema_refuses_what_the_program_never_writes() {
+fn the_document_schema_rejects_invalid_field_values() {
     let schema = schema("document.json");
     let good: Value = serde_json::from_str(&stdout("version -o json")).expect("JSON");
     for (field, value) in [
