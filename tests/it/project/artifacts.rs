@@ -1,6 +1,6 @@
-//! What is shipped beside the code, compared with the code.
+//! Checks that the shipped completions, man pages and examples match the code.
 //!
-//! `BLESS=1 cargo test --test it artifacts` writes anew what is generated.
+//! `BLESS=1 cargo test --test it artifacts` regenerates them.
 
 use std::{env, fs, path::PathBuf};
 
@@ -25,7 +25,7 @@ fn read(name: &str) -> String {
     fs::read_to_string(path(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-/// A file that is made from the code: compared, or written anew.
+/// Compares a generated file with `text`. With `BLESS`, overwrites it instead.
 #[track_caller]
 fn generated(name: &str, text: &[u8]) {
     if env::var_os("BLESS").is_some() {
@@ -39,7 +39,7 @@ fn generated(name: &str, text: &[u8]) {
 }
 
 #[test]
-fn completions_are_those_of_the_command_line() {
+fn the_shipped_completion_scripts_are_up_to_date() {
     for (name, shell) in [
         ("completions/baoctl.bash", Shell::Bash),
         ("completions/_baoctl", Shell::Zsh),
@@ -50,7 +50,7 @@ fn completions_are_those_of_the_command_line() {
     }
 }
 
-/// Adds the manual page of a command, then of those below it.
+/// Adds the man pages of a command and its subcommands to `found`.
 fn pages(command: &clap::Command, found: &mut Vec<(String, Vec<u8>)>) {
     let page = clap_mangen::Man::new(command.clone()).manual("baoctl");
     let mut text = Vec::new();
@@ -62,7 +62,7 @@ fn pages(command: &clap::Command, found: &mut Vec<(String, Vec<u8>)>) {
 }
 
 #[test]
-fn manual_pages_are_those_of_the_command_line() {
+fn the_shipped_man_pages_are_up_to_date() {
     let mut command = Cli::command().disable_help_subcommand(true);
     command.build();
     let mut found = Vec::new();
@@ -78,7 +78,7 @@ fn manual_pages_are_those_of_the_command_line() {
 }
 
 #[test]
-fn the_version_constants_are_those_that_are_pinned() {
+fn the_tested_version_constants_match_the_pinned_test_dependencies() {
     let wheels = read("tests/real/pins/openbao/wheels.txt");
     let servers: Vec<&str> = wheels
         .lines()
@@ -98,7 +98,7 @@ fn rbac_example() -> Vec<u8> {
 # as printed by `baoctl rbac`. For your own cluster, run:
 #   baoctl rbac CLUSTER -n NAMESPACE --subject group:GROUP | kubectl apply -f -
 ";
-    const COLOURS: &str = "\
+    const BLUE_GREEN: &str = "\
 ---
 # For blue/green upgrades, use this Role (--for bluegreen) instead of the one above.
 ";
@@ -132,7 +132,7 @@ fn rbac_example() -> Vec<u8> {
     let mut text = Vec::new();
     for (head, grants) in [
         (HEAD, least(Purpose::Rolling)),
-        (COLOURS, least(Purpose::BlueGreen)),
+        (BLUE_GREEN, least(Purpose::BlueGreen)),
         (OPERATOR, operator),
     ] {
         text.extend(head.bytes());
@@ -142,7 +142,7 @@ fn rbac_example() -> Vec<u8> {
 }
 
 #[test]
-fn the_example_grants_what_the_command_prints() {
+fn the_rbac_example_matches_the_output_of_baoctl_rbac() {
     generated("examples/rbac.yaml", &rbac_example());
 }
 

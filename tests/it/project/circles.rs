@@ -1,5 +1,5 @@
-//! Files and folders must not import each other in a circle, and no code may import through a
-//! released path.
+//! Modules must have no import cycles, and must not import the compatibility aliases in
+//! `released.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +9,11 @@ use crate::project::layering::sources;
 type Path = Vec<String>;
 type Graph = BTreeMap<String, BTreeSet<String>>;
 
-/// The folders whose files are also checked one by one.
+/// The folders in which import cycles between individual files are also forbidden.
 const FOLDERS_WITHOUT_FILE_CIRCLES: &[&str] = &["decide"];
 
 #[test]
-fn the_folders_of_a_module_import_each_other_in_one_direction() {
+fn sibling_folders_have_no_import_cycles() {
     let imports = imports();
     let folders: BTreeSet<&[String]> = imports.keys().flat_map(|file| parents(file)).collect();
     let mut circles = Vec::new();
@@ -41,7 +41,7 @@ fn the_folders_of_a_module_import_each_other_in_one_direction() {
 }
 
 #[test]
-fn no_code_imports_through_a_released_path() {
+fn product_code_does_not_import_compatibility_aliases() {
     let sources = sources();
     let mut released = BTreeSet::new();
     for (layer, file, code) in &sources {
@@ -59,7 +59,7 @@ fn no_code_imports_through_a_released_path() {
     }
     assert!(released.len() > 30, "{released:?}");
     let mut wrong = Vec::new();
-    // Tests may call a released function.
+    // Tests may use the compatibility aliases.
     for (layer, file, code) in sources.iter().filter(|it| !it.1.contains("/tests")) {
         let exports = format!("src/{layer}/mod.rs") == *file;
         let product = code
@@ -77,7 +77,7 @@ fn no_code_imports_through_a_released_path() {
 }
 
 #[test]
-fn a_circle_is_found_and_imports_are_resolved() {
+fn the_cycle_checker_finds_a_cycle_and_resolves_relative_imports() {
     let names = |list: &[&str]| list.iter().map(|name| (*name).to_owned()).collect();
     let graph = Graph::from([
         ("a".to_owned(), names(&["b"])),
@@ -145,7 +145,7 @@ fn paths(file: &str, code: &str) -> Vec<Path> {
     written.into_iter().filter_map(resolve).collect()
 }
 
-/// Each imported path as it is written, with the name that it gets.
+/// Returns each path in the `use` statements, with its local name or alias.
 fn use_statements(code: &str) -> Vec<(Path, String)> {
     let mut found = Vec::new();
     for (at, _) in code.match_indices("use ") {

@@ -132,7 +132,8 @@ fn check_ids_are_kept() {
     }
 }
 
-/// Lists what a schema promises, by JSON path, so that Rust type names do not matter.
+/// Lists a schema's types, allowed values and required fields by JSON path, so that Rust type names
+/// do not matter.
 fn promises(root: &Value, schema: &Value, path: &str) -> BTreeSet<String> {
     let list = |key: &str| match schema.get(key) {
         Some(Value::Array(values)) => values.iter().collect(),
@@ -176,7 +177,7 @@ fn promises(root: &Value, schema: &Value, path: &str) -> BTreeSet<String> {
     found
 }
 
-/// A schema in `docs/schema`. That of the event stream includes every document.
+/// Loads a schema from `docs/schema`. The event schema includes every result document.
 fn current_schema(name: &str) -> Value {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/schema/{name}.json"));
     parse(&fs::read_to_string(file).expect(name))
@@ -188,7 +189,8 @@ fn schemas(release: &str, name: &str) -> [Value; 2] {
     [released, current_schema(name)]
 }
 
-/// Checks that the current schema promises all that the released one did, which includes `sample`.
+/// Asserts that the current schema keeps every guarantee of the released one. `sample` is a known
+/// guarantee, which shows that the released schema was parsed.
 #[track_caller]
 fn assert_schema_kept(release: &str, name: &str, sample: &str) {
     let [released, now] = schemas(release, name).map(|schema| promises(&schema, &schema, ""));
@@ -236,7 +238,7 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
 }
 
 #[test]
-fn standing_is_written_beside_health_and_is_deprecated() {
+fn the_deprecated_standing_field_has_the_same_value_as_health() {
     let stream = stdout(baoctl("rehearse rolling --to 2.7.2 --speed max -o ndjson"));
     let lines: Vec<Value> = stream.lines().rev().map(parse).collect();
     let server = Server::start("standing", "name: x\nto: 2.7.2\n");
@@ -273,7 +275,7 @@ fn assert_contains(whole: &Value, part: &Value, path: &str) {
 }
 
 #[test]
-fn released_recordings_replay_whole() {
+fn recordings_from_released_versions_replay_without_losing_fields() {
     for file in files("recordings") {
         let replayed = stdout(
             command("replay -o ndjson")
@@ -281,7 +283,8 @@ fn released_recordings_replay_whole() {
                 .output()
                 .expect("it runs"),
         );
-        // The only value that the migration changes. These clusters have three voters.
+        // `hold` is the only value that replay converts to a new format. These clusters have three
+        // voters.
         let recorded = fs::read_to_string(&file).expect("a recording");
         let recorded = recorded.replace(r#""hold":"partition""#, r#""hold":{"partition":3}"#);
         let [replayed, recorded] =
@@ -302,7 +305,7 @@ fn report(name: &str, recording: impl AsRef<[u8]>) -> (Option<i32>, String) {
 }
 
 #[test]
-fn the_report_of_a_halted_run_does_not_deny_that_it_can_be_resumed() {
+fn the_report_of_an_old_halted_run_does_not_say_nothing_to_resume() {
     let (_, message) = report("halted", read("001a41e/recordings/halted.ndjson"));
     assert!(message.contains("halted, ImagePullFailed"), "{message}");
     assert!(message.contains("prod-2: not responding"), "{message}");
@@ -361,7 +364,7 @@ fn only_a_recording_without_a_result_suggests_a_killed_process() {
 }
 
 #[test]
-fn released_scenarios_run() {
+fn scenario_files_from_released_versions_still_run() {
     for file in files("scenarios") {
         let output = command("rehearse rolling --speed max --scenario")
             .arg(file)
@@ -385,8 +388,9 @@ fn rehearse_fleet(name: &str) -> String {
     stdout(output.expect("it runs"))
 }
 
-/// What a script reads from a fleet's event stream. It omits times, messages and the events of
-/// each upgrade, which change with the simulation. Parallel upgrades can finish in either order.
+/// Extracts the stable fields of a fleet event stream. Omits times, messages and per-upgrade
+/// events, which change with the simulation. Returns a set, because parallel upgrades can finish in
+/// any order.
 fn fleet_outline(stream: &str) -> BTreeSet<String> {
     let lines: Vec<Value> = stream.lines().map(parse).collect();
     let result = &lines.last().expect("a result")["result"];
@@ -417,7 +421,7 @@ fn a_released_fleet_file_produces_the_released_event_stream() {
     }
 }
 
-/// Users keep these in a ConfigMap, and may run them with a later image.
+/// Users keep resolved fleet files in a ConfigMap, and may run them with a later baoctl image.
 #[test]
 fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
     for release in FLEET_RELEASES {
@@ -448,7 +452,7 @@ fn a_released_version_data_file_is_accepted() {
 }
 
 #[test]
-fn a_released_pause_request_is_read_whole() {
+fn a_pause_request_from_a_released_version_keeps_all_its_fields() {
     let request = read("001a41e/pause-request.json");
     let server = Server::start("released-pause", "name: x\nto: 2.7.2\n");
     let annotations = json!({ "baoctl.openbao.org/pause-requested": request });

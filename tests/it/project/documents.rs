@@ -1,5 +1,5 @@
-//! The pipelines and documents that are shipped: they parse, their links lead
-//! somewhere, and the program accepts every command line in them.
+//! Checks the shipped pipelines and documentation: files parse, links resolve, and baoctl accepts
+//! every command line in them.
 
 use std::{
     collections::BTreeSet,
@@ -42,10 +42,10 @@ fn manuals() -> Vec<PathBuf> {
     manuals
 }
 
-/// What is wrong with a command line, if anything is.
+/// Returns the parse error for a command line, if any.
 fn refused(words: &[String]) -> Option<String> {
     let words: Vec<OsString> = words.iter().map(OsString::from).collect();
-    // The public type cannot hold these commands.
+    // The public `Cli` type has no variants for these subcommands, so use clap directly.
     let parsed = if words.get(1).is_some_and(|it| {
         ["snapshot", "restore", "repair", "migrate"]
             .iter()
@@ -62,8 +62,7 @@ fn refused(words: &[String]) -> Option<String> {
     }
 }
 
-/// The command line of baoctl's in a line of shell, up to where another command
-/// or a redirection begins.
+/// Extracts the baoctl command from a shell line, up to the next command or redirection.
 fn typed(line: &str) -> Option<Vec<String>> {
     let words = shlex::split(line)?;
     let words = words.into_iter().skip_while(|word| word != "baoctl");
@@ -72,7 +71,7 @@ fn typed(line: &str) -> Option<Vec<String>> {
     (words.len() > 1).then_some(words)
 }
 
-/// Every text in a manifest, with the arguments of a container as one line.
+/// Collects every string in a manifest, and joins a baoctl container's arguments into one line.
 fn texts(value: &Value, found: &mut Vec<String>) {
     match value {
         Value::String(text) => found.push(text.clone()),
@@ -107,7 +106,7 @@ fn every_command_line_of_the_pipelines_is_accepted() {
         for manifest in &manifests {
             texts(manifest, &mut found);
         }
-        // The flags that preflight and upgrade share are said once.
+        // Pipelines define the flags that preflight and upgrade share in `$UPGRADE`.
         let shared = found.iter().find(|text| text.starts_with("--to "));
         let shared = shared.cloned().unwrap_or_default();
         let lines = found.iter().flat_map(|text| text.lines());
@@ -121,14 +120,14 @@ fn every_command_line_of_the_pipelines_is_accepted() {
     }
 }
 
-/// Types drop the fields that they do not know.
+/// Round-trips a manifest through its Kubernetes type, which drops unknown fields.
 fn known<T: DeserializeOwned + Serialize>(manifest: &Value) -> Value {
     let read: T = serde_json::from_value(manifest.clone()).expect("its kind");
     serde_json::to_value(read).expect("JSON")
 }
 
 #[test]
-fn kubernetes_knows_every_field_of_the_jobs() {
+fn the_example_jobs_have_no_unknown_kubernetes_fields() {
     let files = [
         "job",
         "pipelines/argo-cd-chart",
@@ -143,11 +142,11 @@ fn kubernetes_knows_every_field_of_the_jobs() {
     });
     for manifest in documents {
         let same = match manifest["kind"].as_str() {
-            // Flux's own kind.
+            // This is a Flux custom resource, for which k8s-openapi has no type.
             Some("Kustomization") => continue,
             Some("Job") => {
                 let pod = &manifest["spec"]["template"]["spec"];
-                // Their ServiceAccount gives none by itself.
+                // The Jobs' ServiceAccount does not mount a token automatically.
                 assert_eq!(pod["automountServiceAccountToken"], true, "no token");
                 known::<Job>(&manifest)
             }
@@ -163,8 +162,8 @@ fn kubernetes_knows_every_field_of_the_jobs() {
 fn every_command_line_of_the_documents_is_accepted() {
     for file in manuals() {
         let text = read(&file);
-        // Inside of a fence every line is one; in prose what stands in backquotes,
-        // which may go on in the next line.
+        // Collect each line of a code block, and each inline code span, which may wrap across
+        // lines.
         let mut fenced = false;
         let (mut lines, mut prose) = (Vec::new(), String::new());
         for line in text.lines() {
@@ -332,7 +331,7 @@ fn every_halt_reason_has_a_cause_and_a_remedy() {
 }
 
 #[test]
-fn every_file_that_a_document_names_is_there() {
+fn every_file_path_in_the_documentation_exists() {
     let mut named = 0;
     for manual in manuals() {
         let text = read(&manual);
@@ -347,7 +346,7 @@ fn every_file_that_a_document_names_is_there() {
     assert!(named > 40, "only {named} files are named");
 }
 
-/// What the first letter of an id stands for: the pages that explain such ids.
+/// Maps the first letter of an ID to the pages that define those IDs.
 const EXPLAINED: &[(char, &[&str])] = &[
     ('O', &["docs/facts/openbao.md"]),
     ('P', &["docs/facts/operator.md"]),
@@ -357,7 +356,7 @@ const EXPLAINED: &[(char, &[&str])] = &[
     ('F', &["docs/faults.md"]),
 ];
 
-/// The files below a folder whose names end in one of these.
+/// Recursively lists the files in `folder` that have one of the extensions.
 fn below(folder: &Path, extensions: &[&str]) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).expect("a folder") {
@@ -386,7 +385,7 @@ fn explained(page: &str) -> BTreeSet<String> {
         .collect()
 }
 
-/// The ids of one kind in a line's comment: a letter and a number.
+/// Returns the IDs in a line's comment that consist of the letter `kind` and a number.
 fn cited(line: &str, kind: char) -> Vec<&str> {
     let comment = line.split_once("//").map_or("", |(_, comment)| comment);
     let words = comment.split(|c: char| !c.is_alphanumeric());
@@ -400,7 +399,7 @@ fn cited(line: &str, kind: char) -> Vec<&str> {
 }
 
 #[test]
-fn every_fact_that_a_comment_cites_is_explained() {
+fn every_id_cited_in_a_comment_is_defined_in_the_docs() {
     let mut files = below(&root().join("src"), &["rs"]);
     files.extend(below(&root().join("tests"), &["rs"]));
     for (kind, pages) in EXPLAINED {
@@ -418,7 +417,7 @@ fn every_fact_that_a_comment_cites_is_explained() {
     }
 }
 
-/// The texts that a field of this name has in a source file, one a line.
+/// Returns the string literals assigned to `field` in Rust source code.
 fn texts_of<'a>(source: &'a str, field: &str) -> Vec<&'a str> {
     let begin = format!("{field}: \"");
     source
@@ -429,7 +428,7 @@ fn texts_of<'a>(source: &'a str, field: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn the_documented_invariants_are_those_of_the_checker() {
+fn the_documented_invariants_match_the_invariant_checker() {
     let rules = read(&root().join("src/sim/oracle/rules.rs"));
     let checked: BTreeSet<&str> = texts_of(&rules, "id").into_iter().collect();
     let rows = explained("docs/invariants.md");
@@ -443,8 +442,8 @@ fn the_documented_invariants_are_those_of_the_checker() {
 }
 
 #[test]
-fn nobody_cites_pages_that_are_not_here() {
-    // Put together, or this file would be the first to be found.
+fn no_file_cites_notes_outside_the_repository() {
+    // The patterns are concatenated so that this file does not match them.
     let absent = [
         ["contracts", "/"].concat(),
         ["reference", "/"].concat(),

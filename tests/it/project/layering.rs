@@ -1,4 +1,4 @@
-//! The import arrows of `src/lib.rs`.
+//! Enforces the dependency rules between layers that `src/lib.rs` describes.
 
 use std::{
     collections::BTreeSet,
@@ -7,7 +7,7 @@ use std::{
 };
 
 /// Which layers a layer may import. `None`: any.
-const ARROWS: &[(&str, Option<&[&str]>)] = &[
+const ALLOWED_IMPORTS: &[(&str, Option<&[&str]>)] = &[
     ("lib", Some(&[])),
     ("main", Some(&["commands"])),
     ("commands", None),
@@ -26,7 +26,7 @@ const ARROWS: &[(&str, Option<&[&str]>)] = &[
     ("input", Some(&[])),
 ];
 
-/// Where a crate, or a source of time, may be named.
+/// External crates, and the layers that may use them.
 const PLACES: &[(&[&str], &[&str])] = &[
     (&["kube", "k8s_openapi"], &["k8s", "sim"]),
     (
@@ -47,14 +47,14 @@ const PLACES: &[(&[&str], &[&str])] = &[
     ),
 ];
 
-/// Layers that are functions of values: time is given to them.
+/// Layers that must not read the system clock. Callers pass the time in.
 const TIMELESS: &[&str] = &["model", "decide", "event", "ports", "ui", "engine"];
 
 #[test]
-fn imports_follow_the_arrows() {
+fn each_layer_imports_only_its_allowed_layers() {
     let mut wrong = Vec::new();
     for (layer, file, code) in sources() {
-        let arrows = ARROWS.iter().find(|(name, _)| *name == layer);
+        let arrows = ALLOWED_IMPORTS.iter().find(|(name, _)| *name == layer);
         let Some((_, allowed)) = arrows else {
             wrong.push(format!("{file}: the layer {layer} has no arrows yet"));
             continue;
@@ -73,7 +73,7 @@ fn imports_follow_the_arrows() {
         }
         let globs = code.replace("use super::*;", "");
         let globs = globs.replace("pub use self::released::*;", "");
-        // A released module exports whatever is still public under its new path.
+        // `released.rs` may use globs, because it re-exports moved modules under their old paths.
         if globs.contains("::*;") && !file.ends_with("/released.rs") {
             wrong.push(format!("{file}: a glob import hides dependencies"));
         }
@@ -82,7 +82,7 @@ fn imports_follow_the_arrows() {
 }
 
 #[test]
-fn each_library_stays_in_its_layer() {
+fn external_crates_and_the_system_clock_are_used_only_in_allowed_layers() {
     let mut wrong = Vec::new();
     for (layer, file, code) in sources() {
         for (crates, places) in PLACES {
@@ -101,13 +101,13 @@ fn each_library_stays_in_its_layer() {
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
-/// Calls of ports that end by themselves, or are not waited for.
+/// Port methods that need no deadline, because they have their own or nothing blocks on them.
 const ENDLESS: &[&str] = &["changed", "snapshot", "requests"];
 
-/// Nobody waits for the network without a deadline: the engine holds its ports
-/// only as `WithDeadlines`, every call in there has one, and commands go the same way.
+/// The engine and the commands must call the ports (the Kubernetes and OpenBao interfaces) through
+/// `WithDeadlines`, which must put a deadline on every call.
 #[test]
-fn every_call_of_a_port_has_its_deadline() {
+fn every_kubernetes_and_openbao_call_has_a_deadline() {
     let mut wrong = Vec::new();
     let mut ports = Vec::new();
     for (layer, file, code) in sources() {
@@ -155,8 +155,8 @@ fn every_call_of_a_port_has_its_deadline() {
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
-/// Writes that cannot be tried: their ports take no `WriteMode`.
-const NEVER_TRIED: &[&str] = &[
+/// Write methods that have no dry run, and so take no `WriteMode`.
+const WITHOUT_DRY_RUN: &[&str] = &[
     "clear_pause",
     "demote",
     "promote",
@@ -168,25 +168,28 @@ const NEVER_TRIED: &[&str] = &[
     "touch",
 ];
 
-/// Who writes: what performs an `Action`, the lease, `baoctl pause`, and preflight,
-/// which has the leader commit an entry to see that a run could.
+/// The files that may write to a cluster: `Action` executors, the Lease, `baoctl pause`, and
+/// preflight, which checks that the leader can commit a Raft entry.
 const WRITERS: &[&str] = &[
     "src/engine/upgrade/execute.rs",
     "src/engine/upgrade/execute_blue_green.rs",
     "src/engine/lease.rs",
     "src/engine/repair/act.rs",
     "src/engine/repair/helper.rs",
-    // Only dry runs.
+    // `prepare.rs` sends only dry-run writes.
     "src/engine/repair/prepare.rs",
     "src/engine/upgrade/survey.rs",
     "src/commands/pause/hold.rs",
     "src/commands/pause/mod.rs",
 ];
 
-/// Each write of a run is an `Action`, which one place performs.
+/// Every write of a run must be an `Action`, so that all writes are executed in one place.
 #[test]
-fn nothing_writes_beside_the_actions() {
-    let mut writes: Vec<String> = NEVER_TRIED.iter().map(|&name| name.to_owned()).collect();
+fn only_allowlisted_files_write_to_the_cluster() {
+    let mut writes: Vec<String> = WITHOUT_DRY_RUN
+        .iter()
+        .map(|&name| name.to_owned())
+        .collect();
     for (layer, _, code) in sources() {
         let code: String = code.split_whitespace().collect();
         for port in code.split("asyncfn").skip(1).filter(|_| layer == "ports") {
@@ -216,13 +219,13 @@ fn nothing_writes_beside_the_actions() {
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
-/// The name at the beginning of a call.
+/// Returns the function name from code that starts with a call.
 fn called(code: &str) -> &str {
     code.split('(').next().unwrap_or_default()
 }
 
 #[test]
-fn every_file_says_what_it_owns() {
+fn every_source_file_starts_with_a_module_comment() {
     let mut wrong = Vec::new();
     for path in rust_files(&root().join("src")) {
         let text = fs::read_to_string(&path).expect("a source file");
@@ -235,7 +238,7 @@ fn every_file_says_what_it_owns() {
 }
 
 #[test]
-fn no_test_file_is_forgotten() {
+fn every_test_file_is_declared_as_a_module() {
     let here = root().join("tests/it");
     for path in rust_files(&here)
         .iter()
@@ -262,7 +265,7 @@ fn no_test_file_is_forgotten() {
 }
 
 #[test]
-fn the_reader_of_imports_sees_groups_with_paths_inside() {
+fn the_import_parser_handles_nested_groups_and_ignores_comments_and_strings() {
     let code = strip(
         "use crate::{model::{a, b}, event::Event};\n\
          // crate::ui::x\n let s = \"crate::bao::y\";\n\
@@ -303,7 +306,7 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Layer, path, code without comments or text of every source file.
+/// Returns the layer, path and code of every source file, without comments and string literals.
 pub(crate) fn sources() -> Vec<(String, String, String)> {
     rust_files(&root().join("src"))
         .into_iter()
@@ -322,7 +325,7 @@ pub(crate) fn sources() -> Vec<(String, String, String)> {
         .collect()
 }
 
-/// The code without line comments and without what stands in quotes.
+/// Removes line comments and string literals from source code.
 fn strip(text: &str) -> String {
     let mut code = String::new();
     let mut rest = text.chars().peekable();
@@ -346,7 +349,7 @@ fn strip(text: &str) -> String {
     code
 }
 
-/// The layers named after `crate::`, in groups too.
+/// Returns the layers that `code` references through `crate::`, including grouped imports.
 fn imports(code: &str) -> BTreeSet<String> {
     let mut layers = BTreeSet::new();
     for (start, _) in code.match_indices("crate::") {
@@ -364,7 +367,7 @@ fn imports(code: &str) -> BTreeSet<String> {
     layers
 }
 
-/// The first name of every path in a group, up to its closing brace.
+/// Returns the first segment of each path in a `use` group.
 fn group_heads(group: &str) -> Vec<String> {
     let mut heads = Vec::new();
     let mut depth = 0;

@@ -1,4 +1,4 @@
-//! What packagers start from: kubectl's plugin manager and an image.
+//! Packaging: the Krew plugin manifest, package file lists and the container image.
 
 use std::{
     fs,
@@ -17,7 +17,7 @@ fn binary() -> PathBuf {
     PathBuf::from(env!("CARGO_BIN_EXE_baoctl"))
 }
 
-/// The program as kubectl runs it: by the name of the link that Krew makes.
+/// Runs baoctl as a kubectl plugin, under the name of the symlink that Krew creates.
 #[cfg(target_os = "linux")]
 fn plugin(name: &str, line: &str) -> String {
     use std::os::unix::process::CommandExt as _;
@@ -99,7 +99,7 @@ fn invalid_arguments_produce_no_krew_manifest() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn help_and_usage_of_the_plugin_say_what_is_typed() {
+fn plugin_help_and_usage_show_the_kubectl_command_name() {
     let manifest = krew_manifest("krew-help");
     let name = manifest["metadata"]["name"].as_str().expect("a name");
     let typed = format!("kubectl {name}");
@@ -129,9 +129,8 @@ fn help_and_usage_of_the_plugin_say_what_is_typed() {
     }
 }
 
-/// Every file that a package takes from the repository is there.
 #[test]
-fn packages_find_their_files() {
+fn every_packaged_file_listed_in_cargo_toml_exists() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let manifest = read("Cargo.toml");
     let quoted: Vec<&str> = manifest.split('"').skip(1).step_by(2).collect();
@@ -148,7 +147,7 @@ fn packages_find_their_files() {
 }
 
 #[test]
-fn the_image_runs_the_job_of_the_example() {
+fn the_image_user_and_entrypoint_match_the_example_job() {
     let image = read("docs/packaging/Containerfile");
     let job = serde_yaml::from_multiple::<Value>(&read("examples/job.yaml"))
         .expect("YAML documents")
@@ -175,7 +174,7 @@ fn pipeline(name: &str) -> Value {
 
 /// The image has baoctl as its entrypoint, an unprivileged user and no bash.
 #[test]
-fn the_pipelines_fit_the_image() {
+fn the_pipelines_override_the_entrypoint_shell_and_user_for_the_image() {
     for (name, job) in [("gitlab-ci", "default"), ("helm-gitlab-ci", "upgrade")] {
         assert_eq!(pipeline(name)[job]["image"]["entrypoint"][0], "", "{name}");
     }
@@ -187,7 +186,7 @@ fn the_pipelines_fit_the_image() {
 }
 
 #[test]
-fn the_pipelines_pass_what_their_kind_of_cluster_requires() {
+fn each_pipeline_passes_the_flags_required_for_its_cluster_type() {
     for (name, required) in [
         ("argo-cd-chart", "--ca-cert"),
         ("flux-chart", "--ca-cert"),

@@ -1,4 +1,5 @@
-//! Each wrong rule that a rehearsal must catch has a right one to stand for.
+//! Checks that the deliberate bugs in `tests/bugs/wrong_rules.yaml`, which rehearsals must catch,
+//! still apply to the source.
 
 #[path = "../../bugs/sources.rs"]
 mod sources;
@@ -6,7 +7,7 @@ mod sources;
 use std::path::Path;
 
 #[test]
-fn every_wrong_rule_has_its_place_in_the_sources() {
+fn every_deliberate_bug_can_be_patched_into_the_source() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = sources::with_wrong_rules(root).unwrap_or_else(|why| panic!("{why}"));
     let bugs = &sources[Path::new("src/bugs.rs")];
