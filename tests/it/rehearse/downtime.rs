@@ -1,4 +1,4 @@
-//! Helm chart clusters of one or two replicas, whose budget never allows an eviction.
+//! Helm chart clusters of one or two replicas, whose PodDisruptionBudget never allows an eviction.
 
 use std::{fs, path::Path};
 
@@ -19,7 +19,7 @@ fn chart(replicas: u32, more: &str) -> String {
 }
 
 #[test]
-fn the_waiver_deletes_the_pods_and_the_plan_says_so() {
+fn allow_downtime_plans_and_performs_pod_deletions() {
     for replicas in [1, 2] {
         let scenario = chart(replicas, "") + "\nwaivers: [allowDowntime]";
         let (code, text) = upgrade(&format!("waived-{replicas}"), &scenario);
@@ -31,7 +31,7 @@ fn the_waiver_deletes_the_pods_and_the_plan_says_so() {
 }
 
 #[test]
-fn without_the_waiver_preflight_names_the_budget_and_the_flag() {
+fn without_allow_downtime_preflight_names_the_disruption_budget_and_the_flag() {
     for replicas in [1, 2] {
         let (code, text) = upgrade(&format!("refused-{replicas}"), &chart(replicas, ""));
         assert_eq!(code, Some(3), "{text}");

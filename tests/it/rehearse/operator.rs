@@ -1,4 +1,4 @@
-//! Rehearsals with the operator in each of its states, as they are typed.
+//! Runs `baoctl rehearse` with the operator in each of its states.
 
 use std::{
     fs,
@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::Value;
 
-/// Rehearses a scenario; its exit code and its result.
+/// Rehearses a scenario and returns the exit code and the JSON result.
 #[track_caller]
 fn rehearse(name: &str, cluster: &str, faults: &str) -> (i32, Value) {
     let folder = std::env::temp_dir().join(format!("baoctl-rehearse-{}", std::process::id()));
@@ -48,14 +48,14 @@ fn finishes(name: &str, cluster: &str) -> Value {
 }
 
 #[test]
-fn it_finishes_with_an_operator_of_either_generation_and_with_none() {
+fn an_upgrade_finishes_with_an_old_new_or_absent_operator() {
     for state in ["before0.4", "since0.4", "absent"] {
         finishes(state, &format!("operator: {state}"));
     }
 }
 
 #[test]
-fn it_finishes_what_the_operator_left_stuck() {
+fn baoctl_finishes_a_stuck_operator_upgrade() {
     for replicas in [3, 5] {
         let name = format!("stuck-{replicas}");
         finishes(&name, &format!("operator: stuck, replicas: {replicas}"));
@@ -63,12 +63,12 @@ fn it_finishes_what_the_operator_left_stuck() {
 }
 
 #[test]
-fn it_leaves_a_pause_that_was_there() {
+fn an_upgrade_finishes_on_an_already_paused_cluster() {
     finishes("paused", "paused: true");
 }
 
 #[test]
-fn it_finishes_behind_the_admission_lock_as_the_operator() {
+fn an_upgrade_finishes_with_the_operators_admission_policy_enabled() {
     for (state, lock) in [
         ("before0.4", "before0.4"),
         ("since0.4", "since0.4"),
@@ -80,7 +80,7 @@ fn it_finishes_behind_the_admission_lock_as_the_operator() {
 }
 
 #[test]
-fn read_replicas_come_first() {
+fn read_replicas_are_upgraded_before_voters() {
     let result = finishes("read-replicas", "operator: since0.4, readReplicas: 1");
     let pods = result["pods"].as_array().expect("pods");
     assert_eq!(pods.len(), 4, "{result:#}");
@@ -88,7 +88,7 @@ fn read_replicas_come_first() {
 }
 
 #[test]
-fn a_retry_that_was_handled_stays_handled() {
+fn a_crash_loop_under_operator_0_4_fails_the_run_without_violating_an_invariant() {
     let (code, result) = rehearse(
         "handled",
         "operator: since0.4",
@@ -103,7 +103,7 @@ fn a_retry_that_was_handled_stays_handled() {
 }
 
 #[test]
-fn it_halts_when_somebody_unpauses_the_operator() {
+fn an_upgrade_halts_if_another_user_unpauses_the_operator() {
     for state in ["before0.4", "since0.4"] {
         let (code, result) = rehearse(
             &format!("unpaused-{state}"),
@@ -116,7 +116,7 @@ fn it_halts_when_somebody_unpauses_the_operator() {
 }
 
 #[test]
-fn a_lease_that_cannot_be_written_ends_as_an_api_server_that_cannot_be_reached() {
+fn persistent_server_errors_on_the_lease_exit_with_10() {
     let faults =
         "[{ when: { event: runStarted }, what: { answer: { status: 500, times: 100000 } } }]";
     let (code, result) = rehearse("no-lease", "leader: 1", faults);

@@ -1,5 +1,4 @@
-//! Scenarios, seeds and crashes through the binary, each with the outcome it
-//! states.
+//! Rehearses scenarios, seeds and crashes with the binary, and checks their outcomes.
 
 use std::{
     fs,
@@ -30,7 +29,7 @@ pub(crate) fn report(line: &str) -> Value {
     })
 }
 
-/// No violation, no hang, nothing unexpected.
+/// Asserts that `runs` rehearsals finish with no invariant violation, hang or unexpected result.
 #[track_caller]
 pub(crate) fn sound(line: &str, runs: u64) -> Value {
     let report = report(line);
@@ -51,31 +50,32 @@ pub(crate) fn examples() -> Vec<PathBuf> {
     files
 }
 
-/// Seeds that once showed something wrong: a request lost before the run began
-/// hung for ever (440, 451); a lease was not given back (70); a run killed at
-/// its very end left one behind (90).
+/// The first seeds cover a request lost before the run starts, which must not hang (440, 451), and
+/// the release of the Lease (70), including when a run is killed at its very end (90).
 #[test]
-fn seeds_that_failed_once_stay_sound() {
+fn regression_seeds_keep_every_invariant() {
     for (faults, seed) in [("all", 440), ("all", 451), ("some", 70), ("some", 90)] {
         let line = format!("--to 2.7.2 --faults {faults} --seeds {seed}..{}", seed + 1);
         sound(&line, 1);
     }
-    // What the oracle once called wrong and was not: a step-down on the way back,
-    // a pod deleted while success was written, a release that was taken back.
-    // Un-paused while the process was cut off (5561), or waited for the lease of
-    // the one before (9019).
-    // A voter that is no pod joined a cluster of one as its pod was let go (7053).
-    // A step-down that was refused for its token was counted (3713). A server that
-    // was alone had led, and was gone before anybody saw it (4243). A lost node went
-    // on saying that it leads when a new one did (443). Somebody had a pod restarted while
-    // the write that records it was on its way (6745).
-    // A leader that hung for 5 s when the others were asked whether they could lead, and a
-    // write by what had been seen before (2779).
-    // A pod that was drained while a silent node was waited for (103366). The leader
-    // was killed while success was written (505012). A new leader past the one-way door was
-    // asked to step down, for leadership to be at ordinal 0, which is old (1002287).
-    // A rollback while a server of the abandoned version could not lead (8100169). The hold
-    // after an unpause was lost (8100432). A step-down preceded the snapshot (165).
+    // 2446, 3144, 5861: the invariant checker must accept a step-down during a rollback, a pod
+    // deleted while success is recorded, and a pod replacement that is withdrawn.
+    // 5561: the operator is unpaused while baoctl is disconnected.
+    // 9019: the operator is unpaused while baoctl waits for the previous run's Lease.
+    // 7053: a voter without a pod joins a one-server cluster while its pod is evicted.
+    // 3713: a step-down that is denied because of its token must not be counted.
+    // 4243: a single server becomes leader and stops before it is observed.
+    // 443: a lost server still claims leadership after a new leader is elected.
+    // 6745: another user restarts a pod while the write that records it is in flight.
+    // 2779: the leader hangs for 5 s while baoctl checks whether the standbys can lead, so the next
+    // write would use a stale observation.
+    // 103366: a pod is drained while baoctl waits for an unresponsive server.
+    // 505012: the leader is killed while success is recorded.
+    // 1002287: in an irreversible upgrade, an upgraded leader must not step down for ordinal 0,
+    // which runs the old version.
+    // 8100169: a rollback runs while a server of the abandoned version cannot lead.
+    // 8100432: the write that holds the StatefulSet's rollout after an unpause is lost.
+    // 165: no step-down may precede the snapshot.
     for seed in [
         2446, 3144, 5861, 5561, 9019, 7053, 3713, 4243, 443, 6745, 2779, 103_366, 505_012,
         1_002_287, 8_100_169, 8_100_432, 165,
@@ -84,7 +84,8 @@ fn seeds_that_failed_once_stay_sound() {
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
         sound(&line, 1);
     }
-    // Violations of S1, S2 and S8, false alarms of the oracle, and an unexplained halt (1009).
+    // These seeds cover the invariants S1, S2 and S8 (`docs/invariants.md`), false alarms of the
+    // invariant checker, and a halt without an explanation (1009).
     for (flags, seed) in [
         ("--to 2.7.2", 7_000_356),
         ("--to 2.7.2", 7_000_405),
@@ -106,26 +107,27 @@ fn seeds_that_failed_once_stay_sound() {
             1,
         );
     }
-    // Green's leader died before blue's old one had lost its vote, and that led again.
+    // The green leader dies before the former blue leader is demoted, so blue leads again.
     for seed in [100_961, 102_558, 400_157] {
         let line = format!("--to 2.7.2 --faults all --any-cluster --seed {seed}");
         assert_eq!(play("bluegreen", &line).status.code(), Some(0), "{seed}");
     }
 }
 
-/// In this one the API server gives no answer to begin with, of which a run warns.
+/// With this seed, the API server does not respond at first, which makes a single run log a
+/// warning.
 #[test]
-fn what_one_of_many_runs_warns_of_is_not_printed() {
+fn a_batch_of_rehearsals_does_not_print_the_warnings_of_individual_runs() {
     let output = rehearse("--to 2.7.2 --faults all --any-cluster --seeds 120..121");
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(!told.contains("WARN"), "{told}");
 }
 
 #[test]
-fn each_example_ends_as_it_says() {
+fn each_example_exits_with_its_documented_code() {
     let files = examples();
     assert!(files.len() >= 8, "{files:?}");
-    // The program as tests build it would take ten minutes for five of each.
+    // With a debug build, five seeds per example would take ten minutes.
     let seeds: u64 = if program::optimised().is_some() { 5 } else { 1 };
     for file in files {
         let text = fs::read_to_string(&file).expect("an example");
@@ -147,7 +149,8 @@ fn each_example_ends_as_it_says() {
             serde_json::json!({ code: seeds }),
             "{line}"
         );
-        // What never strikes shows nothing, but for a drain that is to be refused.
+        // Every fault must be injected, or the example tests nothing. The exception is a drain that
+        // the disruption budget is expected to refuse.
         let refused = header.contains("refused by the disruption budget");
         let faults = report["faults"].as_object().expect("a tally");
         for (fault, tally) in faults {
@@ -162,7 +165,7 @@ fn each_example_ends_as_it_says() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_bytes_in_another_process() {
+fn the_same_seed_produces_identical_output_in_another_process() {
     let line = "--to 2.7.2 --faults all --seed";
     let run = |seed: u64| rehearse(&format!("{line} {seed} --speed max -o ndjson")).stdout;
     let one = run(3);
@@ -171,9 +174,9 @@ fn the_same_seed_gives_the_same_bytes_in_another_process() {
     assert!(one != run(4), "two seeds give the same run");
 }
 
-/// A disk takes its own time, which is not the world's.
+/// Real disk latency must not affect simulated time.
 #[test]
-fn a_snapshot_takes_the_same_time_whatever_the_disk_does() {
+fn a_rehearsal_that_writes_a_snapshot_is_deterministic() {
     let file = std::env::temp_dir().join(format!("baoctl-same-{}.snap", std::process::id()));
     let line = format!("--to 2.7.2 --snapshot {} -o ndjson", file.display());
     let one = rehearse(&line).stdout;
@@ -187,15 +190,15 @@ fn forty_seeds_with_all_faults_keep_every_invariant() {
 }
 
 #[test]
-fn a_crash_at_a_write_leaves_what_an_undisturbed_run_leaves() {
-    // `--crashes` without a number takes all of them.
+fn a_run_resumed_after_a_crash_reaches_the_same_state_as_an_uninterrupted_run() {
+    // Each case crashes at one write. `--crashes` without a number would try every write.
     for line in [
         "--to 2.7.2 --leader 1 --crashes 11",
         "--to 2.7.2 --leader 0 --crashes 9",
         "--from 2.7.1 --to 2.7.2 --crashes 20",
-        // Behind its last write but one nothing tells that it was a restart: it begins anew.
+        // After the second-to-last write, no record of the restart remains, so it starts over.
         "--restart --crashes 18",
-        // Between its write of the image and the new revision.
+        // baoctl crashes after it sets the image, before the StatefulSet has a new revision.
         "--chart --set-image --to 2.7.2 --crashes 4",
     ] {
         let report = sound(line, 3);
@@ -206,7 +209,7 @@ fn a_crash_at_a_write_leaves_what_an_undisturbed_run_leaves() {
 }
 
 #[test]
-fn what_cannot_be_rehearsed_exits_with_2_and_says_where() {
+fn invalid_rehearsal_arguments_exit_with_2_and_name_the_problem() {
     for (line, expected) in [
         ("--to 2.7.2 --seeds 5..5", "the range is empty"),
         ("--to 2.7.2 --speed 0", "from 1 to 1000, or max"),
@@ -289,7 +292,7 @@ fn a_bad_scenario_is_refused_with_line_and_field() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// Nothing may be written without the lease, so waiting for it has an end.
+/// baoctl must not write without the Lease, so it stops if renewal keeps failing.
 #[test]
 fn a_lease_that_cannot_be_renewed_ends_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-unrenewed-{}.yaml", std::process::id()));
@@ -304,9 +307,9 @@ fn a_lease_that_cannot_be_renewed_ends_the_run() {
     assert!(told.contains("could not renew the Lease"), "{told}");
 }
 
-/// Before the first write as after it: one busy moment ends no run.
+/// A transient API error must not fail a run, even before its first write.
 #[test]
-fn a_busy_api_server_is_tried_again_at_the_login_and_when_the_lease_is_taken() {
+fn transient_api_errors_are_retried_during_login_and_lease_acquisition() {
     let file = std::env::temp_dir().join(format!("baoctl-busy-{}.yaml", std::process::id()));
     for (write, status) in [
         (1, 409),
@@ -327,9 +330,10 @@ fn a_busy_api_server_is_tried_again_at_the_login_and_when_the_lease_is_taken() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// Other acts and waits in between clear nothing: it ends with the server's own words.
+/// Other actions and waits between retries must not reset the time limit. The halt quotes the API
+/// server's error.
 #[test]
-fn what_is_refused_for_ever_ends_the_run_in_time() {
+fn a_persistently_rejected_write_halts_the_run_within_15_minutes() {
     let file = std::env::temp_dir().join(format!("baoctl-for-ever-{}.yaml", std::process::id()));
     for (status, to, words) in [
         (429, "eviction", "too many requests"),
@@ -349,8 +353,8 @@ fn what_is_refused_for_ever_ends_the_run_in_time() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// Resumed, or begun, while the API server restarts: that takes 17 s, and a
-/// pipeline types it only once.
+/// An API server restart takes 17 s. baoctl must wait for it, because a pipeline runs the command
+/// only once.
 #[test]
 fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
     let file = std::env::temp_dir().join(format!("baoctl-away-{}.yaml", std::process::id()));
@@ -371,10 +375,11 @@ fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// The run before has left a pod away: it is not gone on with, nor the pause ended, by a
-/// command that still waits for the lease. Nor by a run that takes back an un-pause.
+/// In the first case, a run crashes while a pod is down, and a pause is requested while the next
+/// command waits for the Lease. That command must not continue or clear the pause. In the second
+/// case, a run that reverts an unpause must also keep the request.
 #[test]
-fn a_pause_that_somebody_asks_for_outlasts_every_command() {
+fn a_pause_request_survives_a_waiting_resume_and_an_operator_unpause() {
     let file = std::env::temp_dir().join(format!("baoctl-paused-{}.yaml", std::process::id()));
     let waits = "\
 - when: { event: podReplaced, pod: prod-2 }
@@ -401,10 +406,10 @@ expect: { exit: 5 }
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// The leader hangs for an hour at the moment its token is to be revoked: the
-/// run may halt at a pod that does not answer, but it waits for no answer.
+/// The leader hangs for an hour just as baoctl revokes its token. The run may halt on the
+/// unresponsive pod, but must not wait for it to recover.
 #[test]
-fn a_leader_that_hangs_at_the_end_keeps_no_run() {
+fn a_leader_that_hangs_during_token_revocation_does_not_block_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-hangs-{}.yaml", std::process::id()));
     for ms in [50, 55, 60, 65, 70] {
         let scenario = format!(
@@ -425,7 +430,7 @@ fn a_leader_that_hangs_at_the_end_keeps_no_run() {
 
 /// A request to this API server takes 400 ms, and some calls send four of them.
 #[test]
-fn the_request_timeout_is_that_of_one_request() {
+fn the_request_timeout_applies_to_each_request_separately() {
     let far_away = "rehearse rolling --scenario examples/far-away.yaml --speed max";
     for (limit, code, told) in [
         ("500ms", 0, "finished after"),

@@ -1,5 +1,4 @@
-//! What a rehearsal says about itself: what was asked for, what struck, what was
-//! judged.
+//! Rehearsal options and reports: planned faults, injected faults and checked invariants.
 
 use std::{
     fs,
@@ -10,7 +9,7 @@ use serde_json::Value;
 
 use crate::rehearse::scenarios::{play, rehearse, report, sound};
 
-/// Rehearses these faults.
+/// Rehearses a rolling upgrade with the given YAML list of faults.
 fn faulty(name: &str, faults: &str, flags: &str) -> Output {
     let file = std::env::temp_dir().join(format!("baoctl-{name}-{}.yaml", std::process::id()));
     fs::write(&file, format!("name: {name}\nto: 2.7.2\nfaults:\n{faults}")).expect("written");
@@ -20,7 +19,7 @@ fn faulty(name: &str, faults: &str, flags: &str) -> Output {
     output
 }
 
-/// One that strikes, one whose write is never sent, one that befalls nobody.
+/// Three faults: the first is injected, the second is never triggered, and the third has no effect.
 const FAULTS: &str = "\
 - when: { event: podReady, pod: prod-2, after: 500ms }
   what: { killNode: { on: leader } }
@@ -31,7 +30,7 @@ const FAULTS: &str = "\
 ";
 
 #[test]
-fn faults_are_told_as_they_strike_and_those_that_did_not_are_named() {
+fn the_output_reports_injected_and_skipped_faults() {
     let output = faulty("told", FAULTS, "--progress plain");
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(
@@ -56,7 +55,7 @@ fn faults_are_told_as_they_strike_and_those_that_did_not_are_named() {
 }
 
 #[test]
-fn machines_are_told_of_faults_in_the_stream_and_in_the_result() {
+fn ndjson_output_reports_faults_as_events_and_in_the_result() {
     let output = faulty("streamed", FAULTS, "-o ndjson");
     let lines = String::from_utf8(output.stdout).expect("UTF-8");
     let lines: Vec<Value> = lines
@@ -88,7 +87,7 @@ fn outcome<'a>(invariants: &'a Value, id: &str) -> &'a Value {
 }
 
 #[test]
-fn the_verdict_names_what_was_judged_and_what_was_not() {
+fn the_result_lists_checked_and_unchecked_invariants() {
     let output = rehearse("--to 2.7.2 --speed max -o json");
     let result: Value = serde_json::from_slice(&output.stdout).expect("a result");
     let invariants = &result["rehearsal"]["invariants"];
@@ -112,16 +111,16 @@ fn the_verdict_names_what_was_judged_and_what_was_not() {
     assert_eq!(others.count(), 0, "a rolling upgrade has no colours");
 }
 
-/// It is sent back before the target has led.
+/// The scenario rolls back before a server of the target version becomes leader.
 #[test]
-fn the_way_back_is_judged_by_how_it_leaves_the_cluster() {
+fn a_rollback_satisfies_the_invariant_for_its_final_state() {
     let output = rehearse("--scenario examples/going-back.yaml --speed max -o json");
     let result: Value = serde_json::from_slice(&output.stdout).expect("a result");
     assert_eq!(outcome(&result["rehearsal"]["invariants"], "L6"), "held");
 }
 
 #[test]
-fn people_are_told_in_a_line_and_with_v_of_each() {
+fn invariants_are_summarized_by_default_and_listed_in_verbose_output() {
     let brief = rehearse("--to 2.7.2 --speed max");
     let brief = String::from_utf8_lossy(&brief.stdout).into_owned();
     assert!(brief.contains(" invariants held, "), "{brief}");
@@ -136,9 +135,9 @@ fn people_are_told_in_a_line_and_with_v_of_each() {
     );
 }
 
-/// What one run has no occasion for, another of the list may have.
+/// An invariant that does not apply to one run may apply to another run in the batch.
 #[test]
-fn many_rehearsals_add_up_what_they_were_judged_by() {
+fn a_batch_of_rehearsals_aggregates_invariant_results() {
     let report = report("--to 2.7.2 --seeds 0..6 --faults F1");
     assert_eq!(outcome(&report["invariants"], "L2"), "held");
     assert!(
@@ -154,7 +153,7 @@ fn many_rehearsals_add_up_what_they_were_judged_by() {
 }
 
 #[test]
-fn a_range_without_end_begins_at_once_and_tells_what_was_played() {
+fn a_huge_seed_range_stops_at_the_timeout_and_reports_the_completed_runs() {
     let line = "--to 2.7.2 --seeds 0..18446744073709551615 --timeout 1s";
     let output = rehearse(&format!("{line} -o json"));
     assert_eq!(output.status.code(), Some(124), "{output:?}");
@@ -170,9 +169,9 @@ fn a_range_without_end_begins_at_once_and_tells_what_was_played() {
     );
 }
 
-/// Whoever opens a pipe waits for its writer.
+/// Opening a named pipe blocks until it has a writer.
 #[test]
-fn a_pipe_is_refused_and_not_waited_for() {
+fn a_named_pipe_as_scenario_file_is_rejected_without_blocking() {
     let pipe = std::env::temp_dir().join(format!("baoctl-pipe-{}", std::process::id()));
     let made = Command::new("mkfifo").arg(&pipe).status();
     assert!(made.expect("mkfifo runs").success());
@@ -184,7 +183,7 @@ fn a_pipe_is_refused_and_not_waited_for() {
 }
 
 #[test]
-fn one_replica_goes_down_only_where_that_is_allowed() {
+fn upgrading_a_single_replica_requires_allow_downtime() {
     let line = "--from 2.6.1 --to 2.6.2 --replicas 1 --speed max";
     let refused = rehearse(line);
     let told = String::from_utf8_lossy(&refused.stderr);
@@ -195,7 +194,7 @@ fn one_replica_goes_down_only_where_that_is_allowed() {
 }
 
 #[test]
-fn a_door_is_refused_where_only_half_of_it_is_waived() {
+fn an_irreversible_upgrade_requires_accept_one_way_even_with_allow_no_snapshot() {
     let output = rehearse("--to 2.7.2 --allow-no-snapshot --speed max");
     let told = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(3), "{told}");
@@ -203,7 +202,7 @@ fn a_door_is_refused_where_only_half_of_it_is_waived() {
 }
 
 #[test]
-fn a_snapshot_is_taken_first_and_its_file_taken_away() {
+fn a_rehearsal_takes_a_snapshot_and_deletes_the_file_afterwards() {
     let file = std::env::temp_dir().join(format!("baoctl-snap-{}", std::process::id()));
     let line = format!(
         "--to 2.7.2 --speed max -o json --snapshot {}",
@@ -216,7 +215,7 @@ fn a_snapshot_is_taken_first_and_its_file_taken_away() {
     assert!(result["snapshot"]["index"].as_u64() > Some(0), "{result}");
     assert_eq!(outcome(&result["rehearsal"]["invariants"], "S14"), "held");
     assert!(!file.exists());
-    // What was there before is nobody's to overwrite, or to take away.
+    // An existing file must not be overwritten or deleted.
     fs::write(&file, "mine").expect("written");
     let output = rehearse(&line);
     assert_eq!(output.status.code(), Some(5));
@@ -224,9 +223,9 @@ fn a_snapshot_is_taken_first_and_its_file_taken_away() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// It may be the only way back of a real cluster.
+/// The existing file may be the only backup of a real cluster.
 #[test]
-fn a_file_that_was_there_is_not_overwritten_after_a_crash_either() {
+fn an_existing_snapshot_file_is_not_overwritten_after_a_crash() {
     let file = std::env::temp_dir().join(format!("baoctl-real-{}.snap", std::process::id()));
     fs::write(&file, "mine").expect("written");
     let crash = "- when: { write: 1 }\n  what: { crash: {} }\n";
@@ -237,9 +236,9 @@ fn a_file_that_was_there_is_not_overwritten_after_a_crash_either() {
     fs::remove_file(&file).expect("the file is there");
 }
 
-/// One of these writes records the snapshot: killed before it, a run leaves a file behind.
+/// One of writes 4 to 6 records the snapshot. A run killed before that write leaves a file behind.
 #[test]
-fn a_run_that_is_killed_over_its_snapshot_finishes_and_leaves_no_file() {
+fn a_rehearsal_with_a_crash_during_the_snapshot_finishes_and_leaves_no_file() {
     let folder = std::env::temp_dir().join(format!("baoctl-snaps-{}", std::process::id()));
     fs::create_dir(&folder).expect("a folder");
     let flags = format!("--to 2.7.2 --snapshot {}/prod.snap", folder.display());
@@ -251,13 +250,13 @@ fn a_run_that_is_killed_over_its_snapshot_finishes_and_leaves_no_file() {
 }
 
 #[test]
-fn a_gate_is_stopped_at_and_then_promoted_in_the_same_rehearsal() {
+fn a_blue_green_rehearsal_stops_at_the_until_phase_and_then_continues() {
     for gate in ["ready", "cutover"] {
         let line = format!("--to 2.7.2 --until {gate} --speed max -o ndjson");
         let output = play("bluegreen", &line);
         let told = String::from_utf8_lossy(&output.stdout);
         assert_eq!(output.status.code(), Some(0), "{gate}: {told}");
-        // One run that is begun, and gone on with.
+        // `runStarted` is emitted when the run starts, and again when it continues.
         let begun = told.matches("\"type\":\"runStarted\"").count();
         assert_eq!(begun, 2, "{gate}: {told}");
         assert_eq!(told.matches("\"type\":\"finished\"").count(), 1, "{gate}");
@@ -277,23 +276,23 @@ fn a_run_stops_before_the_new_version_leads_and_is_resumed() {
 
 /// With this seed, two pods crash and the disruption budget never allows their eviction.
 #[test]
-fn an_eviction_that_cannot_become_allowed_halts_at_once_with_a_remedy() {
+fn a_permanently_blocked_eviction_halts_with_a_suggested_fix() {
     let result = report("--to 2.7.2 --any-cluster --faults all --seed 3986 --speed max");
     assert_eq!(result["halt"]["reason"], "EvictionBlocked");
     let next = result["halt"]["next"].to_string();
     assert!(next.contains("unhealthyPodEvictionPolicy"), "{next}");
 }
 
-/// With this seed somebody deletes a new pod, and later changes the template.
+/// With this seed, another user deletes a new pod and later changes the template.
 #[test]
-fn a_pod_that_was_replaced_too_often_is_told_of_as_it_is() {
+fn the_halt_for_a_repeatedly_replaced_pod_reports_its_current_state() {
     let result = report("--to 2.7.2 --any-cluster --faults all --seed 1786 --speed max");
     let message = result["halt"]["message"].as_str().expect("a halt");
     assert!(message.contains("it is Ready, with revision"), "{message}");
 }
 
 #[test]
-fn a_soak_is_waited_for() {
+fn a_soak_extends_a_blue_green_upgrade_by_its_duration() {
     let seconds = |flags: &str| {
         let line = format!("--to 2.7.2 --speed max -o json {flags}");
         let output = play("bluegreen", &line);
