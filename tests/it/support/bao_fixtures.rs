@@ -1,5 +1,5 @@
-//! What the tests of the OpenBao adapter share: pods, a clock that stands
-//! still, recorded answers, and a transport that answers from a script.
+//! Shared fixtures for the OpenBao adapter: pods, a manual clock, recorded responses and a scripted
+//! transport.
 
 use std::{
     cell::{Cell, RefCell},
@@ -25,7 +25,7 @@ use hyper::body::Bytes;
 use jiff::Timestamp;
 use secrecy::SecretString;
 
-/// Planted wherever a secret goes; must come out nowhere.
+/// A marker that is used in place of secrets. It must not appear in any output.
 pub(crate) const CANARY_TOKEN: &str = "s.canary-token-4711";
 pub(crate) const CANARY_JWT: &str = "eyJ.canary-jwt-4711";
 
@@ -52,7 +52,7 @@ pub(crate) fn fixture(version: &str, name: &str) -> PathBuf {
         .join(name)
 }
 
-/// A clock that only moves when told to.
+/// A clock that moves only through `advance` and `sleep`.
 #[derive(Clone, Default)]
 pub(crate) struct StoppedClock(Rc<Cell<Duration>>);
 
@@ -71,12 +71,13 @@ impl Clock for StoppedClock {
         self.0.get()
     }
 
-    /// A wait for something that does not come is over at once.
+    /// Advances the clock and returns immediately, so any pending operation times out.
     async fn sleep(&self, duration: Duration) {
         self.advance(duration);
     }
 
-    /// Else it would be such a wait.
+    /// Runs `work` inline. On another thread it would be pending, and so would time out
+    /// immediately.
     async fn beside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -85,19 +86,19 @@ impl Clock for StoppedClock {
     }
 }
 
-/// What the transport does with one request.
+/// The scripted transport's response to one request.
 pub(crate) enum Reply {
     Answer(u16, Bytes),
-    /// 200, and the body in these pieces; `None` for a broken connection.
+    /// Responds with 200 and these body chunks. `None` breaks the connection.
     Pieces(Vec<Option<Bytes>>),
     Broken,
-    /// No answer, ever.
+    /// Never responds.
     Silence,
-    /// 200, and this much of the body; then nothing, ever.
+    /// Responds with 200 and this part of the body, and then hangs.
     Stalls(Bytes),
 }
 
-/// A recorded answer.
+/// Loads a response recorded from the given OpenBao version.
 pub(crate) fn recorded(version: &str, name: &str) -> Reply {
     let text = std::fs::read_to_string(fixture(version, &format!("{name}.json"))).expect(name);
     let text = text.replace("REDACTED", CANARY_TOKEN);
@@ -117,12 +118,12 @@ pub(crate) fn errors(status: u16, text: &str) -> Reply {
     answer(status, &serde_json::json!({ "errors": [text] }).to_string())
 }
 
-/// The response to the check of a token that is valid.
+/// The response to a token validity check if the token is valid.
 pub(crate) fn valid_token() -> Reply {
     answer(200, r#"{"data":{"auth":{},"secret":{}}}"#)
 }
 
-/// A denial, and the check that follows it, which finds the token valid.
+/// A 403 response, followed by a successful response to the client's token validity check.
 pub(crate) fn denied() -> [Reply; 2] {
     [
         errors(403, "1 error occurred:\n\t* permission denied\n\n"),
@@ -130,7 +131,7 @@ pub(crate) fn denied() -> [Reply; 2] {
     ]
 }
 
-/// Answers requests in order and writes them down.
+/// A transport that returns queued replies in order and records the requests.
 #[derive(Clone, Default)]
 pub(crate) struct Script(Rc<Lines>);
 
@@ -255,7 +256,7 @@ pub(crate) fn by_token(script: &Script) -> Client {
     BaoClient::new(script.clone(), StoppedClock::default(), source)
 }
 
-/// An empty directory of its own, removed at the end.
+/// An empty temporary directory that is removed on drop.
 pub(crate) struct Scratch(pub(crate) PathBuf);
 
 impl Scratch {

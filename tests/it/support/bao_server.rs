@@ -1,4 +1,4 @@
-//! A scripted HTTPS server on the loopback, and the production transport to it.
+//! A scripted HTTPS server on the loopback, and a client that uses the production transport.
 
 use std::{
     cell::Cell,
@@ -29,15 +29,15 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::support::bao_fixtures::pod;
 
-/// What the server does with the requests of all its connections, in order.
+/// How the server handles one request. All connections share one script of these steps.
 #[derive(Clone, Copy)]
 pub(crate) enum Does {
     Answer(&'static str),
-    /// Closes the connection without an answer.
+    /// Closes the connection without a response.
     Close,
-    /// Sends this and closes.
+    /// Sends this partial response and closes the connection.
     Part(&'static str),
-    /// Never answers.
+    /// Never responds.
     Hang,
 }
 
@@ -47,12 +47,12 @@ pub(crate) type Seen = Arc<Mutex<Vec<(usize, String)>>>;
 pub(crate) struct Server {
     address: SocketAddr,
     ca: String,
-    /// A client's certificate and key that it accepts.
+    /// A client certificate and key that the server accepts.
     pub(crate) client: [String; 2],
     seen: Seen,
 }
 
-/// A certificate of this authority's for a client, and its key.
+/// Returns a client certificate signed by `authority`, and its key.
 pub(crate) fn identity(authority: &CertifiedIssuer<'static, KeyPair>) -> [String; 2] {
     let key = KeyPair::generate().expect("a key");
     let params = CertificateParams::new(vec!["client".to_owned()]).expect("a name");
@@ -71,7 +71,7 @@ impl Server {
         Self::of(name, false, script).await
     }
 
-    /// One that demands a certificate of its own authority.
+    /// Starts a server that requires a client certificate signed by its CA.
     pub(crate) async fn demanding(script: &'static [Does]) -> Self {
         Self::of("openbao-0.openbao.ns.svc", true, script).await
     }
@@ -116,7 +116,7 @@ impl Server {
         server
     }
 
-    /// One without TLS.
+    /// Starts a server without TLS.
     pub(crate) async fn plain(script: &'static [Does]) -> Self {
         let authority = authority();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
@@ -130,12 +130,12 @@ impl Server {
         server
     }
 
-    /// A client that speaks to it like this.
+    /// Returns a client for this server with the given TLS settings.
     pub(crate) fn spoken_to(&self, security: Security) -> Client {
         Self::client_with(self.address, security)
     }
 
-    /// Whom the server is verified against.
+    /// Returns a trust store with the server's CA.
     pub(crate) fn trust(&self) -> Trust {
         Trust::from_pem(self.ca.as_bytes()).expect("a ca")
     }
@@ -208,7 +208,7 @@ async fn serve(
     }
 }
 
-/// Does to the requests of one connection what the script says.
+/// Handles the requests of one connection according to the script.
 async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     mut stream: S,
     number: usize,
@@ -229,17 +229,18 @@ async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
             Does::Hang => std::future::pending().await,
         }
     }
-    // As a server does of what it cannot read; one that was left hears nothing.
+    // Respond to an unparsable request with 400, as a real server does. The write fails harmlessly
+    // if the client has disconnected.
     let refusal = b"HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\n";
     let _ = stream.write_all(refusal).await;
 }
 
-/// A request's head, as its lines joined by blanks. Bodies are not used here.
+/// Reads the request line and headers, joined by spaces. These tests send no bodies.
 async fn head(stream: &mut (impl AsyncReadExt + Unpin)) -> Option<String> {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         head.push(stream.read_u8().await.ok()?);
-        // The beginning of TLS, which a server without it cannot read.
+        // 0x16 starts a TLS handshake, which a plain HTTP server cannot parse.
         if head == [0x16] {
             return None;
         }
@@ -254,8 +255,8 @@ async fn head(stream: &mut (impl AsyncReadExt + Unpin)) -> Option<String> {
     )
 }
 
-/// A clock that stands still until it is set. Who sleeps looks at it whenever
-/// something else wakes them.
+/// A clock that moves only through `advance`. It wakes no tasks, so a sleeping task sees the new
+/// time only when it is next polled.
 #[derive(Clone, Default)]
 pub(crate) struct SetClock(Rc<Cell<Duration>>);
 

@@ -1,9 +1,8 @@
-//! Texts that are kept as they were read and found good.
+//! Golden files, which contain the expected output of tests.
 
 use std::{env, fs, path::Path};
 
-/// Whether the text is the one that is kept under this name in `fixtures`. `BLESS=1`
-/// writes it anew.
+/// Asserts that `text` matches the file `name` in `fixtures`. `BLESS=1` overwrites the file.
 pub(crate) fn check(name: &str, text: &str) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let kept = root.join("tests/it/fixtures").join(name);

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Request {
-    /// Such as `GET /version`.
+    /// The method and path, such as `GET /version`.
     pub(crate) line: String,
     pub(crate) authorization: String,
     pub(crate) bao_token: String,

@@ -27,7 +27,7 @@ pub(crate) struct Pods {
     pub(crate) script: Box<Script>,
 }
 
-/// What is behind a pod's port.
+/// How a pod's port handles a forwarded connection.
 pub(crate) enum Listener {
     Tls(Arc<ServerConfig>),
     Plain,

@@ -1,17 +1,17 @@
-//! The program as a test runs it: without what the surroundings would add, and with
-//! the same signs on every machine.
+//! Runs baoctl with a clean environment and a fixed locale, so that its output is the same on every
+//! machine.
 
 use std::{
     ffi::OsString,
     process::{Command, Output, Stdio},
 };
 
-/// The optimised program, where `BAOCTL` names one: it rehearses ten times as fast.
+/// The path of an optimized binary, if `BAOCTL` is set. It runs rehearsals ten times as fast.
 pub(crate) fn optimised() -> Option<OsString> {
     std::env::var_os("BAOCTL")
 }
 
-/// A command line, not started yet.
+/// Builds a baoctl command from whitespace-separated arguments.
 pub(crate) fn command(line: &str) -> Command {
     let program = optimised().unwrap_or_else(|| env!("CARGO_BIN_EXE_baoctl").into());
     let mut command = Command::new(program);
@@ -24,7 +24,7 @@ pub(crate) fn command(line: &str) -> Command {
             command.env_remove(name);
         }
     }
-    // It would otherwise read the developer's own cluster.
+    // `baoctl rbac` would otherwise read the developer's own cluster.
     if line.starts_with("rbac") {
         command.env("KUBECONFIG", "/nonexistent");
     }
@@ -38,7 +38,7 @@ pub(crate) fn command(line: &str) -> Command {
     command
 }
 
-/// Runs it to its end.
+/// Runs baoctl and waits for it to exit.
 pub(crate) fn baoctl(line: &str) -> Output {
     command(line).output().expect("the binary runs")
 }

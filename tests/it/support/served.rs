@@ -1,4 +1,4 @@
-//! An embedded cluster that the program itself finds by its kubeconfig.
+//! Serves a simulated cluster over HTTP, so that the baoctl binary can reach it with a kubeconfig.
 
 use std::{
     fmt::Write as _,
@@ -22,8 +22,7 @@ use serde_json::json;
 
 use crate::support::{bao_server::authority, program::command};
 
-/// An API server with the cluster `vault/prod` on this machine, and a kubeconfig of
-/// the account `least`.
+/// A local simulated API server with the cluster `vault/prod`. Requests run as the user `least`.
 pub(crate) struct Server {
     world: Arc<Mutex<World>>,
     kubeconfig: String,
@@ -66,25 +65,25 @@ impl Server {
         }
     }
 
-    /// A command on it, not started yet.
+    /// Builds a baoctl command that uses this API server.
     pub(crate) fn command(&self, line: &str) -> Command {
         let mut command = command(line);
         command.env("KUBECONFIG", &self.kubeconfig);
         command
     }
 
-    /// Runs a command on it.
+    /// Runs baoctl against this API server.
     pub(crate) fn run(&self, line: &str) -> Output {
         self.command(line).output().expect("the binary runs")
     }
 
-    /// The cluster behind it.
+    /// Locks and returns the state of the simulated cluster.
     pub(crate) fn world(&self) -> MutexGuard<'_, World> {
         self.world.lock().expect("no panic")
     }
 }
 
-/// Answers one request and hangs up. No pod is reached through it.
+/// Serves one request and closes the connection. Port-forwards to pods are not supported.
 fn answer(mut stream: TcpStream, world: &Mutex<World>) -> Option<()> {
     let mut reader = BufReader::new(stream.try_clone().ok()?);
     let mut line = String::new();
