@@ -1,5 +1,4 @@
-//! How fast rehearsals are: how many a core plays in a second, on a machine
-//! that does nothing else.
+//! Measures rehearsals per second and core. Run it on an otherwise idle machine.
 //!
 //! `cargo bench --bench rehearsals`
 
@@ -12,7 +11,7 @@ use std::{num::NonZero, process::Command, thread};
 
 use serde_json::Value;
 
-/// Rehearsals of each row.
+/// The number of rehearsals for each row of the results table.
 const RUNS: u32 = 200;
 
 fn main() {
@@ -37,7 +36,7 @@ fn main() {
     }
 }
 
-/// What so many take, one on each core.
+/// Returns the duration in seconds of `RUNS` rehearsals, run in parallel on all cores.
 fn seconds(replicas: &str, faults: &str) -> f64 {
     let seeds = format!("0..{RUNS}");
     let output = Command::new(env!("CARGO_BIN_EXE_baoctl"))
