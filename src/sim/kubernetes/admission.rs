@@ -1,4 +1,5 @@
-//! The operator's admission lock (`docs/facts/operator.md` P12, P13, P14).
+//! The admission lock: the operator's policy that denies direct changes to the objects it manages
+//! (`docs/facts/operator.md` P12, P13, P14).
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,21 +13,22 @@ use super::{
     write::Terms,
 };
 
-/// Which lock is installed.
+/// Which version of the operator's admission lock is installed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Lock {
-    /// None.
+    /// No admission lock is installed.
     #[default]
     #[serde(skip)]
     Off,
-    /// That of operators before 0.4.
+    /// The admission lock of operators before 0.4.
     #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
-    /// That of later ones: it also covers budgets, ServiceAccounts and volume claims, accepts the
-    /// verb `maintenance`, and reserves the annotation `openbao.org/owner-uid`.
+    /// The admission lock of operators from 0.4. It also covers PodDisruptionBudgets,
+    /// ServiceAccounts and PersistentVolumeClaims, accepts the verb `maintenance`, and reserves the
+    /// annotation `openbao.org/owner-uid`.
     #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
-    /// That of operators from 0.6. It is simulated like `Since0_4`.
+    /// The admission lock of operators from 0.6. It is simulated like `Since0_4`.
     #[serde(rename = "since0.6")]
     Since0_6,
 }
@@ -36,7 +38,7 @@ const MANAGED: &str = "Direct modification of OpenBao-managed resources is prohi
 const RESERVED: &str = "Only the operator can set, change or remove openbao.org/owner-uid.";
 const FROZEN: &str = "OpenBao controller cannot modify StatefulSet volumes";
 
-/// A write on a main resource, before it is stored.
+/// A write that awaits admission. Writes to subresources are not checked.
 pub(super) struct Attempt<'a> {
     pub(super) kind: Kind,
     pub(super) name: &'a str,
@@ -73,7 +75,7 @@ impl Kubernetes {
 }
 
 impl Attempt<'_> {
-    /// Whether it adds, changes or removes the record of the object's owner.
+    /// Whether the write adds, changes or removes the `openbao.org/owner-uid` annotation.
     fn changes_owner_uid(&self) -> bool {
         let [old, new] = [self.old, self.new].map(|it| annotation(it?, "openbao.org/owner-uid"));
         self.new.is_some() && old != new
@@ -81,13 +83,13 @@ impl Attempt<'_> {
 }
 
 impl Lock {
-    /// Whether none is installed.
+    /// Whether no admission lock is installed.
     #[must_use]
     pub const fn is_off(&self) -> bool {
         matches!(self, Self::Off)
     }
 
-    /// Refuses what the lock denies.
+    /// Returns an error if the admission lock denies the write.
     fn check(
         self,
         attempt: &Attempt<'_>,
@@ -125,7 +127,7 @@ impl Lock {
         let is_kubernetes = caller
             .user
             .starts_with("system:serviceaccount:kube-system:");
-        // This applies to unmanaged objects too, and maintenance is no exception.
+        // The annotation is also reserved on unmanaged objects, and during maintenance.
         if self != Self::Before0_4 && !is_kubernetes && attempt.changes_owner_uid() {
             return denied("lock-managed-resource-mutations", RESERVED);
         }

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{Kubernetes, selector::Filter, set_view::Set};
 
 impl Kubernetes {
-    /// The pods of an owner that is gone have none from here on.
+    /// Removes the owner references from the pods of a deleted owner.
     pub(super) fn orphan(&mut self, owner: &str) {
         let pods = self.pods.values_mut();
         let mut keys: Vec<_> = pods
@@ -26,8 +26,8 @@ impl Kubernetes {
         }
     }
 
-    /// A set takes over the pods that have no owner, its selector's labels and
-    /// its name (`docs/facts/kubernetes.md` K25).
+    /// Makes a StatefulSet adopt the orphaned pods that match its selector and its name
+    /// (`docs/facts/kubernetes.md` K25).
     pub(super) fn adopt(&mut self, set: &Set) {
         let without = self.pods.values().filter(|pod| pod.set_uid.is_empty());
         let mut found: Vec<_> = without

@@ -7,16 +7,16 @@ use serde_json::Value;
 use super::{history::Watching, object::text, status_body::Refusal};
 use crate::sim::sim_time::SimTime;
 
-/// An answer.
+/// The API server's response to a request.
 #[derive(Debug)]
 pub enum Handled {
-    /// All of it.
+    /// A complete response.
     Whole(Response<Bytes>),
-    /// Status 200 and a body that never ends by itself: the watch's lines.
+    /// A watch: status 200, with an open-ended stream of events as the body.
     Watch(Watching),
 }
 
-/// Status and body of a whole answer.
+/// The status and body of a non-streaming response.
 pub(super) struct Answer {
     pub(super) code: u16,
     pub(super) body: Bytes,

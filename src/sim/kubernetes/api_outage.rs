@@ -16,12 +16,12 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// The kubelet is connected again this long after the API server is back.
+/// How long the kubelet takes to reconnect after the API server recovers.
 const KUBELET: [Duration; 2] = [Duration::from_millis(200), Duration::from_millis(1200)];
-/// So are scheduler and controllers, which list everything first.
+/// How long the scheduler and the controllers take to reconnect. They list all objects first.
 const CONTROLLERS: [Duration; 2] = [Duration::from_millis(800), Duration::from_millis(2500)];
 
-/// How long who is without the API server.
+/// When the kubelet and the controllers reconnect to the API server.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct ApiOutage {
     kubelet: SimTime,
@@ -29,7 +29,8 @@ pub(super) struct ApiOutage {
 }
 
 impl Kubernetes {
-    /// The answer of a server that has no RBAC rules yet (`docs/facts/kubernetes.md` K31).
+    /// The 403 response of an API server that has not loaded its RBAC rules yet
+    /// (`docs/facts/kubernetes.md` K31).
     pub fn forbid(request: &Request<Bytes>, caller: &Caller, now: SimTime) -> Handled {
         let (user, path) = (&caller.user, request.uri().path());
         let text = format!(
@@ -40,7 +41,7 @@ impl Kubernetes {
         Handled::Whole(Answer::refusal(&refusal).response(now))
     }
 
-    /// The API server is away until a moment.
+    /// Starts an API server outage that lasts until the given time.
     pub fn be_away(&mut self, until: SimTime) {
         let kubelet = self.rng.between(KUBELET[0], KUBELET[1]);
         let controllers = self.rng.between(CONTROLLERS[0], CONTROLLERS[1]);
@@ -50,13 +51,13 @@ impl Kubernetes {
         };
     }
 
-    /// When the kubelet can write again, if it cannot now.
+    /// When the kubelet reconnects to the API server, or `None` if it is connected.
     pub(super) fn kubelet_is_back(&self) -> Option<SimTime> {
         Some(self.api_outage.kubelet).filter(|back| *back > self.now)
     }
 
-    /// The task, if it can be done without the API server; otherwise it is put
-    /// off until whoever does it is connected again.
+    /// Returns the task if it can run now. During an outage, a task that needs the API server is
+    /// postponed until its controller or the kubelet reconnects.
     pub(super) fn while_away(&mut self, task: Task) -> Option<Task> {
         let back = match &task {
             Task::Set(_) | Task::Budget(_) | Task::Job(_) | Task::Claim(_) | Task::Slice(_) => {
@@ -84,8 +85,8 @@ impl Kubernetes {
         pod.is_some_and(|pod| !pod.terminating() && pod.stage == Stage::Pending)
     }
 
-    /// The kubelet hears of a deletion, and removes a pod, only with the API
-    /// server.
+    /// Whether the kubelet's next step needs the API server, either to learn of the pod's deletion
+    /// or to remove the pod.
     fn asks_the_server(&self, uid: &str) -> bool {
         let ending = self.pods.get(uid).and_then(|pod| pod.ending);
         matches!(ending, Some((Ending::Asked | Ending::Ended, _)))

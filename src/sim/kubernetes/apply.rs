@@ -10,7 +10,7 @@ use super::{
     status_body::Refusal,
 };
 
-/// Makes the object what an apply would have it, before it is checked.
+/// Computes the result of a server-side apply in `new`, before validation.
 pub(super) fn apply_to(
     new: &mut Value,
     old: &Object,
@@ -33,7 +33,7 @@ pub(super) fn apply_to(
     Ok(())
 }
 
-/// Lays the configuration over the live object.
+/// Merges the applied configuration into the live object.
 fn merge(live: &mut Value, config: &Value, field: &str, shape: Shape) {
     match (live, config) {
         (Value::Object(live), Value::Object(config)) if !shape.one_value(field) => {
@@ -71,8 +71,8 @@ fn merge(live: &mut Value, config: &Value, field: &str, shape: Shape) {
     }
 }
 
-/// Takes fields out. An object that loses its last field is left as null, as
-/// the real server does (`docs/facts/kubernetes.md` K28, `status.adminOps`).
+/// Removes the fields in `gone`. An object that loses its last field becomes null, as on a real API
+/// server (`docs/facts/kubernetes.md` K28, `status.adminOps`).
 fn remove(value: &mut Value, gone: &Fields, field: &str, shape: Shape) {
     match value {
         Value::Object(map) => {
@@ -109,7 +109,7 @@ fn remove(value: &mut Value, gone: &Fields, field: &str, shape: Shape) {
     }
 }
 
-/// Whether a null is anywhere in it.
+/// Whether the value contains a null at any depth.
 fn has_null(value: &Value) -> bool {
     match value {
         Value::Null => true,

@@ -3,37 +3,37 @@
 use super::kind::Kind;
 use crate::sim::sim_time::SimTime;
 
-/// One write, or an attempt at it.
+/// The audit log entry of one write request, whether or not it succeeded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Audit {
-    /// When.
+    /// When the API server handled the request.
     pub at: SimTime,
     /// The user, after impersonation.
     pub user: String,
     /// `create`, `update`, `patch` or `delete`.
     pub verb: &'static str,
-    /// The kind; `None` for reviews and unknown paths.
+    /// The object's kind, or `None` for reviews and unknown paths.
     pub kind: Option<Kind>,
-    /// Namespace.
+    /// The object's namespace.
     pub namespace: String,
-    /// Name, empty when a creation named none in its path.
+    /// The object's name. Empty if a create request did not specify one.
     pub name: String,
-    /// Subresource, empty for none.
+    /// The subresource. Empty for the main resource.
     pub sub: String,
-    /// `dryRun=All`.
+    /// Whether the request specified `dryRun=All`.
     pub dry_run: bool,
-    /// Field manager.
+    /// The request's field manager.
     pub manager: String,
-    /// The answer's HTTP status.
+    /// The response's HTTP status.
     pub code: u16,
-    /// The object's revision before, 0 for none.
+    /// The object's revision before the request, or 0 if it did not exist.
     pub before: u64,
-    /// The object's revision after, 0 for none.
+    /// The object's revision after the request, or 0 if it does not exist.
     pub after: u64,
 }
 
 impl Audit {
-    /// Whether it changed anything.
+    /// Whether the request changed the object.
     #[must_use]
     pub fn changed(&self) -> bool {
         self.before != self.after

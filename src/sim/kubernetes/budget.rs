@@ -1,4 +1,4 @@
-//! The disruption controller.
+//! The disruption controller, which maintains the status of PodDisruptionBudgets.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,12 +12,11 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// A change of a pod is taken up after this.
+/// How long the disruption controller takes to react to a pod change.
 const REACTION: [Duration; 2] = [Duration::from_millis(20), Duration::from_millis(60)];
-/// A disruption that is allowed again shows only after this
-/// (`docs/facts/kubernetes.md` K21).
+/// The delay before the budget's status allows a disruption again (`docs/facts/kubernetes.md` K21).
 const RELEASE: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
-/// A granted eviction that removes nothing is forgotten after this (K20).
+/// How long a granted eviction counts against the budget if its pod is never deleted (K20).
 const FORGET: Duration = Duration::from_secs(120);
 
 /// A PodDisruptionBudget as its controller sees it.
@@ -33,7 +32,7 @@ pub(super) struct Budget {
     pub(super) desired: i64,
     expected: i64,
     pub(super) allowed: i64,
-    /// Granted evictions whose pods are not yet seen to go.
+    /// The pods whose eviction was granted, but whose deletion the controller has not yet observed.
     pub(super) disrupted: BTreeMap<String, SimTime>,
     changed: SimTime,
     scheduled: bool,
@@ -128,7 +127,7 @@ impl Kubernetes {
         }
     }
 
-    /// Has the budgets that cover a pod reckoned again.
+    /// Schedules a sync of each PodDisruptionBudget that covers the pod.
     pub(super) fn wake_budgets(&mut self, namespace: &str, pod: &Object) {
         let covering: Vec<Key> = self
             .budgets
@@ -151,11 +150,11 @@ impl Kubernetes {
             return;
         };
         budget.scheduled = false;
-        self.reckon(key, &mut budget);
+        self.recompute(key, &mut budget);
         let earlier = self.budgets.get(key).map_or(0, |budget| budget.allowed);
         let fresh = budget.observed != 0;
         if budget.allowed > earlier && fresh {
-            // More is allowed only after a while.
+            // An increase of `disruptionsAllowed` is published only after a delay.
             let at = budget
                 .release_at
                 .unwrap_or_else(|| now + self.rng.between(RELEASE[0], RELEASE[1]));
@@ -180,7 +179,7 @@ impl Kubernetes {
         }
     }
 
-    /// Stores a budget's state, and its status when that differs.
+    /// Stores the controller's state for a budget, and writes the budget's status if it changed.
     pub(super) fn write_budget(&mut self, key: &Key, budget: Budget) {
         let status = budget.status();
         self.budgets.insert(key.clone(), budget);
@@ -191,7 +190,7 @@ impl Kubernetes {
         }
     }
 
-    fn reckon(&self, key: &Key, budget: &mut Budget) {
+    fn recompute(&self, key: &Key, budget: &mut Budget) {
         let pods: Vec<_> = self
             .pods
             .values()
@@ -218,7 +217,7 @@ impl Kubernetes {
         let amount = |value: &Value| match value {
             Value::String(share) => {
                 let percent: i64 = share.trim_end_matches('%').parse().unwrap_or(0);
-                // A share is rounded up.
+                // Kubernetes rounds a percentage up.
                 (budget.expected * percent + 99) / 100
             }
             number => number.as_i64().unwrap_or(0),

@@ -6,7 +6,7 @@ use http::HeaderMap;
 
 use crate::model::rights::Role;
 
-/// The operator's ServiceAccount, in the published manifests' names.
+/// The user name of the operator's ServiceAccount, as in the published manifests.
 pub const OPERATOR: &str =
     "system:serviceaccount:openbao-operator-system:openbao-operator-controller";
 
@@ -15,10 +15,10 @@ pub const OPERATOR: &str =
 pub struct Caller {
     /// User name.
     pub user: String,
-    /// Groups.
+    /// The groups that the user belongs to.
     pub groups: Vec<String>,
-    /// Holds the verb `maintenance` on the cluster
-    /// (`docs/facts/operator.md` P14).
+    /// Whether the user has the verb `maintenance` on the OpenBaoCluster (`docs/facts/operator.md`
+    /// P14).
     pub maintenance: bool,
 }
 
@@ -33,7 +33,7 @@ impl Caller {
         }
     }
 
-    /// Somebody in system:masters.
+    /// A user in the group `system:masters`.
     #[must_use]
     pub fn masters(user: &str) -> Self {
         let mut caller = Self::admin(user);
@@ -41,7 +41,7 @@ impl Caller {
         caller
     }
 
-    /// The operator itself.
+    /// The operator's ServiceAccount.
     #[must_use]
     pub fn operator() -> Self {
         let mut caller = Self::admin(OPERATOR);
@@ -49,7 +49,7 @@ impl Caller {
         caller
     }
 
-    /// The one named by impersonation headers, else itself.
+    /// The user that the impersonation headers name, or this caller if there are none.
     pub(super) fn acting(&self, headers: &HeaderMap) -> Self {
         let text = |value: &http::HeaderValue| value.to_str().unwrap_or_default().to_owned();
         let Some(user) = headers.get("impersonate-user") else {
@@ -67,25 +67,25 @@ impl Caller {
     }
 }
 
-/// What is asked for, as authorization sees it.
+/// The attributes of a request that authorization checks.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Asked<'a> {
     pub(super) group: &'a str,
-    /// With its subresource after a slash.
+    /// The resource and any subresource, such as `pods/eviction`.
     pub(super) resource: &'a str,
     pub(super) verb: &'a str,
     pub(super) namespace: &'a str,
-    /// Empty where the request has none: a creation's is in its body.
+    /// The object's name. Empty if the path has none, as in a create request.
     pub(super) name: &'a str,
 }
 
-/// What is denied; everything else is allowed, as to a cluster-admin.
+/// The authorization rules. By default, every request is allowed, as for a cluster-admin.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rights {
     denied: BTreeSet<(String, String, String)>,
-    /// The user who has only these: at most one Role and one ClusterRole.
+    /// A user who is restricted to these roles: at most one Role and one ClusterRole.
     bound: Option<(String, Vec<Role>)>,
-    /// What they have asked for, and whether the Role grants it.
+    /// Each permission that the restricted user's requests needed, and whether it was granted.
     pub(super) asked_for: BTreeMap<String, bool>,
 }
 
@@ -97,7 +97,7 @@ impl Rights {
         self.denied.insert(entry);
     }
 
-    /// The opposite.
+    /// Removes a denial that `deny` added.
     pub(super) fn grant(&mut self, user: &str, verb: &str, resource: &str) {
         let entry = (user.to_owned(), verb.to_owned(), resource.to_owned());
         self.denied.remove(&entry);
@@ -113,7 +113,8 @@ impl Rights {
         self.asked_for.clear();
     }
 
-    /// Whether a request may go on; what is asked by a Role is kept.
+    /// Authorizes a request. If the caller is restricted to a Role, also records the permission
+    /// that the request needed.
     pub(super) fn permits(&mut self, caller: &Caller, asked: Asked<'_>) -> bool {
         let granted = self.grants(caller, asked);
         if self.is_bound(caller) {
@@ -123,7 +124,7 @@ impl Rights {
         granted
     }
 
-    /// Whether it would.
+    /// Whether a request would be authorized. Records nothing.
     pub(super) fn grants(&self, caller: &Caller, asked: Asked<'_>) -> bool {
         let Asked {
             group,
@@ -159,7 +160,7 @@ impl Rights {
         if !self.denied.is_empty() && (listed(&caller.user) || listed("*")) {
             return false;
         }
-        // What the operator's own account may not do (P13).
+        // The operator's ServiceAccount has no access to these subresources (P13).
         let beyond_the_operator = matches!(
             resource,
             "pods/eviction"

@@ -14,23 +14,23 @@ use super::{
     timers::Task,
 };
 
-/// Keeps a claim as long as a pod uses it.
+/// The finalizer that keeps a PersistentVolumeClaim while a pod uses it.
 const PROTECTION: &str = "kubernetes.io/pvc-protection";
 
-/// The controller that takes it away looks after this.
+/// How long the PVC protection controller takes to react and remove its finalizer.
 const REACTION: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(40)];
 
-/// What is known of claims.
+/// The PersistentVolumeClaim deletions that have yet to be reported.
 #[derive(Debug, Default)]
 pub(super) struct Claims {
-    /// Pods whose data is gone, not yet told to whoever runs the servers.
+    /// Pods whose volume was deleted, not yet reported to the simulated servers.
     wiped: Vec<String>,
     /// Claims that the garbage collector deleted, not yet reported to the invariant checker.
     pub(super) collected: Vec<String>,
 }
 
 impl Claims {
-    /// Pods whose data is gone since the last call.
+    /// The pods whose volume was deleted since the last call.
     pub(super) fn take_wiped(&mut self) -> Vec<String> {
         std::mem::take(&mut self.wiped)
     }
@@ -41,7 +41,7 @@ impl Claims {
 }
 
 impl Kubernetes {
-    /// Makes the claims of a pod that are not there.
+    /// Creates a pod's missing PersistentVolumeClaims.
     pub(super) fn claim(&mut self, set: &Set, pod: &str) {
         let Some(spec) = self.store.get(&set.key).map(|set| &set.value["spec"]) else {
             return;
@@ -88,8 +88,8 @@ impl Kubernetes {
         self.commit(key, claim);
     }
 
-    /// Whether a pod waits for a claim: one that is being deleted is not used
-    /// again, and one that is gone is made anew.
+    /// Whether a pod must wait because one of its claims is being deleted. If not, recreates any
+    /// missing claims.
     pub(super) fn waits_for_claims(&mut self, uid: &str) -> bool {
         let Some(pod) = self.pods.get(uid) else {
             return false;
@@ -116,7 +116,7 @@ impl Kubernetes {
         }
     }
 
-    /// A pod is gone: its claims may be, too.
+    /// Schedules the removal of a deleted pod's terminating claims.
     pub(super) fn release_claims(&mut self, pod: &Key) {
         let all = super::selector::Filter::default();
         let claims: Vec<Key> = self
@@ -135,7 +135,7 @@ impl Kubernetes {
         self.timers.add(at, Task::Claim(key.clone()));
     }
 
-    /// Takes the protection away from a deleted claim that nobody uses.
+    /// Removes a terminating claim once no pod uses it.
     pub(super) fn sync_claim(&mut self, key: &Key) {
         let deleting = self.store.get(key).is_some_and(|claim| claim.deleting());
         let used = self.pods.values().any(|pod| {
@@ -149,7 +149,7 @@ impl Kubernetes {
     }
 }
 
-/// The pod a claim is for: `prod-2` of `data-prod-2`.
+/// The pod that uses a claim, such as `prod-2` for `data-prod-2`.
 fn user(claim: &Key) -> &str {
     claim.name.split_once('-').map_or("", |(_, pod)| pod)
 }

@@ -1,5 +1,5 @@
-//! The schema of `OpenBaoCluster` in each of its generations: what is refused
-//! and what is pruned (`docs/facts/operator.md` P2).
+//! The `OpenBaoCluster` schema of each operator generation, with its validation and pruning
+//! (`docs/facts/operator.md` P2).
 
 use serde_json::{Map, Value, json};
 
@@ -19,7 +19,7 @@ impl Kubernetes {
 }
 
 impl Generation {
-    /// Fields this schema does not have, by their parent's pointer.
+    /// The fields that this schema lacks, grouped by the JSON pointer of their parent.
     fn unknown(self) -> &'static [(&'static str, &'static [&'static str])] {
         match self {
             Self::Before0_4 => &[
@@ -49,7 +49,7 @@ impl Generation {
         }
     }
 
-    /// Drops silently what the schema does not know.
+    /// Silently drops the fields that the schema does not define.
     fn prune(self, object: &mut Value) {
         for (parent, fields) in self.unknown() {
             if let Some(Value::Object(map)) = object.pointer_mut(parent) {
@@ -69,7 +69,7 @@ impl Generation {
         }
     }
 
-    /// Refuses what the schema does.
+    /// Validates an OpenBaoCluster against the schema.
     pub(super) fn check(kind: Kind, object: &Value) -> Result<(), Refusal> {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let invalid =
@@ -132,7 +132,7 @@ impl Generation {
         Ok(())
     }
 
-    /// A schema with the fields that tell the generations apart.
+    /// A minimal OpenAPI schema, with the fields that distinguish the operator generations.
     fn schema(self) -> Value {
         let text = || json!({ "type": "string" });
         let mut upgrade = Map::new();
@@ -167,7 +167,7 @@ impl Generation {
         object(json!({ "spec": object(spec), "status": object(status) }))
     }
 
-    /// The CustomResourceDefinition.
+    /// This generation's CustomResourceDefinition of OpenBaoCluster.
     pub(super) fn definition(self) -> Value {
         json!({
             "apiVersion": "apiextensions.k8s.io/v1",

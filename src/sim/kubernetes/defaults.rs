@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{kind::Kind, status_body::Refusal};
 
-/// Fills in an object before it is checked.
+/// Sets an object's default values before validation.
 pub(super) fn fill(kind: Kind, object: &mut Value) {
     match kind {
         Kind::StatefulSet => set(&mut object["spec"]),
@@ -54,7 +54,7 @@ fn absent(object: &mut Value, field: &str, value: impl FnOnce() -> Value) {
     }
 }
 
-/// Refuses what is not valid.
+/// Validates a created or updated object.
 pub(super) fn check(kind: Kind, old: Option<&Value>, new: &Value) -> Result<(), Refusal> {
     let name = new["metadata"]["name"].as_str().unwrap_or_default();
     let invalid = |field: &str, problem: &str| Err(Refusal::invalid(kind, name, field, problem));

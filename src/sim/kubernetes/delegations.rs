@@ -1,4 +1,5 @@
-//! The permissions that the author of an OpenBaoCluster needs on what its spec names.
+//! The permissions that a user needs to write an OpenBaoCluster, which depend on the objects and
+//! features that its spec refers to.
 
 use serde_json::Value;
 

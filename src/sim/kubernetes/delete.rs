@@ -72,7 +72,7 @@ impl Kubernetes {
         Ok(gone(key, &old))
     }
 
-    /// Deletes the pods of an owner that is gone.
+    /// Garbage-collects the pods of a deleted owner.
     fn collect(&mut self, owner: &str, namespace: &str) {
         let all = Filter::default();
         let orphans: Vec<Key> = self
@@ -89,7 +89,7 @@ impl Kubernetes {
         }
     }
 
-    /// Deletes an object at once, whatever it carries.
+    /// Deletes an object immediately, ignoring finalizers and grace periods.
     pub(super) fn erase(&mut self, key: &Key) -> Option<Arc<Object>> {
         let object = self.store.remove(key)?;
         self.noticed(key, &object, true);
@@ -109,7 +109,7 @@ fn preconditions(key: &Key, old: &Object, options: &Value) -> Result<(), Refusal
     Ok(())
 }
 
-/// The answer that names what is gone.
+/// The `Status` response to a successful deletion.
 fn gone(key: &Key, old: &Object) -> Answer {
     Answer::json(
         200,

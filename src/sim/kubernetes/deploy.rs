@@ -19,10 +19,10 @@ use crate::sim::{
 };
 
 impl Kubernetes {
-    /// Stores an object of a fixture as `manager` would have made it: an
-    /// `OpenBaoCluster` by an update, with its status applied by the operator's
-    /// controllers; anything else by an apply. Managed fields the object brings
-    /// along stay. Of an unknown kind nothing is stored.
+    /// Stores a fixture's object as if `manager` had created it. An `OpenBaoCluster` is recorded as
+    /// an update, with its status applied by the operator's controllers. Any other object is
+    /// recorded as an apply. Existing managedFields are kept, and objects of unknown kinds are
+    /// ignored.
     pub fn insert(&mut self, mut object: Value, manager: &str, now: SimTime) {
         self.now = self.now.max(now);
         let Some(kind) = Kind::of(&object) else {
@@ -56,7 +56,7 @@ impl Kubernetes {
         let status = main.as_object_mut().and_then(|map| map.remove("status"));
         if writer.apply {
             let claims = Fields::applied(&main, shape(kind));
-            // Nobody else owns anything yet.
+            // A new object has no other field managers, so this cannot conflict.
             let _ = owners.applied(&writer, &claims, &Difference::default(), true, self.now);
             return owners.write();
         }
@@ -81,8 +81,8 @@ impl Kubernetes {
         owners.write()
     }
 
-    /// Brings a StatefulSet to rest at once: its pods exist, run and are Ready,
-    /// and so say its status and its budgets.
+    /// Creates a StatefulSet's pods as running and Ready, without any startup delay, and updates
+    /// the status of the StatefulSet and the PodDisruptionBudgets.
     pub fn settle(&mut self, set: &Key, now: SimTime, processes: &mut dyn Processes) {
         self.now = self.now.max(now);
         let Some(view) = self.sets.get(set).cloned() else {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Kubernetes, kind::Kind, object::Key, object::stamp, set_view::Set};
 
 impl Kubernetes {
-    /// Records a warning about a pod; the same again counts up.
+    /// Records a Warning event for a pod. A repeated warning increments the event's count.
     pub(super) fn warn(&mut self, uid: &str, reason: &str, message: &str) {
         let Some(pod) = self.pods.get(uid) else {
             return;
@@ -23,7 +23,7 @@ impl Kubernetes {
         self.record(&key, &about, source, [reason, message]);
     }
 
-    /// The same about a StatefulSet, by its controller.
+    /// Records a Warning event for a StatefulSet, from the StatefulSet controller.
     pub(super) fn warn_of_set(&mut self, set: &Set, reason: &str, message: &str) {
         let about = json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet", "name": set.key.name,

@@ -5,9 +5,8 @@ use serde_json::{Value, json};
 use super::{Kubernetes, answer::Answer, kind::Kind, object::Key, status_body::Refusal};
 
 impl Kubernetes {
-    /// Evicts a pod if its budget allows. The budget is charged before the
-    /// preconditions are looked at, as by the real server
-    /// (`docs/facts/kubernetes.md` K20).
+    /// Evicts a pod if its PodDisruptionBudget allows it. As on a real API server, the budget is
+    /// decremented before the preconditions are checked (`docs/facts/kubernetes.md` K20).
     pub(super) fn evict(
         &mut self,
         key: &Key,
@@ -26,7 +25,7 @@ impl Kubernetes {
                 .is_some_and(|all| !all.is_empty());
         let uid = object.uid().to_owned();
         let phase = object.value["status"]["phase"].as_str();
-        // What serves nothing may go.
+        // The budget does not apply to terminating, pending or finished pods.
         let free = object.deleting() || matches!(phase, Some("Pending" | "Failed" | "Succeeded"));
         if !free {
             self.charge(key, &uid, dry_run)?;
@@ -73,8 +72,8 @@ impl Kubernetes {
             return Ok(());
         };
         let ready = self.pods.get(uid).is_some_and(|pod| pod.ready);
-        // IfHealthyBudget, the default: an unready pod may go while the rest is
-        // healthy.
+        // With the default policy, IfHealthyBudget, an unready pod can be evicted if enough other
+        // pods are healthy.
         if !ready && budget.healthy >= budget.desired && budget.desired > 0 {
             return Ok(());
         }

@@ -15,19 +15,19 @@ use super::{
 use crate::{model::rights::Role, sim::sim_time::SimTime};
 
 impl Kubernetes {
-    /// The faults, to be set and cleared.
+    /// The active faults, which the caller can set and clear.
     pub fn faults(&mut self) -> &mut Faults {
         &mut self.faults
     }
 
-    /// Writes are still to be refused.
+    /// Whether any injected write failures remain.
     #[must_use]
     pub fn refuses_writes(&self) -> bool {
         self.faults.writes.iter().any(|fault| fault.left > 0)
     }
 
-    /// Denies a verb on a resource (`pods/eviction`; verb `*`: all) to a user,
-    /// or to everybody with `*`.
+    /// Denies a user a verb on a resource, such as `pods/eviction`. `*` matches every user or every
+    /// verb.
     pub fn deny(&mut self, user: &str, verb: &str, resource: &str) {
         self.rights.deny(user, verb, resource);
     }
@@ -37,27 +37,28 @@ impl Kubernetes {
         self.rights.bind(user, role);
     }
 
-    /// What that user has asked for, as `get nodes`, and whether the Role grants it.
+    /// Each permission that the user limited by `bind_role` has needed, such as `get nodes`, and
+    /// whether the Role grants it.
     #[must_use]
     pub const fn asked_for(&self) -> &BTreeMap<String, bool> {
         &self.rights.asked_for
     }
 
-    /// Takes a denial back.
+    /// Removes a denial that `deny` added.
     pub fn grant(&mut self, user: &str, verb: &str, resource: &str) {
         self.rights.grant(user, verb, resource);
     }
 
-    /// Forgets all history: a watch that is behind, or starts from an old
-    /// revision, is answered 410.
+    /// Compacts the change history. A watch that is behind, or that starts from an old revision,
+    /// then gets 410 Gone.
     pub fn drop_history(&mut self) {
         let revision = self.store.revision();
         self.store.history.compact(revision);
     }
 
-    /// Edits any field as some manager by a merge patch, past admission and
-    /// rights; a patch of nothing but `status` goes to the subresource. False
-    /// when it was refused.
+    /// Applies a merge patch as `manager`, bypassing admission and authorization. A patch that
+    /// contains only `status` goes to the status subresource. Returns false if the patch is
+    /// rejected.
     pub fn edit(&mut self, key: &Key, patch: Value, manager: &str, now: SimTime) -> bool {
         self.now = self.now.max(now);
         let only_status = patch
@@ -73,7 +74,7 @@ impl Kubernetes {
         self.change(key, Change::Merge(patch), &terms).is_ok()
     }
 
-    /// Deletes a pod by hand, past admission; with its grace, or at once.
+    /// Deletes a pod, bypassing admission. `force` skips the grace period.
     pub fn delete_pod(&mut self, namespace: &str, name: &str, force: bool, now: SimTime) {
         self.now = self.now.max(now);
         let key = Key::new(Kind::Pod, namespace, name);

@@ -8,71 +8,71 @@ use std::{
 use super::{kind::Kind, status_body::Refusal};
 use crate::sim::sim_time::SimTime;
 
-/// Refuses the next so many writes.
+/// A fault that makes the API server reject a number of matching writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WriteFault {
-    /// `create`, `update`, `patch`, `delete`, or `*`.
+    /// The verb to match: `create`, `update`, `patch`, `delete`, or `*`.
     pub verb: String,
-    /// The kind; `None` for all.
+    /// The kind to match, or `None` for every kind.
     pub kind: Option<Kind>,
-    /// Only this subresource (`status`, `eviction`); `None` for all.
+    /// The subresource to match, such as `status` or `eviction`, or `None` for any.
     pub sub: Option<String>,
-    /// How many are still to be refused.
+    /// How many more writes to reject.
     pub left: u32,
-    /// With which HTTP status: 403, 409, 429, 500, 503.
+    /// The HTTP status to return: 403, 409, 429, 500 or 503.
     pub code: u16,
 }
 
-/// A container that a webhook puts into every new pod, and that is no good.
+/// A faulty container that a webhook injects into every new pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Injected {
-    /// An init container that fails: OpenBao's is never started.
+    /// An init container that fails, so that the OpenBao container never starts.
     Init,
-    /// A sidecar that is not ready before this.
+    /// A sidecar that is slow to become ready.
     Sidecar {
-        /// Its readiness.
+        /// When the sidecar becomes ready.
         ready_at: SimTime,
     },
 }
 
-/// What goes wrong in the cluster. Pods are named, so that the trouble outlives
-/// an incarnation; images are whole references.
+/// The active Kubernetes faults. Pods are identified by name, so a fault also affects a pod's
+/// replacement. Images are identified by their full reference.
 #[derive(Debug, Clone, Default)]
 pub struct Faults {
-    /// Writes that are refused.
+    /// The writes that the API server rejects.
     pub writes: Vec<WriteFault>,
-    /// The StatefulSet controller does nothing before this.
+    /// The StatefulSet controller is stalled until this time.
     pub sets_stalled: Option<SimTime>,
-    /// The disruption controller does nothing before this.
+    /// The disruption controller is stalled until this time.
     pub budgets_stalled: Option<SimTime>,
-    /// Images no registry has.
+    /// Images that cannot be pulled because no registry has them.
     pub missing_images: BTreeSet<String>,
     /// How long an image takes to pull.
     pub slow_pulls: BTreeMap<String, Duration>,
     /// Pods or images whose server exits with this code as soon as it starts.
     pub crashing: BTreeMap<String, i32>,
-    /// The last line of a server that exits so.
+    /// The last log line of a server in `crashing`.
     pub last_line: Option<String>,
-    /// No pod is admitted before this: the quota of the namespace is used up.
+    /// New pods are rejected until this time, because the namespace's quota is exhausted.
     pub refused_pods: Option<SimTime>,
-    /// What a mesh's webhook puts into pods that are made from now on.
+    /// The container that a service mesh's webhook injects into new pods.
     pub injected: Option<Injected>,
-    /// Pods whose node is away, until when.
+    /// Pods whose node is unreachable, each with the time at which the node recovers.
     pub lost_nodes: BTreeMap<String, SimTime>,
-    /// Pods that fit on no node.
+    /// Pods that cannot be scheduled on any node.
     pub unschedulable: BTreeSet<String>,
-    /// Pods whose volume attaches only at this moment.
+    /// Pods whose volume is slow to attach, each with the time at which it attaches.
     pub slow_volumes: BTreeMap<String, SimTime>,
-    /// Pods that do not go away when deleted, before this moment.
+    /// Pods that stay Terminating after deletion, each until the given time.
     pub stuck_terminating: BTreeMap<String, SimTime>,
     /// Jobs fail instead of completing.
     pub failing_jobs: bool,
-    /// So many of the next validation hooks fail.
+    /// How many of the next validation hooks fail.
     pub failing_hooks: u32,
 }
 
 impl Faults {
-    /// The refusal of a write, if one is due.
+    /// The error to return for a write, if an injected fault matches it.
     pub(super) fn refuse(&mut self, verb: &str, kind: Kind, sub: &str) -> Option<Refusal> {
         let fault = self.writes.iter_mut().find(|fault| {
             fault.left > 0
@@ -90,7 +90,7 @@ impl Faults {
             409 => Refusal::modified(kind, "object"),
             429 => Refusal::new(429, "too many requests, please try again later").after(1),
             503 => Refusal::new(503, "apiserver is shutting down").after(1),
-            // What an etcd member that restarts leaves the API server with.
+            // The API server returns this error when an etcd member restarts.
             code => Refusal::new(
                 code,
                 "rpc error: code = Unavailable desc = transport is closing",
@@ -98,7 +98,7 @@ impl Faults {
         })
     }
 
-    /// How the server of this pod and image ends at its start.
+    /// The exit code, if the server of this pod or image is set to crash at startup.
     pub(super) fn crash(&self, pod: &str, image: &str) -> Option<i32> {
         self.crashing
             .get(pod)

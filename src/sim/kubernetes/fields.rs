@@ -6,10 +6,10 @@ use serde_json::{Map, Value, json};
 
 use super::lists::{List, Shape, key};
 
-/// A set of paths, as a tree.
+/// A set of field paths, stored as a tree.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Fields {
-    /// The path up to here is itself in the set.
+    /// Whether the path to this tree node is itself in the set.
     here: bool,
     inner: BTreeMap<String, Fields>,
 }
@@ -32,23 +32,23 @@ impl Fields {
         }
     }
 
-    /// The part of the tree under a step.
+    /// The subtree under one path segment.
     pub(super) fn under(&self, step: &str) -> Option<&Self> {
         self.inner.get(step)
     }
 
-    /// Whether the whole of it is meant.
+    /// Whether the set contains this field itself, rather than only fields below it.
     pub(super) fn whole_here(&self) -> bool {
         self.here
     }
 
-    /// Keeps only what is under this top-level field.
+    /// Keeps only the paths under this top-level field.
     pub(super) fn only(mut self, field: &str) -> Self {
         self.inner.retain(|key, _| key == field);
         self
     }
 
-    /// Drops managedFields, whole: it is never itself owned.
+    /// Removes `metadata.managedFields`, which no field manager owns.
     pub(super) fn without_own_record(mut self) -> Self {
         if let Some(metadata) = self.inner.get_mut("f:metadata") {
             metadata.inner.remove("f:managedFields");
@@ -82,7 +82,7 @@ impl Fields {
         left
     }
 
-    /// Takes out what is in the other.
+    /// Removes the paths that are in `other`.
     pub(super) fn subtract(&mut self, other: &Self) {
         self.here &= !other.here;
         for (key, taken) in &other.inner {
@@ -108,7 +108,7 @@ impl Fields {
         both
     }
 
-    /// The paths as messages spell them: `.status.phase`.
+    /// The paths in the format of error messages, such as `.status.phase`.
     pub(super) fn paths(&self) -> Vec<String> {
         let mut paths = Vec::new();
         self.collect("", &mut paths);
@@ -162,7 +162,7 @@ impl Fields {
         Value::Object(map)
     }
 
-    /// What an apply of this value claims.
+    /// The fields that a manager owns after it applies this value.
     pub(super) fn applied(value: &Value, shape: Shape) -> Self {
         Self::claimed(value, "", shape)
     }
@@ -195,7 +195,7 @@ impl Fields {
         fields
     }
 
-    /// All of a value, with every level of it.
+    /// Every path in a value, including the intermediate ones.
     fn all(value: &Value, field: &str, shape: Shape) -> Self {
         let mut fields = Self::leaf();
         match value {
@@ -223,12 +223,12 @@ impl Fields {
     }
 }
 
-/// What changed between two states.
+/// The fields that differ between two versions of an object.
 #[derive(Debug, Default)]
 pub(super) struct Difference {
-    /// Added or of another value.
+    /// The fields that were added or changed.
     pub(super) set: Fields,
-    /// Removed.
+    /// The fields that were removed.
     pub(super) removed: Fields,
 }
 
@@ -298,7 +298,7 @@ impl Difference {
         found
     }
 
-    /// Most fields stay as they are, and need no key.
+    /// Records a field's difference. Builds the key only if the field changed, because most do not.
     fn put_field(&mut self, name: &str, inner: Self) {
         if !inner.is_empty() {
             self.put(format!("f:{name}"), inner);
@@ -322,7 +322,7 @@ mod tests {
     const CUSTOM: Shape = Shape { builtin: false };
 
     #[test]
-    fn an_apply_claims_leaves_and_items() {
+    fn an_apply_owns_leaf_fields_and_keyed_list_items() {
         let value = json!({ "status": {
             "adminOps": {}, "completedPods": [1, 2],
             "conditions": [{ "type": "Ready", "status": "True" }],
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_names_what_was_added_changed_and_removed() {
+    fn a_difference_lists_added_changed_and_removed_fields() {
         let old = json!({ "spec": { "a": 1, "b": { "c": 1 }, "same": [1] } });
         let new = json!({ "spec": { "a": 2, "d": { "e": 1 }, "same": [1] } });
         let found = Difference::between(&old, &new, CUSTOM);

@@ -10,28 +10,28 @@ use super::{
 };
 use crate::sim::{processes::Processes, sim_time::SimTime};
 
-/// What one cluster is made from.
+/// The settings from which a test cluster's objects are built.
 #[derive(Debug, Clone)]
 pub struct Fixture {
-    /// Namespace.
+    /// The cluster's namespace.
     pub namespace: String,
-    /// Name.
+    /// The cluster's name.
     pub name: String,
-    /// Version it runs.
+    /// The OpenBao version that the cluster runs.
     pub version: String,
     /// Image repository.
     pub repository: String,
-    /// Voters.
+    /// The number of voters.
     pub replicas: u32,
-    /// The pod that leads, for the status.
+    /// The pod that the status reports as the leader.
     pub leader: String,
-    /// `config.hcl`.
+    /// The contents of `config.hcl`.
     pub config: String,
-    /// The CA, PEM.
+    /// The CA certificate, in PEM format.
     pub ca: Vec<u8>,
-    /// Which generation of the operator made it.
+    /// The generation of the operator that created the cluster.
     pub generation: Generation,
-    /// The admission lock.
+    /// Which version of the operator's admission lock is installed.
     pub lock: Lock,
 }
 
@@ -54,13 +54,13 @@ impl Fixture {
         }
     }
 
-    /// The voters' StatefulSet.
+    /// The key of the voters' StatefulSet.
     #[must_use]
     pub fn set(&self) -> Key {
         Key::new(Kind::StatefulSet, &self.namespace, &self.name)
     }
 
-    /// The resource.
+    /// The key of the OpenBaoCluster.
     #[must_use]
     pub fn cluster(&self) -> Key {
         Key::new(
@@ -70,7 +70,7 @@ impl Fixture {
         )
     }
 
-    /// Puts the cluster there, at rest.
+    /// Creates the cluster's objects, with every pod running and Ready.
     pub fn install(&self, into: &mut Kubernetes, now: SimTime, processes: &mut dyn Processes) {
         into.serve_generation(self.generation);
         into.install_lock(self.lock);
@@ -291,7 +291,7 @@ impl Fixture {
     }
 }
 
-/// The operator's Deployment and its policy, as far as they are read.
+/// The operator's Deployment and admission policy, with only the fields that baoctl reads.
 fn operator() -> Vec<Value> {
     let expression = format!("request.userInfo.username == '{OPERATOR}'");
     vec![

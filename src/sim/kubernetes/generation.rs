@@ -16,29 +16,30 @@ pub enum Generation {
     V0_7,
 }
 
-/// What a generation serves and does.
+/// The API and the behavior of one operator generation.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent capabilities")]
 pub(crate) struct Profile {
-    /// Its OpenBaoCluster kind, which determines the API group.
+    /// The operator's OpenBaoCluster kind, which determines the API group.
     pub(crate) cluster: Kind,
-    /// The image of its step-down Jobs.
+    /// The image of the operator's step-down Jobs.
     pub(crate) upgrade_image: &'static str,
-    /// It has the status fields, field managers and rolling upgrade of 0.4.
+    /// The operator has the status fields, field managers and rolling upgrade introduced in 0.4.
     pub(crate) since_0_4: bool,
     /// `status.upgrade` has `executionID` instead of `lastError*`, and the spec has `probes`.
     pub(crate) schema_0_6: bool,
-    /// Its admission policies validate each OpenBaoCluster update and enforce image digests.
+    /// The operator's admission policies validate each OpenBaoCluster update and enforce image
+    /// digests.
     pub(crate) validates: bool,
-    /// It annotates its objects with the UID of their OpenBaoCluster.
+    /// The operator annotates its objects with the UID of their OpenBaoCluster.
     pub(crate) marks_owner: bool,
-    /// It renders its workloads as 0.6 does, including a configuration that depends on the
-    /// version.
+    /// The operator renders workloads as 0.6 does, including a configuration that depends on the
+    /// OpenBao version.
     pub(crate) renders_0_6: bool,
-    /// It holds the voters before it changes their template, waits for Raft before each
-    /// replacement, and limits the duration of an upgrade.
+    /// The operator blocks pod replacement before it changes the voters' template, waits for Raft
+    /// before each replacement, and limits the duration of an upgrade.
     pub(crate) guards_voters: bool,
-    /// It refuses an upgrade from a version before 2.6 to 2.6 or later.
+    /// The operator refuses an upgrade from a version before 2.6 to 2.6 or later.
     pub(crate) refuses_crossing_2_6: bool,
 }
 
@@ -86,7 +87,7 @@ impl Generation {
         }
     }
 
-    /// The API group of its custom resources.
+    /// The API group of this generation's custom resources.
     pub(crate) fn group(self) -> &'static str {
         self.profile().cluster.group()
     }

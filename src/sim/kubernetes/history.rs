@@ -13,27 +13,26 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// How often an idle watch is told the present revision.
+/// How often an idle watch receives a bookmark with the current revision.
 const BOOKMARK_EVERY: Duration = Duration::from_secs(60);
 
-/// One change.
+/// The creation, update or deletion of one object.
 #[derive(Debug)]
 pub(super) struct Change {
     pub(super) key: Key,
     pub(super) before: Option<Arc<Object>>,
-    /// The new state; of a deletion the last one, under the revision of the
-    /// deletion.
+    /// The object's new state. For a deletion, its last state with the revision of the deletion.
     pub(super) after: Arc<Object>,
     pub(super) deleted: bool,
 }
 
-/// All changes that are still known.
+/// The changes since the last compaction.
 #[derive(Debug, Default)]
 pub(super) struct History {
     log: VecDeque<Change>,
-    /// How many were dropped.
+    /// How many changes compaction has dropped.
     dropped: u64,
-    /// Revisions up to here are no longer known.
+    /// The highest revision that was compacted.
     compacted: u64,
 }
 
@@ -46,7 +45,7 @@ impl History {
         self.dropped + self.log.len() as u64
     }
 
-    /// Forgets everything up to now.
+    /// Drops every recorded change, like an etcd compaction.
     pub(super) fn compact(&mut self, revision: u64) {
         self.dropped += self.log.len() as u64;
         self.log.clear();
@@ -54,14 +53,14 @@ impl History {
     }
 }
 
-/// An open watch. Its owner asks [`super::Kubernetes::watch_events`] for what is
-/// new and ends it at [`Watching::ends`].
+/// An open watch. The caller polls [`super::Kubernetes::watch_events`] for new events, and closes
+/// the watch at [`Watching::ends`].
 #[derive(Debug)]
 pub struct Watching {
     pub(super) kind: Kind,
     pub(super) namespace: String,
     pub(super) filter: Filter,
-    /// Lines to send before anything else.
+    /// The initial events, which are sent before any change.
     pub(super) first: Vec<Bytes>,
     pub(super) bookmarks: bool,
     pub(super) ends: Option<SimTime>,
@@ -71,7 +70,7 @@ pub struct Watching {
 }
 
 impl Watching {
-    /// A watch from after `since` (0: from now).
+    /// Starts a watch after revision `since`, or at the current revision if `since` is 0.
     pub(super) fn new(
         history: &History,
         kind: Kind,
@@ -81,7 +80,7 @@ impl Watching {
         now: SimTime,
     ) -> Self {
         let known = since == 0 || since >= history.compacted;
-        // Revisions grow with the log, so the first later one is found by halving.
+        // The log is sorted by revision, so a binary search finds the first later change.
         let later = history
             .log
             .partition_point(|change| since == 0 || change.after.revision <= since);
@@ -98,14 +97,13 @@ impl Watching {
         }
     }
 
-    /// When the server closes it (`timeoutSeconds`).
+    /// When the API server closes the watch (`timeoutSeconds`).
     #[must_use]
     pub fn ends(&self) -> Option<SimTime> {
         self.ends
     }
 
-    /// The lines since the last call; the line of a 410 when the log does not
-    /// reach back so far.
+    /// Returns the events since the last call, or a 410 Gone event if they were compacted.
     pub(super) fn read(
         &mut self,
         history: &History,
@@ -133,7 +131,8 @@ impl Watching {
         Ok(lines)
     }
 
-    /// The change as this watch sees it: what leaves the selection is deleted.
+    /// The watch event for a change, if any. An object that stops matching the selector is reported
+    /// as deleted.
     fn line(&self, change: &Change) -> Option<Bytes> {
         let key = &change.key;
         if key.kind != self.kind || !(self.namespace.is_empty() || self.namespace == key.namespace)
@@ -154,7 +153,7 @@ impl Watching {
     }
 }
 
-/// An event's line.
+/// Serializes a watch event as one line of JSON.
 pub(super) fn line(what: &str, object: &Object) -> Bytes {
     let bytes = object.bytes();
     let mut line = Vec::with_capacity(bytes.len() + 40);
@@ -166,7 +165,7 @@ pub(super) fn line(what: &str, object: &Object) -> Bytes {
     line.into()
 }
 
-/// A bookmark's line; the one that ends the initial events says so.
+/// Serializes a bookmark event. `initial` marks it as the end of the initial events.
 pub(super) fn bookmark(kind: Kind, revision: u64, initial: bool) -> Bytes {
     let mut metadata = json!({ "resourceVersion": revision.to_string() });
     if initial {

@@ -14,23 +14,22 @@ use super::{
     selector::Filter,
 };
 
-/// How long one runs.
+/// How long a validation hook runs.
 const RUN: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(12)];
 
-/// What one that fails has written; the others have come no further than the
-/// first line.
+/// The log of a failed hook. A successful hook logs only the first line.
 const LOG: [&str; 3] = [
     "checking green",
     "\u{1b}[31mGET /v1/secret/data/probe: 403 permission denied\u{1b}[0m",
     "green does not serve what blue does",
 ];
 
-/// What is known of hooks beside their objects.
+/// The state of validation hooks that is not stored in their Kubernetes objects.
 #[derive(Debug, Default)]
 pub(super) struct Hooks {
-    /// By the UIDs of their pods.
+    /// The log of each hook, by pod UID.
     logs: BTreeMap<String, Vec<String>>,
-    /// UIDs of the Jobs that will not end before their deadline.
+    /// The UIDs of the Jobs that will exceed their deadline.
     late: BTreeSet<String>,
 }
 
@@ -40,13 +39,13 @@ impl Hooks {
     }
 }
 
-/// Whether a Job is a hook.
+/// Whether a Job is a validation hook.
 pub(super) fn is_hook(job: &Object) -> bool {
     job.value["metadata"]["labels"]["openbao.org/component"] == "validation-hook"
 }
 
 impl Kubernetes {
-    /// Makes the pod of a hook. After so long its Job ends.
+    /// Creates a hook's pod, and returns how long its Job will run.
     pub(super) fn start_hook(&mut self, job: &Key, object: &Object) -> Duration {
         let name = format!("{}-{:05x}", job.name, self.rng.below(1 << 20));
         let key = Key::new(Kind::Pod, &job.namespace, &name);
@@ -77,7 +76,7 @@ impl Kubernetes {
         runs.min(limit)
     }
 
-    /// Ends the pod of a hook; the reason of the failure, if it is one.
+    /// Finishes a hook's pod. Returns the reason if the hook failed.
     pub(super) fn end_hook(&mut self, job: &Key, object: &Object) -> Option<&'static str> {
         let late = self.hooks.late.remove(object.uid());
         let fails = !late && self.faults.failing_hooks > 0;
@@ -89,7 +88,7 @@ impl Kubernetes {
             .map(|(key, pod)| (key.clone(), pod.value.clone()))
             .collect();
         for (key, mut pod) in pods {
-            // What outlives the deadline is deleted.
+            // Kubernetes deletes the pods of a Job that exceeds its deadline.
             if late {
                 self.erase(&key);
                 continue;
@@ -108,5 +107,5 @@ impl Kubernetes {
     }
 }
 
-/// Why a Job fails whose pod does, and may not be tried again.
+/// The failure reason of a Job whose pod failed with no retries left.
 pub(super) const FAILED: &str = "BackoffLimitExceeded";

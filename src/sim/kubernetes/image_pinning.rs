@@ -6,18 +6,18 @@ use serde_json::{Value, json};
 
 use super::{kind::Kind, pod_status::digest};
 
-/// Where it adds the digest to an image.
+/// The objects in which the admission policy adds digests to images.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Pins {
-    /// In the templates of StatefulSets, and so in their pods.
+    /// StatefulSet templates, and therefore also their pods.
     Templates,
-    /// In pods alone: their templates stay as they were written.
+    /// Pods only. StatefulSet templates are unchanged.
     Pods,
 }
 
 impl Pins {
-    /// What is stored of what was written.
+    /// Adds digests to an object's images, if the policy covers its kind.
     pub(super) fn admit(self, kind: Kind, object: &mut Value) {
         let containers = match (self, kind) {
             (Self::Templates, Kind::StatefulSet) => "/spec/template/spec/containers",
@@ -33,7 +33,7 @@ impl Pins {
     }
 }
 
-/// An image with its digest.
+/// Appends a digest to an image reference, unless it already has one.
 pub(crate) fn pinned(image: &str) -> String {
     if image.contains('@') {
         image.to_owned()

@@ -18,7 +18,7 @@ pub(super) const INIT: &str = "mesh-init";
 pub(super) const SIDECAR: &str = "mesh-proxy";
 
 impl PodWork {
-    /// Whether nothing beside OpenBao's container keeps the pod from being Ready.
+    /// Whether the injected sidecar is ready. True if the pod has no sidecar.
     pub(super) fn sidecar_is_ready(&self, now: SimTime) -> bool {
         match self.injected {
             Some(Injected::Sidecar { ready_at }) => ready_at <= now,
@@ -28,7 +28,7 @@ impl PodWork {
 }
 
 impl Kubernetes {
-    /// The init container ends with an error, and is started again later.
+    /// Fails the injected init container, and schedules its restart with backoff.
     pub(super) fn fail_init(&mut self, uid: &str) {
         let Some(pod) = self.pods.get(uid) else {
             return;
@@ -52,7 +52,7 @@ impl Kubernetes {
     }
 }
 
-/// Adds what was put into the pod to its status.
+/// Adds the injected container to the pod's status.
 pub(super) fn complete(pod: &PodWork, status: &mut Value) {
     match pod.injected {
         Some(Injected::Init) => {

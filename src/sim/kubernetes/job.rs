@@ -13,28 +13,29 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// A step-down Job took 3 s (`docs/facts/operator.md` P29).
+/// How long a Job runs. A real step-down Job took 3 s (`docs/facts/operator.md` P29).
 const RUN: [Duration; 2] = [Duration::from_millis(1500), Duration::from_secs(3)];
 
-/// A Job whose pod has done its work.
+/// A Job that has succeeded or failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FinishedJob {
-    /// Its key.
+    /// The Job's key in the object store.
     pub key: Key,
-    /// Its UID.
+    /// The Job's UID.
     pub uid: String,
-    /// `openbao.org/upgrade-action`.
+    /// The value of the annotation `openbao.org/upgrade-action`.
     pub action: String,
-    /// `openbao.org/upgrade-run-id`: the pod a step-down is for.
+    /// The value of the annotation `openbao.org/upgrade-run-id`: the pod that must step down.
     pub run_id: String,
-    /// When it ended.
+    /// When the Job finished.
     pub at: SimTime,
-    /// Whether it completed.
+    /// Whether the Job succeeded.
     pub succeeded: bool,
 }
 
 impl Kubernetes {
-    /// Jobs that ended since the last call, for the world to act on.
+    /// Returns the Jobs that finished since the last call, so that the simulation can apply their
+    /// effects.
     pub fn take_finished_jobs(&mut self) -> Vec<FinishedJob> {
         std::mem::take(&mut self.jobs)
     }
@@ -46,7 +47,7 @@ impl Kubernetes {
         }
     }
 
-    /// Starts a Job, then ends it.
+    /// Starts a new Job, or finishes a running one.
     pub(super) fn step_job(&mut self, key: &Key) {
         let Some(object) = self.store.get(key).cloned() else {
             return;

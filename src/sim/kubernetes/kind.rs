@@ -1,17 +1,17 @@
 //! The kinds of objects that the API server serves, and their API paths.
 
-/// A kind.
+/// A kind of Kubernetes object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// The operator's resource.
+    /// OpenBaoCluster in the API group `openbao.org`.
     OpenBaoCluster,
-    /// The operator's restore.
+    /// OpenBaoRestore in the API group `openbao.org`.
     OpenBaoRestore,
     /// StatefulSet.
     StatefulSet,
-    /// Deployment; nothing acts on it.
+    /// Deployment. Its controller is not simulated.
     Deployment,
-    /// A StatefulSet's earlier and present template.
+    /// ControllerRevision, which holds a previous or current template of a StatefulSet.
     ControllerRevision,
     /// Pod.
     Pod,
@@ -39,11 +39,11 @@ pub enum Kind {
     Lease,
     /// CustomResourceDefinition.
     CustomResourceDefinition,
-    /// ValidatingAdmissionPolicy, as an object to be read.
+    /// ValidatingAdmissionPolicy. The object can be read, but is not evaluated.
     ValidatingAdmissionPolicy,
-    /// ResourceQuota, as an object to be read.
+    /// ResourceQuota. The object can be read, but is not enforced.
     ResourceQuota,
-    /// LimitRange, as an object to be read.
+    /// LimitRange. The object can be read, but is not enforced.
     LimitRange,
     /// EndpointSlice.
     EndpointSlice,
@@ -53,7 +53,7 @@ pub enum Kind {
     KubebaoRestore,
 }
 
-/// What is fixed about a kind.
+/// A kind's names, API group, version and scope.
 struct Facts {
     kind: Kind,
     name: &'static str,
@@ -88,7 +88,7 @@ const ADMISSION: &str = "admissionregistration.k8s.io";
 const DEFINITIONS: &str = "customresourcedefinitions";
 const POLICIES: &str = "validatingadmissionpolicies";
 
-/// In the order of the enumeration.
+/// Indexed by `Kind`, so the rows must be in the same order as its variants.
 #[rustfmt::skip]
 static FACTS: [Facts; 24] = [
     facts(Kind::OpenBaoCluster, "OpenBaoCluster", BAO, "v1alpha1", "openbaoclusters", true),
@@ -122,19 +122,19 @@ impl Kind {
         &FACTS[self as usize]
     }
 
-    /// Its name: `StatefulSet`.
+    /// The kind's name, such as `StatefulSet`.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.facts().name
     }
 
-    /// Its API group, empty for the core group.
+    /// The kind's API group. Empty for the core group.
     #[must_use]
     pub fn group(self) -> &'static str {
         self.facts().group
     }
 
-    /// Its name in paths: `statefulsets`.
+    /// The resource name in API paths, such as `statefulsets`.
     #[must_use]
     pub fn plural(self) -> &'static str {
         self.facts().plural
@@ -148,7 +148,7 @@ impl Kind {
         FACTS.iter().map(|facts| facts.kind)
     }
 
-    /// `apps/v1`, `v1`.
+    /// The kind's `apiVersion`, such as `apps/v1` or `v1`.
     pub(in crate::sim) fn api_version(self) -> String {
         let facts = self.facts();
         if facts.group.is_empty() {
@@ -162,7 +162,7 @@ impl Kind {
         self.facts().namespaced
     }
 
-    /// Whether a status is written only through its subresource.
+    /// Whether the kind's status can be written only through the status subresource.
     pub(super) fn has_status(self) -> bool {
         self.custom()
             || matches!(
@@ -176,12 +176,12 @@ impl Kind {
             )
     }
 
-    /// Whether it is defined by a CustomResourceDefinition.
+    /// Whether the kind is defined by a CustomResourceDefinition.
     pub(super) fn custom(self) -> bool {
         self.is_cluster() || matches!(self, Self::OpenBaoRestore | Self::KubebaoRestore)
     }
 
-    /// Whether it is an OpenBaoCluster of either API group.
+    /// Whether the kind is OpenBaoCluster, in either API group.
     pub(super) const fn is_cluster(self) -> bool {
         matches!(self, Self::OpenBaoCluster | Self::KubebaoCluster)
     }
@@ -194,7 +194,7 @@ impl Kind {
             .or_else(|| Self::named(name))
     }
 
-    /// `statefulsets.apps`, `pods`: as in messages.
+    /// The resource name in error messages, such as `statefulsets.apps` or `pods`.
     pub(super) fn resource(self) -> String {
         let facts = self.facts();
         if facts.group.is_empty() {
@@ -204,7 +204,7 @@ impl Kind {
         }
     }
 
-    /// The kind of this name.
+    /// Looks up a kind by name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         FACTS
@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_is_in_the_order_of_the_enumeration() {
+    fn the_kind_table_has_the_same_order_as_the_enum() {
         for facts in &FACTS {
             assert_eq!(facts.kind.facts().kind, facts.kind);
         }

@@ -18,30 +18,29 @@ const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
-/// The kubelet hears of a pod.
+/// How long the kubelet takes to notice a newly scheduled pod.
 const SYNC: [Duration; 2] = [ms(30), ms(80)];
-/// Sandbox and container are made. With the probe's delay of 5 s a pod is Ready
-/// 6 to 7 s after its creation (`docs/facts/operator.md` P10).
+/// How long it takes to create the sandbox and the container. With the probe's initial delay of 5
+/// s, a pod is Ready 6 to 7 s after its creation (`docs/facts/operator.md` P10).
 const CREATION: [Duration; 2] = [ms(500), ms(1000)];
-/// What the operator's init container takes: pods of a colour were started 1.5
-/// to 1.7 s after they were made.
+/// How long the operator's init container runs. Real blue/green pods started 1.5 to 1.7 s after
+/// their creation.
 const PREPARATION: [Duration; 2] = [ms(650), ms(900)];
-/// The first probe comes up to this long after its delay.
+/// The jitter that is added to the readiness probe's initial delay.
 const FIRST_PROBE: [Duration; 2] = [ms(0), ms(900)];
-/// How often a probe that waits is looked after: a server that is let go
-/// answers it then.
+/// How often a pending probe is polled, so that it completes soon after a frozen server resumes.
 const LISTENING: Duration = ms(500);
 /// How often the scheduler tries an unschedulable pod again.
 const RESCHEDULE: Duration = ms(5000);
-/// A first failed pull is called a back-off after this.
+/// How long a failed pull shows `ErrImagePull` before it shows `ImagePullBackOff`.
 const PULL_SHOWN: Duration = ms(12_000);
-/// First and longest pause between pulls and between restarts.
+/// The initial and maximum backoff for image pulls and container restarts.
 pub(super) const BACKOFF: [Duration; 2] = [ms(10_000), ms(300_000)];
-/// How often the kubelet looks for ended processes.
+/// How often the kubelet checks for exited processes.
 const RELIST: Duration = ms(1000);
 
 impl Kubernetes {
-    /// Takes a pod's next step, if this is its time.
+    /// Runs a pod's next lifecycle step, unless a newer timer has replaced the one for `at`.
     pub(super) fn step_pod(&mut self, uid: &str, at: SimTime, processes: &mut dyn Processes) {
         let Some(pod) = self.pods.get(uid).filter(|pod| pod.next == at) else {
             return;
@@ -104,7 +103,7 @@ impl Kubernetes {
         });
     }
 
-    /// Volumes, then the image.
+    /// Waits for a pod's volumes, and then pulls its image.
     fn prepare_pod(&mut self, uid: &str) {
         let Some(pod) = self.pods.get(uid) else {
             return;
@@ -127,7 +126,7 @@ impl Kubernetes {
         let Some(pod) = self.pods.get(uid) else {
             return;
         };
-        // A failure is shown as such, then as a back-off until the next try.
+        // A failed pull shows `ErrImagePull`, and then `ImagePullBackOff` until the next attempt.
         if pod.stage == (Stage::PullFailed { backing_off: false }) {
             let pause = BACKOFF[0] * (1 << pod.pulls.min(5));
             self.warn(uid, "Failed", "Error: ImagePullBackOff");
@@ -155,14 +154,14 @@ impl Kubernetes {
         self.to(uid, after, |pod| pod.stage = Stage::Creating);
     }
 
-    /// Starts the process, for the first time or again.
+    /// Starts or restarts a pod's server process.
     fn start_pod(&mut self, uid: &str, processes: &mut dyn Processes) {
         let now = self.now;
         let Some(pod) = self.pods.get(uid).cloned() else {
             return;
         };
         let again = matches!(pod.stage, Stage::Backoff { .. });
-        // Rendered once, into a volume that lives as long as the pod.
+        // The configuration is rendered once into a pod volume, so container restarts reuse it.
         let settings = pod.settings.unwrap_or_else(|| self.settings(uid));
         let crash = self.faults.crash(&pod.key.name, &pod.image);
         if crash.is_none() {
@@ -199,7 +198,7 @@ impl Kubernetes {
         }
     }
 
-    /// An address no pod had before.
+    /// Allocates a pod IP address that has never been used.
     pub(super) fn address(&mut self) -> String {
         self.addresses += 1;
         let number = self.addresses + 1;
@@ -229,8 +228,8 @@ impl Kubernetes {
             });
             return;
         }
-        // A probe that took longer than the period is followed by the next
-        // one at once: six misses of a frozen server take 6 x 5 s, not 6 x 2 s.
+        // If a probe takes longer than its period, the next one starts immediately. Six failures of
+        // a frozen server therefore take 6 x 5 s, not 6 x 2 s.
         let after = if probed == Probed::Silence {
             LISTENING.min(pod.timeout)
         } else {
@@ -252,13 +251,13 @@ impl Kubernetes {
         });
     }
 
-    /// The container ended though nobody deleted its pod: it is started again.
+    /// Schedules the restart of a container that exited although its pod was not deleted.
     fn container_ended(&mut self, uid: &str, code: i32, log: Vec<String>) {
         let now = self.now;
         let Some(pod) = self.pods.get(uid) else {
             return;
         };
-        // A run of ten minutes ends the series.
+        // The restart backoff resets after the container has run for ten minutes.
         let ran = pod.started_at.map_or(Duration::ZERO, |at| now.since(at));
         let crashes = if ran > Duration::from_secs(600) {
             1
@@ -301,7 +300,7 @@ impl Kubernetes {
         }
     }
 
-    /// Looks whether a running process has ended.
+    /// Detects exited processes and schedules their restart.
     pub(super) fn relist(&mut self, processes: &mut dyn Processes) {
         self.relisting = false;
         let ended: Vec<(String, i32)> = self

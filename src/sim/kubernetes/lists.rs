@@ -5,23 +5,23 @@ use serde_json::Value;
 /// How a list is owned and merged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum List {
-    /// Replaced as one.
+    /// The list is replaced as a whole.
     Atomic,
-    /// Items are told apart by these fields.
+    /// Items are merged by these key fields.
     Keyed(&'static [&'static str]),
-    /// Items are their own keys.
+    /// Items are merged by value.
     Set,
 }
 
-/// The kind of schema an object has.
+/// An object's schema type, built-in or custom, which determines how its fields merge.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Shape {
-    /// Not defined by a CustomResourceDefinition.
+    /// Whether the kind is built in, rather than defined by a CustomResourceDefinition.
     pub(super) builtin: bool,
 }
 
 impl Shape {
-    /// The list under this field name.
+    /// The merge strategy of the list field with this name.
     pub(super) fn list(self, field: &str) -> List {
         match field {
             "conditions" => List::Keyed(&["type"]),
@@ -35,14 +35,13 @@ impl Shape {
         }
     }
 
-    /// Whether the object under this field name is one value.
+    /// Whether the map field with this name is atomic, so that it is replaced as a whole.
     pub(super) fn one_value(self, field: &str) -> bool {
         self.builtin && matches!(field, "selector" | "nodeSelector" | "fieldRef")
     }
 }
 
-/// The key of an item, as managedFields spell it. The fields come in the order
-/// of their names.
+/// The key of a list item in managedFields format. `fields` must be sorted by name.
 pub(super) fn key(item: &Value, fields: &[&str]) -> String {
     let mut key = "k:{".to_owned();
     for field in fields {

@@ -4,13 +4,13 @@ use super::{Kubernetes, kind::Kind, object::Key, timers::Task};
 use crate::sim::sim_time::SimTime;
 
 impl Kubernetes {
-    /// When the node of a pod is back, while it is away.
+    /// When a pod's node recovers, or `None` if the node is reachable.
     pub(super) fn node_is_back(&self, pod: &str) -> Option<SimTime> {
         let back = self.faults.lost_nodes.get(pod).copied();
         back.filter(|back| *back > self.now)
     }
 
-    /// The pod's next step is taken then.
+    /// Reschedules a pod's next lifecycle step for the given time.
     pub(super) fn later(&mut self, uid: &str, at: SimTime) {
         if let Some(pod) = self.pods.get_mut(uid) {
             pod.next = at;
@@ -18,8 +18,8 @@ impl Kubernetes {
         }
     }
 
-    /// The node controller has missed the node's heartbeats for its grace of 40 s:
-    /// the pod is said not to be Ready.
+    /// Marks a pod as not Ready, as the node controller does after its grace period of 40 s without
+    /// a heartbeat from the node.
     pub fn node_not_ready(&mut self, uid: &str, now: SimTime) {
         self.now = self.now.max(now);
         if let Some(pod) = self.pods.get_mut(uid).filter(|pod| pod.ready) {
@@ -30,8 +30,8 @@ impl Kubernetes {
         self.report_pod(uid);
     }
 
-    /// The pod has tolerated its node's taint for 300 s: it is deleted, and stays
-    /// until its kubelet, or a person, lets it go.
+    /// Evicts a pod whose 300 s toleration of its node's taint has expired. The pod stays
+    /// Terminating until its kubelet recovers or a user force-deletes it.
     pub fn taint_evicts(&mut self, namespace: &str, pod: &str, uid: &str, now: SimTime) {
         self.now = self.now.max(now);
         let key = Key::new(Kind::Pod, namespace, pod);

@@ -104,9 +104,9 @@ use super::{processes::Processes, rng::SimRng, sim_time::SimTime};
 
 /// An API server with its controllers, scheduler and kubelet.
 ///
-/// Nothing happens by itself: requests come in by [`Kubernetes::handle`], and
-/// controllers act in [`Kubernetes::advance`], which is to be called whenever
-/// [`Kubernetes::due`] has come.
+/// Nothing runs in the background. [`Kubernetes::handle`] serves requests, and
+/// [`Kubernetes::advance`] runs the controllers. Call it whenever the time that [`Kubernetes::due`]
+/// returns is reached.
 #[derive(Debug)]
 pub struct Kubernetes {
     store: Store,
@@ -114,15 +114,15 @@ pub struct Kubernetes {
     now: SimTime,
     timers: Timers,
     sets: BTreeMap<Key, Set>,
-    /// By UID.
+    /// The state of each pod, by UID.
     pods: BTreeMap<String, PodWork>,
     budgets: BTreeMap<Key, Budget>,
     jobs: Vec<FinishedJob>,
     hooks: Hooks,
-    /// Processes to be killed at the next opportunity, by UID.
+    /// The UIDs of the pods whose processes the next `advance` kills.
     kills: Vec<String>,
-    /// Pods that the StatefulSet's controller replaces behind no partition, by
-    /// name and UID, not yet told.
+    /// The names and UIDs of pods that the StatefulSet controller began to replace while no
+    /// partition was set. `take_unheld` drains the list.
     unheld: Vec<(String, String)>,
     faults: Faults,
     rights: Rights,
@@ -187,28 +187,28 @@ impl Kubernetes {
         self.lock = lock;
     }
 
-    /// Has images pinned at admission, or not.
+    /// Enables or disables the admission policy that pins images to digests.
     pub fn pin_images(&mut self, pins: Option<Pins>) {
         self.pins = pins;
     }
 
-    /// What admission makes of what was written.
+    /// Applies mutating admission to an object.
     fn admit(&self, kind: Kind, object: &mut Value) {
         if let Some(pins) = self.pins {
             pins.admit(kind, object);
         }
     }
 
-    /// The lines of a watch since the last call; none costs next to nothing.
+    /// Returns a watch's events since the last call. The call is cheap if there are none.
     ///
     /// # Errors
     ///
-    /// The line that says 410 Gone; the watch ends with it.
+    /// Returns the 410 Gone event, which closes the watch, if the events were compacted.
     pub fn watch_events(&self, watching: &mut Watching) -> Result<Vec<Bytes>, Bytes> {
         watching.read(&self.store.history, self.store.revision(), self.now)
     }
 
-    /// When a controller next has something to do.
+    /// When the next controller or kubelet task is due.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
         if self.kills.is_empty() && !self.claims.has_wiped() {
@@ -218,7 +218,7 @@ impl Kubernetes {
         }
     }
 
-    /// Lets the controllers and the kubelet do what is due.
+    /// Runs the controller and kubelet tasks that are due.
     pub fn advance(&mut self, now: SimTime, processes: &mut dyn Processes) {
         for uid in std::mem::take(&mut self.kills) {
             processes.kill(&uid, now);
@@ -245,13 +245,13 @@ impl Kubernetes {
         self.now = self.now.max(now);
     }
 
-    /// Pods that the StatefulSet's controller has begun to replace behind no
-    /// partition since the last call.
+    /// The pods that the StatefulSet controller began to replace while no partition was set, since
+    /// the last call.
     pub(in crate::sim) fn take_unheld(&mut self) -> Vec<(String, String)> {
         std::mem::take(&mut self.unheld)
     }
 
-    /// Every write that was asked for, oldest first.
+    /// The audit log of every write request, oldest first.
     #[must_use]
     pub fn audit(&self) -> &[Audit] {
         &self.audit
@@ -263,20 +263,20 @@ impl Kubernetes {
         self.store.revision()
     }
 
-    /// An object as stored.
+    /// The stored object with this key.
     #[must_use]
     pub fn object(&self, key: &Key) -> Option<&Value> {
         self.store.get(key).map(|object| &object.value)
     }
 
-    /// Stores a new state and tells the controllers.
+    /// Stores an object and notifies the controllers.
     fn commit(&mut self, key: &Key, value: Value) -> Arc<Object> {
         let object = self.store.put(key, value);
         self.noticed(key, &object, false);
         object
     }
 
-    /// What the controllers make of a change.
+    /// Notifies the controller that is responsible for a changed object.
     fn noticed(&mut self, key: &Key, object: &Object, deleted: bool) {
         match key.kind {
             Kind::StatefulSet => self.noticed_set(key, object, deleted),
@@ -289,7 +289,7 @@ impl Kubernetes {
         }
     }
 
-    /// A UID of the world's own chance.
+    /// Generates a UID from the simulation's seeded random number generator.
     fn uid(&mut self) -> String {
         let (high, low) = (self.rng.number(), self.rng.number());
         format!(

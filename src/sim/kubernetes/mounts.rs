@@ -6,7 +6,8 @@ use super::{Kubernetes, kind::Kind, object::Key};
 use crate::sim::processes::Settings;
 
 impl Kubernetes {
-    /// The ConfigMap or Secret a pod's volumes name that is not there.
+    /// The error message for the first ConfigMap or Secret that a pod mounts and that does not
+    /// exist.
     pub(super) fn missing_mount(&self, uid: &str) -> Option<String> {
         let pod = self.pods.get(uid)?;
         let object = self.store.get(&pod.key)?;
@@ -31,7 +32,7 @@ impl Kubernetes {
         })
     }
 
-    /// What its settings say, as its init container renders them at its start.
+    /// The server settings that a pod's init container renders at startup.
     pub(super) fn settings(&self, uid: &str) -> Settings {
         let Some(pod) = self.pods.get(uid) else {
             return Settings::default();
@@ -53,8 +54,8 @@ impl Kubernetes {
         let filled = text("config-init").is_some_and(|text| !text.trim().is_empty());
         Settings {
             joins_without_vote: text("config").is_some_and(joins_without_vote),
-            // The blocks are for the first ordinal alone
-            // (`docs/facts/operator.md` P35).
+            // The self-initialization blocks apply only to ordinal 0 (`docs/facts/operator.md`
+            // P35).
             founds: asked && filled && pod.ordinal == 0,
         }
     }
@@ -75,7 +76,7 @@ mod tests {
     use super::joins_without_vote;
 
     #[test]
-    fn the_line_counts_however_it_is_aligned() {
+    fn retry_join_as_non_voter_is_detected_regardless_of_whitespace() {
         assert!(joins_without_vote("  retry_join_as_non_voter = true\n"));
         assert!(joins_without_vote("retry_join_as_non_voter   = true"));
         assert!(!joins_without_vote("retry_join_as_non_voter = false"));

@@ -9,14 +9,14 @@ use serde_json::Value;
 use super::{kind::Kind, owners::Recorded};
 use crate::sim::sim_time::SimTime;
 
-/// Names an object.
+/// Identifies an object in the store.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
-    /// Kind.
+    /// The object's kind.
     pub kind: Kind,
-    /// Namespace, empty for kinds without.
+    /// The object's namespace. Empty for cluster-scoped kinds.
     pub namespace: String,
-    /// Name.
+    /// The object's name.
     pub name: String,
 }
 
@@ -32,7 +32,7 @@ impl Key {
     }
 }
 
-/// A revision of an object; never changed.
+/// An immutable revision of an object.
 #[derive(Debug)]
 pub(super) struct Object {
     pub(super) value: Value,
@@ -51,19 +51,19 @@ impl Object {
         }
     }
 
-    /// Its managedFields, read once.
+    /// The object's managedFields, parsed on first use.
     pub(super) fn owners(&self) -> &Arc<Recorded> {
         self.owners
             .get_or_init(|| Arc::new(Recorded::of(&self.value)))
     }
 
-    /// Says what its managedFields are, for whoever wrote them knows.
+    /// Caches managedFields that the caller has already computed, to avoid parsing them again.
     pub(super) fn recorded(&self, owners: Arc<Recorded>) {
-        // The same as would be read.
+        // If the cache is already set, it holds the same value.
         let _ = self.owners.set(owners);
     }
 
-    /// The JSON text, made once.
+    /// The object as JSON, serialized on first use.
     pub(super) fn bytes(&self) -> &Bytes {
         self.bytes.get_or_init(|| text(&self.value))
     }
@@ -101,7 +101,7 @@ pub(super) fn annotation<'a>(value: &'a Value, key: &str) -> Option<&'a str> {
         .as_str()
 }
 
-/// A text of the metadata, empty when absent.
+/// A string field of an object's metadata. Empty if the field is absent.
 pub(super) fn meta<'a>(value: &'a Value, key: &str) -> &'a str {
     value["metadata"][key].as_str().unwrap_or_default()
 }

@@ -10,11 +10,11 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// Who writes.
+/// The identity of a managedFields entry: its field manager, operation and subresource.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Writer {
     pub(super) manager: String,
-    /// By server-side apply.
+    /// Whether the write is a server-side apply.
     pub(super) apply: bool,
     pub(super) sub: String,
     pub(super) api_version: String,
@@ -27,15 +27,15 @@ struct Owner {
     fields: Fields,
 }
 
-/// All entries of an object.
+/// All managedFields entries of an object.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Owners(Vec<Owner>);
 
-/// The entries of a stored object, read once.
+/// The cached managedFields entries of a stored object.
 #[derive(Debug)]
 pub(super) struct Recorded {
     pub(super) owners: Owners,
-    /// They stand in the object just as they would be written.
+    /// Whether serializing `owners` reproduces the stored managedFields exactly.
     pub(super) as_written: bool,
 }
 
@@ -47,7 +47,7 @@ impl Recorded {
     }
 }
 
-/// What is in the way of an apply: manager and fields.
+/// The conflicts of a server-side apply: each other manager, with its conflicting fields.
 pub(super) type Conflicts = Vec<(String, Vec<String>)>;
 
 impl Writer {
@@ -57,7 +57,7 @@ impl Writer {
 }
 
 impl Owner {
-    /// What the entries are sorted by.
+    /// The sort key of a managedFields entry.
     fn place(&self) -> (bool, &str, &str, &str) {
         let writer = &self.writer;
         let time = self.time.as_str().unwrap_or_default();
@@ -88,7 +88,7 @@ impl Owners {
         )
     }
 
-    /// Writes them, in the order they are then in.
+    /// Sorts the entries and serializes them as managedFields.
     pub(super) fn write(&mut self) -> Value {
         self.0.sort_by(|one, other| one.place().cmp(&other.place()));
         let entries = self.0.iter().map(|owner| {
@@ -110,7 +110,7 @@ impl Owners {
         Value::Array(entries.collect())
     }
 
-    /// What this writer's last apply claimed.
+    /// The fields that this writer currently owns.
     pub(super) fn applied_by(&self, writer: &Writer) -> Fields {
         self.0
             .iter()
@@ -119,7 +119,7 @@ impl Owners {
             .unwrap_or_default()
     }
 
-    /// What everybody else claims.
+    /// The fields that all other writers own.
     pub(super) fn of_others(&self, writer: &Writer) -> Fields {
         self.0
             .iter()
@@ -127,7 +127,8 @@ impl Owners {
             .fold(Fields::default(), |all, owner| all.union(&owner.fields))
     }
 
-    /// A write other than an apply: what it changes is the writer's alone.
+    /// Records a write other than an apply. The writer becomes the sole owner of the fields that it
+    /// changed.
     pub(super) fn updated(&mut self, writer: &Writer, changed: &Difference, now: SimTime) {
         if changed.is_empty() {
             self.0.retain(|owner| !owner.fields.is_empty());
@@ -144,8 +145,8 @@ impl Owners {
         self.set(writer, after, now);
     }
 
-    /// An apply: `claims` replaces what the writer claimed before. Fields whose
-    /// value it changes are taken from others, or are conflicts.
+    /// Records a server-side apply: `claims` replaces the fields that the writer owned. Changing
+    /// another manager's field transfers its ownership with `force`, and is a conflict otherwise.
     pub(super) fn applied(
         &mut self,
         writer: &Writer,
@@ -207,7 +208,7 @@ impl Owners {
     }
 }
 
-/// The fields nobody owns.
+/// The fields that managedFields never tracks.
 static UNOWNED: LazyLock<Fields> = LazyLock::new(|| {
     Fields::read(&json!({
         ".": {}, "f:apiVersion": {}, "f:kind": {},
@@ -219,7 +220,7 @@ static UNOWNED: LazyLock<Fields> = LazyLock::new(|| {
     }))
 });
 
-/// Without the fields nobody owns, and those the subresource does not write.
+/// Filters out the untracked fields, and the fields that the writer's subresource cannot change.
 fn owned(fields: &Fields, writer: &Writer) -> Fields {
     if fields.is_empty() {
         return Fields::default();
@@ -237,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn recorded_entries_are_written_as_they_were_read() {
+    fn managed_fields_from_a_real_cluster_round_trip_unchanged() {
         for state in ["at-rest-2.6.2", "stuck-rolling"] {
             for kind in ["openbaoclusters", "statefulsets"] {
                 let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/operator");

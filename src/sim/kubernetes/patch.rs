@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 use super::lists::{List, Shape, key};
 
-/// RFC 7386.
+/// Applies a JSON merge patch (RFC 7386).
 pub(super) fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(patch) = patch else {
         *target = patch.clone();
@@ -25,7 +25,7 @@ pub(super) fn merge(target: &mut Value, patch: &Value) {
     }
 }
 
-/// The same, with lists of built-in kinds merged by key.
+/// Applies a strategic merge patch, which merges the lists of built-in kinds by key.
 pub(super) fn strategic(target: &mut Value, patch: &Value, field: &str) {
     let shape = Shape { builtin: true };
     match (&mut *target, patch) {
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn containers_merge_by_name() {
+    fn a_strategic_merge_patch_merges_containers_by_name() {
         let mut pod = json!({ "containers": [{ "name": "a", "image": "1", "args": ["x"] },
             { "name": "b", "image": "1" }] });
         let patch = json!({ "containers": [{ "name": "a", "image": "2" }] });
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn nulls_of_a_merge_patch_remove() {
+    fn a_null_in_a_merge_patch_removes_the_field() {
         let mut value = json!({ "a": { "b": 1, "c": 2 } });
         merge(
             &mut value,

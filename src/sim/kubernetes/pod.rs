@@ -16,26 +16,26 @@ use super::{
 };
 use crate::sim::{processes::Settings, sim_time::SimTime};
 
-/// The scheduler takes about this long.
+/// How long the scheduler takes to assign a pod to a node.
 const SCHEDULING: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(20)];
 
-/// How far a pod's container is.
+/// The lifecycle stage of a pod's container.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// On no node.
+    /// The pod is not scheduled yet.
     Pending,
-    /// On the node; volumes are looked at.
+    /// The pod is scheduled, and the kubelet is checking its volumes.
     Scheduled,
     Pulling,
-    /// The image cannot be pulled; the second and later times with a pause.
+    /// The image cannot be pulled. The kubelet retries with backoff.
     PullFailed {
         backing_off: bool,
     },
     Creating,
-    /// An init container fails, and is started again and again.
+    /// An init container is in a crash loop.
     Initializing,
     Running,
-    /// Ended, to be started again.
+    /// The container has exited and is waiting to restart.
     Backoff {
         code: i32,
     },
@@ -59,7 +59,7 @@ impl Stage {
     }
 }
 
-/// How far a deletion is.
+/// The stage of a pod's termination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ending {
     Asked,
@@ -67,7 +67,7 @@ pub(super) enum Ending {
     Ended,
 }
 
-/// A pod of a StatefulSet.
+/// The state that the scheduler and the kubelet keep for a StatefulSet's pod.
 #[derive(Debug, Clone)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts of a pod")]
 pub(super) struct PodWork {
@@ -79,19 +79,19 @@ pub(super) struct PodWork {
     pub(super) revision: String,
     pub(super) image: String,
     pub(super) grace: Duration,
-    /// What its `preStop` hook still has to sleep once it is deleted.
+    /// The remaining sleep of the `preStop` hook, which runs when the pod is deleted.
     pub(super) pre_stop: Duration,
-    /// Containers run before the server's own.
+    /// Whether the pod has init containers.
     pub(super) prepares: bool,
-    /// Of the readiness probe.
+    /// The readiness probe's initial delay. The next three fields also configure that probe.
     pub(super) delay: Duration,
     pub(super) period: Duration,
     pub(super) timeout: Duration,
     pub(super) threshold: u32,
     pub(super) stage: Stage,
-    /// The phase is final though nobody deleted the pod.
+    /// Whether the pod reached a terminal phase without being deleted.
     pub(super) ended: bool,
-    /// The moment of the one timer that counts.
+    /// When the pod's next step is due. Timers for any other time are stale and are ignored.
     pub(super) next: SimTime,
     pub(super) ip: Option<String>,
     pub(super) created: SimTime,
@@ -99,32 +99,33 @@ pub(super) struct PodWork {
     pub(super) started_at: Option<SimTime>,
     pub(super) ready: bool,
     pub(super) ready_changed: SimTime,
-    /// Since when a probe waits for its answer.
+    /// When the pending readiness probe started.
     pub(super) asked: Option<SimTime>,
     pub(super) misses: u32,
     pub(super) restarts: u32,
     pub(super) crashes: u32,
     pub(super) pulls: u32,
-    /// The reason of the trouble that was last warned of.
+    /// The reason of the last Warning event about scheduling or volumes.
     pub(super) trouble: Option<&'static str>,
-    /// When a volume was last said to be missing.
+    /// When the last Warning event about an unavailable volume was recorded.
     pub(super) complained_at: SimTime,
-    /// Start, end and exit code of the run before.
+    /// The start time, end time and exit code of the container's previous run.
     pub(super) last_run: Option<(SimTime, SimTime, i32)>,
-    /// A deletion under way, and when the grace ends.
+    /// If the pod is terminating, the termination stage and the end of the grace period.
     pub(super) ending: Option<(Ending, SimTime)>,
     pub(super) exit_code: Option<i32>,
-    /// What was put into it at its admission.
+    /// The container that a webhook injected at admission.
     pub(super) injected: Option<Injected>,
-    /// How often the init container put into it has failed.
+    /// How many times the injected init container has failed.
     pub(super) init_failures: u32,
-    /// Its node's taint has evicted it.
+    /// Whether the pod was evicted because of a taint on its node.
     pub(super) taint_evicted: bool,
-    /// OpenBao's own container is ready.
+    /// Whether the OpenBao container is ready, regardless of any sidecar.
     pub(super) container_ready: bool,
-    /// What its server was started with.
+    /// The settings that the pod's server started with.
     pub(super) settings: Option<Settings>,
-    /// What its status was last made of, and the object's revision then.
+    /// The object's revision and the status inputs at the last status update, to skip redundant
+    /// updates.
     pub(super) reported: Option<(u64, Shown)>,
     pub(super) log: Vec<String>,
     pub(super) previous_log: Vec<String>,
@@ -137,7 +138,7 @@ impl PodWork {
 }
 
 impl Kubernetes {
-    /// Makes the pod of an ordinal; the scheduler has it next.
+    /// Creates the pod with this ordinal, and queues it for scheduling.
     pub(super) fn create_pod(&mut self, set: &Set, ordinal: u32, revision: &str) {
         let Some(template) = set.templates.get(revision).cloned() else {
             return;
@@ -147,7 +148,7 @@ impl Kubernetes {
         if self.refuses_pod(set, &name) {
             return;
         }
-        // The name may still be taken by a pod of an earlier set.
+        // A pod of an earlier StatefulSet may still have this name.
         if self.store.get(&key).is_some() {
             return;
         }
@@ -230,7 +231,7 @@ impl Kubernetes {
     }
 }
 
-/// The object as the controller creates it.
+/// The Pod object as the StatefulSet controller creates it.
 fn object(set: &Set, name: &str, ordinal: u32, revision: &str, template: &Value) -> Value {
     let mut metadata = template["metadata"].clone();
     if !metadata.is_object() {

@@ -15,7 +15,7 @@ pub const NODE: &str = "node-1";
 const HOST: &str = "10.244.0.1";
 
 impl Kubernetes {
-    /// Writes the status of a pod from what is known of it.
+    /// Writes a pod's status from the kubelet's state.
     pub(super) fn report_pod(&mut self, uid: &str) {
         if let Some(back) = self.kubelet_is_back() {
             self.timers.add(back, Task::Report(uid.to_owned()));
@@ -28,7 +28,7 @@ impl Kubernetes {
             return;
         };
         let shown = Shown::of(pod);
-        // Most probes change nothing of it.
+        // Most probes do not change the status, so avoid rebuilding it.
         if pod.reported == Some((object.revision, shown)) {
             return;
         }
@@ -51,7 +51,7 @@ impl Kubernetes {
     }
 }
 
-/// What a pod's status is made of, without what a pod keeps for life.
+/// The inputs to a pod's status that can change during the pod's lifetime.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts of a pod")]
 pub(super) struct Shown {
@@ -80,7 +80,7 @@ impl Shown {
             stage: pod.stage,
             scheduled_at: pod.scheduled_at,
             started_at: pod.started_at,
-            // It has one address in its life.
+            // A pod's IP address never changes, so only its presence matters.
             addressed: pod.ip.is_some(),
             ready: pod.ready,
             ready_changed: pod.ready_changed,
@@ -152,7 +152,7 @@ fn state(pod: &PodWork, ended: bool) -> Value {
     }
     match pod.stage {
         Stage::Running => json!({ "running": { "startedAt": stamp(started) } }),
-        // The first end is shown as such; later ones wait.
+        // The first crash is reported as terminated, and later ones as `CrashLoopBackOff`.
         Stage::Backoff { code } if pod.crashes <= 1 => {
             let end = pod.last_run.map_or(started, |(_, end, _)| end);
             json!({ "terminated": terminated(started, end, code) })
@@ -240,11 +240,11 @@ fn conditions(pod: &PodWork) -> Value {
     conditions
 }
 
-/// What the scheduler says of a full node (`docs/facts/kubernetes.md` K27).
+/// The scheduler's message when the node has insufficient CPU (`docs/facts/kubernetes.md` K27).
 pub(super) const UNSCHEDULABLE: &str = "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 \
      nodes are available: 1 No preemption victims found for incoming pod.";
 
-/// A stand-in for an image's digest: the same for the same image.
+/// A fake digest, derived deterministically from the image reference.
 pub(super) fn digest(image: &str) -> String {
     let hash = image.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// What its shell sleeps before it does anything else.
+/// The duration of the `sleep` at the start of a container's `preStop` command.
 pub(super) fn sleeps(container: &Value) -> Duration {
     let command = &container["lifecycle"]["preStop"]["exec"]["command"];
     let words = command.as_array().into_iter().flatten();
@@ -25,8 +25,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_chart_lets_a_pod_sleep_before_its_server_hears_of_the_end() {
-        // The chart's own, read and never run.
+    fn the_sleep_duration_is_parsed_from_the_helm_chart_pre_stop_hook() {
+        // The Helm chart's `preStop` command. The test parses it and never runs it.
         let text = "sleep 5 && kill -SIGTERM $(pidof bao)";
         let hook = json!({ "exec": { "command": ["/bin/sh", "-c", text] } });
         let server = json!({ "name": "openbao", "lifecycle": { "preStop": hook } });

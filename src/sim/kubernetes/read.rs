@@ -63,7 +63,7 @@ impl Kubernetes {
         };
         let initial = query.flag("sendInitialEvents");
         let mut first = Vec::new();
-        // From "any" version a watch begins with what is there.
+        // A watch without a specific resourceVersion starts with the existing objects.
         if since == 0 || initial {
             for (_, object) in self.store.list(route.kind, &route.namespace, &filter) {
                 first.push(history::line("ADDED", object));
@@ -89,7 +89,7 @@ impl Kubernetes {
         Ok(watching)
     }
 
-    /// The last lines of a pod's container.
+    /// Serves the log of a pod's container.
     pub(super) fn log(&self, route: &Route, name: &str, query: &Query) -> Result<Answer, Refusal> {
         let key = Key::new(Kind::Pod, &route.namespace, name);
         let object = self
@@ -119,7 +119,7 @@ impl Kubernetes {
     }
 }
 
-/// As many of the last lines as are asked for.
+/// A response with the last `tailLines` lines of a log.
 fn tail(lines: &[String], query: &Query) -> Answer {
     let tail = query.get("tailLines").and_then(|n| n.parse().ok());
     let from = lines.len().saturating_sub(tail.unwrap_or(lines.len()));

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::{Kubernetes, set_view::Set, timers::Task};
 
-/// How soon the controller tries again: its queue backs off from milliseconds to
-/// minutes, and a second is of that order.
+/// The StatefulSet controller's retry interval. One second approximates the real backoff, which
+/// grows from milliseconds to minutes.
 const TRIED_AGAIN: Duration = Duration::from_secs(1);
 
 impl Kubernetes {
-    /// Whether a pod is refused. The controller says so on the StatefulSet, for
-    /// there is no pod to say it of (kubernetes#47002), and tries again.
+    /// Whether the quota rejects a new pod. If so, the controller retries later, and records the
+    /// event on the StatefulSet because no pod exists (kubernetes#47002).
     pub(super) fn refuses_pod(&mut self, set: &Set, name: &str) -> bool {
         let Some(until) = self.faults.refused_pods.filter(|until| *until > self.now) else {
             return false;

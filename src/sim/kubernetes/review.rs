@@ -14,7 +14,7 @@ use super::{
     status_body::Refusal,
 };
 
-/// The version the recorded facts come from (`docs/facts/kubernetes.md`).
+/// The Kubernetes version on which the behavior in `docs/facts/kubernetes.md` was recorded.
 const VERSION: [&str; 3] = ["1", "37", "v1.37.2"];
 
 pub(super) fn version() -> Answer {
@@ -25,7 +25,7 @@ pub(super) fn version() -> Answer {
     )
 }
 
-/// SelfSubjectReview.
+/// Serves a SelfSubjectReview.
 pub(super) fn who(caller: &Caller) -> Answer {
     Answer::json(
         201,
@@ -37,7 +37,7 @@ pub(super) fn who(caller: &Caller) -> Answer {
 }
 
 impl Kubernetes {
-    /// SelfSubjectAccessReview.
+    /// Serves a SelfSubjectAccessReview.
     pub(super) fn may(&self, body: &Value, caller: &Caller) -> Answer {
         let asked = &body["spec"]["resourceAttributes"];
         let text = |key: &str| asked[key].as_str().unwrap_or_default();
@@ -73,7 +73,7 @@ impl Kubernetes {
         caller.maintenance && asked.group == self.generation.group()
     }
 
-    /// TokenRequest.
+    /// Serves a TokenRequest.
     pub(super) fn token(
         &mut self,
         namespace: &str,

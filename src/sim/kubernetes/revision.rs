@@ -2,12 +2,12 @@
 
 use serde_json::Value;
 
-/// Letters of Kubernetes' own revision names: no vowels, no words.
+/// The alphabet of Kubernetes revision names. It omits vowels so that names cannot form words.
 const LETTERS: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
-/// `prod-58ddccdd97`.
+/// The revision name of a pod template, such as `prod-58ddccdd97`.
 pub(super) fn name(set: &str, template: &Value) -> String {
-    // FNV-1a.
+    // Hash the template with FNV-1a.
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     for byte in template.to_string().bytes() {
         hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_template_has_the_same_name() {
+    fn revision_names_are_equal_only_for_equal_templates() {
         let (a, b) = (json!({ "image": "1" }), json!({ "image": "2" }));
         assert_eq!(name("prod", &a), name("prod", &a.clone()));
         assert_ne!(name("prod", &a), name("prod", &b));

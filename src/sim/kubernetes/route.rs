@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use super::kind::Kind;
 
-/// An object, a collection or a subresource.
+/// The target of a request: an object, a collection or a subresource.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Route {
     pub(super) kind: Kind,
-    /// Empty for all namespaces, and for kinds without.
+    /// The namespace. Empty for requests across all namespaces and for cluster-scoped kinds.
     pub(super) namespace: String,
     pub(super) name: Option<String>,
     pub(super) sub: Option<String>,
 }
 
 impl Route {
-    /// Reads a path; `None` when nothing is served there.
+    /// Parses a request path. Returns `None` if the API server does not serve it.
     pub(super) fn of(path: &str) -> Option<Self> {
         let mut parts = path.split('/').filter(|part| !part.is_empty());
         let (group, version) = match parts.next()? {
@@ -25,7 +25,8 @@ impl Route {
         };
         let rest: Vec<&str> = parts.collect();
         let owned = |text: &&str| (*text).to_owned();
-        // `/api/v1/namespaces/x` is a Namespace; with more behind it, a place.
+        // `/api/v1/namespaces/x` is the Namespace itself. A longer path is a resource in that
+        // namespace.
         let (namespace, rest) = match rest.as_slice() {
             ["namespaces", namespace, rest @ ..] if !rest.is_empty() => {
                 ((*namespace).to_owned(), rest)
@@ -109,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_name_collections_objects_and_subresources() {
+    fn api_paths_parse_into_collections_objects_and_subresources() {
         let route = Route::of("/api/v1/namespaces/vault/pods/prod-2/eviction").expect("served");
         assert_eq!((route.kind, route.namespace.as_str()), (Kind::Pod, "vault"));
         assert_eq!(route.sub.as_deref(), Some("eviction"));
@@ -122,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn queries_are_decoded() {
+    fn query_parameters_are_percent_decoded() {
         let query = Query::of(Some("&labelSelector=a%3Db%2Cc+in+%28d%29&watch=true"));
         assert_eq!(query.get("labelSelector"), Some("a=b,c in (d)"));
         assert!(query.flag("watch") && !query.dry_run());

@@ -12,16 +12,16 @@ enum Label {
     Absent(String),
 }
 
-/// Both selectors of a list or watch.
+/// The label and field selectors of a list or watch request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Filter {
     labels: Vec<Label>,
-    /// Path, wanted value, whether it must be equal.
+    /// The field requirements: the path, the value, and true for `=` or false for `!=`.
     fields: Vec<(String, String, bool)>,
 }
 
 impl Filter {
-    /// Reads both; an error is what a 400 says.
+    /// Parses the label and field selectors. The error is the message for a 400 response.
     pub(super) fn of(labels: Option<&str>, fields: Option<&str>) -> Result<Self, String> {
         Ok(Self {
             labels: parts(labels.unwrap_or_default())
@@ -35,7 +35,7 @@ impl Filter {
         })
     }
 
-    /// The selector of an object's spec.
+    /// Parses a label selector from an object's spec.
     pub(super) fn of_spec(selector: &Value) -> Self {
         let mut labels = Vec::new();
         for (key, value) in selector["matchLabels"].as_object().into_iter().flatten() {
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn equality_sets_and_fields_select() {
+    fn equality_set_based_and_field_selectors_filter_objects() {
         let object = Object::new(
             json!({ "metadata": { "name": "x", "labels": { "a": "b", "c": "upgrade" } } }),
             1,

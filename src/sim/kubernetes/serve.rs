@@ -19,7 +19,7 @@ use super::{
 use crate::sim::sim_time::SimTime;
 
 impl Kubernetes {
-    /// Answers a request.
+    /// Serves an API request from this caller.
     pub fn handle(&mut self, request: &Request<Bytes>, caller: &Caller, now: SimTime) -> Handled {
         self.now = self.now.max(now);
         let acting = caller.acting(request.headers());
@@ -194,13 +194,13 @@ impl Kubernetes {
                 if sub == "status" && !kind.has_status() {
                     return Err(Refusal::not_served());
                 }
-                // A scale is served as far as its replicas.
+                // The scale subresource is simulated only for `spec.replicas`.
                 let scales = sub == "scale";
                 if sub == "status" {
                     terms.sub = sub;
                 }
                 let change = change(request, verb, query)?;
-                // Subresources are open to whoever has the right
+                // The admission lock does not cover subresources, so RBAC permission is sufficient
                 // (`docs/facts/operator.md` P13).
                 terms.skips_admission = scales;
                 let object = self.change(&key, change, &terms)?;
@@ -224,7 +224,7 @@ fn verb(method: &Method, route: &Route, query: &Query) -> Option<&'static str> {
     })
 }
 
-/// The name a request is about; a creation's is in its body.
+/// The name of the object that a request targets. A create request has the name in its body.
 fn target(request: &Request<Bytes>, route: &Route, verb: &str) -> String {
     match &route.name {
         Some(name) => name.clone(),
@@ -267,7 +267,8 @@ fn body(request: &Request<Bytes>) -> Result<Value, Refusal> {
         .map_err(|error| Refusal::new(400, format!("couldn't read the request: {error}")))
 }
 
-/// The field manager: as named, else the program's name.
+/// The request's field manager: the `fieldManager` parameter, or else the program name in the
+/// User-Agent header.
 fn manager(request: &Request<Bytes>, query: &Query) -> String {
     if let Some(manager) = query.get("fieldManager") {
         return manager.to_owned();

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{model::retention::ClaimRetention, sim::sim_time::SimTime};
 
-/// What the controller needs of the spec, and what it remembers.
+/// The parts of a StatefulSet's spec that the controller uses, and the controller's own state.
 #[derive(Debug, Clone)]
 pub(super) struct Set {
     pub(super) key: Key,
@@ -18,27 +18,27 @@ pub(super) struct Set {
     pub(super) generation: i64,
     pub(super) replicas: u32,
     pub(super) on_delete: bool,
-    /// `None` without a `rollingUpdate` stanza.
+    /// The partition, or `None` if the update strategy has no `rollingUpdate` stanza.
     pub(super) partition: Option<u32>,
     pub(super) max_unavailable: u32,
     pub(super) ordered: bool,
     pub(super) service: String,
     pub(super) volumes: Vec<String>,
     pub(super) retention: ClaimRetention,
-    /// Templates by revision: pods below the partition come back on an old one.
+    /// The pod templates by revision. Pods below the partition are recreated from an old template.
     pub(super) templates: BTreeMap<String, Arc<Value>>,
     pub(super) update_revision: String,
     pub(super) current_revision: String,
     pub(super) observed: i64,
     pub(super) scheduled: bool,
-    /// A pod was refused: when it is tried again.
+    /// When the controller next tries to create a pod that was rejected.
     pub(super) tries_again: Option<SimTime>,
-    /// A Ready pod is available only after this.
+    /// How long a pod must be Ready to count as available (`minReadySeconds`).
     pub(super) min_ready: Duration,
 }
 
 impl Set {
-    /// Reads one for the first time.
+    /// Builds the controller's state for a new StatefulSet.
     pub(super) fn read(key: &Key, object: &Object) -> Self {
         let mut set = Self {
             key: key.clone(),
@@ -65,7 +65,7 @@ impl Set {
         set
     }
 
-    /// Takes over another generation.
+    /// Updates the controller's state from a new generation of the spec.
     pub(super) fn follow(&mut self, object: &Object) {
         let spec = &object.value["spec"];
         let number = |value: &Value| value.as_u64().and_then(|n| u32::try_from(n).ok());

@@ -14,15 +14,15 @@ use super::{
     timers::Task,
 };
 
-/// A change is taken up after this: from a new selector to the new endpoints
-/// 0.35-0.5 s were seen, most of them two calls of kubectl
-/// (`docs/facts/kubernetes.md` K26).
+/// How long the EndpointSlice controller takes to react. On a real cluster, endpoints followed a
+/// selector change in 0.35-0.5 s, mostly spent in two kubectl calls (`docs/facts/kubernetes.md`
+/// K26).
 const REACTION: [Duration; 2] = [Duration::from_millis(30), Duration::from_millis(150)];
 
-/// The slices of this world.
+/// The state of the EndpointSlice controller.
 #[derive(Debug, Default)]
 pub(super) struct Slices {
-    /// Whether there are any.
+    /// Whether the EndpointSlice controller is enabled.
     kept: bool,
     services: BTreeMap<Key, Service>,
 }
@@ -30,15 +30,15 @@ pub(super) struct Slices {
 /// A Service as the controller sees it.
 #[derive(Debug)]
 struct Service {
-    /// Its slice.
+    /// The key of the Service's EndpointSlice.
     slice: Key,
     scheduled: bool,
-    /// The pods that connections go to, by the slice.
+    /// The pods that the EndpointSlice lists as ready for traffic.
     ready: Vec<String>,
 }
 
 impl Kubernetes {
-    /// From here on Services have slices.
+    /// Enables EndpointSlices for Services that are created or changed after this call.
     pub fn keep_slices(&mut self) {
         self.slices.kept = true;
     }
@@ -66,7 +66,8 @@ impl Kubernetes {
         self.wake_slice(key);
     }
 
-    /// Has the controller look at every Service a pod may be behind.
+    /// Schedules a sync of every Service in a namespace, because any of them may select a changed
+    /// pod.
     pub(super) fn wake_slices(&mut self, namespace: &str) {
         let services = self.slices.services.keys();
         let services = services.filter(|key| key.namespace == namespace).cloned();
@@ -84,7 +85,7 @@ impl Kubernetes {
         }
     }
 
-    /// Brings all of them up to date at once.
+    /// Syncs every EndpointSlice immediately.
     pub(super) fn settle_slices(&mut self) {
         let services: Vec<Key> = self.slices.services.keys().cloned().collect();
         for key in services {
@@ -92,7 +93,7 @@ impl Kubernetes {
         }
     }
 
-    /// Writes a Service's slice when it differs.
+    /// Writes a Service's EndpointSlice if its endpoints changed.
     pub(super) fn sync_slice(&mut self, key: &Key) {
         let Some(service) = self.slices.services.get_mut(key) else {
             return;
@@ -105,7 +106,7 @@ impl Kubernetes {
         let spec = &object.value["spec"];
         let selector = &spec["selector"];
         if selector.as_object().is_none_or(serde_json::Map::is_empty) {
-            // Its endpoints are somebody else's.
+            // The controller does not manage the endpoints of a Service without a selector.
             return;
         }
         let anyway = spec["publishNotReadyAddresses"] == true;
@@ -180,7 +181,7 @@ impl Kubernetes {
         value
     }
 
-    /// The pods that connections to a Service go to.
+    /// The pods that receive a Service's traffic.
     #[must_use]
     pub fn endpoints(&self, service: &Key) -> &[String] {
         let service = self.slices.services.get(service);
@@ -199,7 +200,7 @@ fn endpoint(pod: &PodWork, ready: bool, named: bool) -> Value {
             "kind": "Pod", "name": pod.key.name, "namespace": pod.key.namespace, "uid": pod.uid,
         },
     });
-    // A headless Service gives every pod its name.
+    // A headless Service publishes a hostname for each pod.
     if named {
         endpoint["hostname"] = json!(pod.key.name);
     }

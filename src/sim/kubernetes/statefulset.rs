@@ -14,17 +14,18 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// A change is acted on within about 30 ms (`docs/facts/kubernetes.md` K23).
+/// How long the StatefulSet controller takes to react. The real one reacts within about 30 ms
+/// (`docs/facts/kubernetes.md` K23).
 const REACTION: [Duration; 2] = [Duration::from_millis(4), Duration::from_millis(24)];
 
-/// A pod as far as the controller looks.
+/// The pod state that the StatefulSet controller uses.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts of a pod")]
 struct Member {
     uid: String,
     ordinal: u32,
     revision: String,
     healthy: bool,
-    /// It counts as available: Ready for as long as is demanded.
+    /// Whether the pod has been Ready for `minReadySeconds`.
     available: bool,
     ended: bool,
     terminating: bool,
@@ -62,7 +63,7 @@ impl Kubernetes {
         self.wake_set(key);
     }
 
-    /// Has the controller look at a set soon.
+    /// Schedules a sync of a StatefulSet.
     pub(super) fn wake_set(&mut self, key: &Key) {
         let Some(set) = self.sets.get_mut(key).filter(|set| !set.scheduled) else {
             return;
@@ -89,7 +90,7 @@ impl Kubernetes {
         self.look_when_available(&set);
     }
 
-    /// The controller looks again when a Ready pod comes to count as available.
+    /// Schedules a sync for the time when the next Ready pod reaches `minReadySeconds`.
     fn look_when_available(&mut self, set: &Set) {
         let pods = self
             .pods
@@ -101,7 +102,7 @@ impl Kubernetes {
         }
     }
 
-    /// The set's own pods, lowest ordinal first.
+    /// The pods that a StatefulSet owns, lowest ordinal first.
     fn members(&self, set: &Set) -> Vec<Member> {
         let mut members: Vec<Member> = self
             .pods
@@ -113,7 +114,8 @@ impl Kubernetes {
         members
     }
 
-    /// One pass: create what is missing, scale down, replace at most one.
+    /// Reconciles once: creates missing pods, scales down, and replaces outdated pods up to
+    /// `maxUnavailable` (one by default).
     fn act_on(&mut self, set: &Set, members: &[Member]) {
         let at = |ordinal: u32| members.iter().find(|member| member.ordinal == ordinal);
         for ordinal in 0..set.replicas {
@@ -125,7 +127,7 @@ impl Kubernetes {
                         return;
                     }
                 }
-                // A pod whose phase is final is deleted and made anew.
+                // A pod in a terminal phase is deleted and recreated.
                 Some(member) if member.ended => {
                     self.delete_member(set, member);
                     return;
@@ -140,7 +142,8 @@ impl Kubernetes {
             self.own_claims(set, condemned.ordinal, Some(&condemned.uid));
         }
         if let Some(surplus) = members.iter().rev().find(|m| m.ordinal >= set.replicas) {
-            // One that is not Ready waits for all below it (`docs/facts/kubernetes.md` K30).
+            // An unready surplus pod is deleted only once all lower ordinals are Ready
+            // (`docs/facts/kubernetes.md` K30).
             let lowest = members.iter().find(|member| !member.healthy);
             let waits = lowest.is_some_and(|lowest| lowest.ordinal < surplus.ordinal);
             if !surplus.terminating && (!set.ordered || surplus.healthy || !waits) {
@@ -158,7 +161,8 @@ impl Kubernetes {
                 return;
             }
             if member.revision != set.update_revision && !member.terminating {
-                // Nobody has set a partition: the operator's own rendering.
+                // No partition controls this replacement: the update strategy is as the operator
+                // rendered it.
                 if set.partition.is_none() {
                     let name = format!("{}-{}", set.key.name, member.ordinal);
                     self.unheld.push((name, member.uid.clone()));
@@ -177,7 +181,7 @@ impl Kubernetes {
         }
     }
 
-    /// Writes the status when it differs.
+    /// Writes a StatefulSet's status if it changed.
     pub(super) fn report_set(&mut self, key: &Key) {
         let Some(mut set) = self.sets.get(key).cloned() else {
             return;
@@ -216,7 +220,7 @@ impl Kubernetes {
     }
 }
 
-/// The revision a missing pod is made on.
+/// The revision from which a missing pod is created.
 fn wanted_revision(set: &Set, members: &[Member], ordinal: u32) -> String {
     let on_current = match set.partition {
         _ if set.on_delete => false,

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::kind::Kind;
 
-/// A refused request.
+/// The error response to a rejected request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Refusal {
     pub(super) code: u16,
@@ -40,7 +40,7 @@ impl Refusal {
         }
     }
 
-    /// With the details that name an object.
+    /// Adds the `details` that identify the object.
     pub(super) fn about(mut self, kind: Kind, name: &str) -> Self {
         self.details = json!({ "name": name, "group": kind.group(), "kind": kind.plural() });
         self
@@ -113,7 +113,7 @@ impl Refusal {
             .cause("FieldValueInvalid", problem, field)
     }
 
-    /// Apply without force over fields of others.
+    /// The conflict error for an apply without `force` that changes other managers' fields.
     pub(super) fn owned(kind: Kind, name: &str, conflicts: &[(String, Vec<String>)]) -> Self {
         let fields: Vec<String> = conflicts
             .iter()

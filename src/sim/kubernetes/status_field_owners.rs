@@ -3,15 +3,15 @@
 
 use serde_json::{Map, Value};
 
-/// A controller's part of the status.
+/// The part of the OpenBaoCluster's status that one controller owns.
 pub(in crate::sim) struct Plane {
-    /// The manager it applies under.
+    /// The controller's field manager.
     pub(in crate::sim) manager: &'static str,
-    /// The fields it applies.
+    /// The status fields that the controller applies.
     pub(in crate::sim) fields: &'static [&'static str],
 }
 
-/// The status controller's.
+/// The status fields that the status controller owns.
 pub(in crate::sim) const STATUS: Plane = Plane {
     manager: "openbao-status-controller",
     fields: &[
@@ -21,19 +21,19 @@ pub(in crate::sim) const STATUS: Plane = Plane {
         "currentVersion",
         "lastBackupTime",
         "conditions",
-        // Later generations only.
+        // Only operators from 0.4 have the following fields.
         "observedGeneration",
         "readReplicas",
     ],
 };
 
-/// The workload controller's.
+/// The status fields that the workload controller owns.
 pub(in crate::sim) const WORKLOAD: Plane = Plane {
     manager: "openbao-workload-controller",
     fields: &["initialized", "selfInitialized", "workload"],
 };
 
-/// That of upgrades and backups, before 0.4.
+/// The status fields that the upgrade and backup controller owns before operator 0.4.
 const ADMIN_OPS: Plane = Plane {
     manager: "openbao-adminops-controller",
     fields: &[
@@ -46,7 +46,7 @@ const ADMIN_OPS: Plane = Plane {
     ],
 };
 
-/// The same since 0.4 (P16).
+/// The status fields that the upgrade and backup controller owns from operator 0.4 (P16).
 const ADMIN_OPS_SINCE_0_4: Plane = Plane {
     manager: "openbao-adminops-controller",
     fields: &[
@@ -61,13 +61,13 @@ const ADMIN_OPS_SINCE_0_4: Plane = Plane {
     ],
 };
 
-/// The lock has an owner of its own since 0.4.
+/// From operator 0.4, `status.operationLock` has its own field manager.
 pub(in crate::sim) const LOCK: Plane = Plane {
     manager: "openbao-operationlock-controller",
     fields: &["operationLock"],
 };
 
-/// That of upgrades and backups.
+/// The status fields that the upgrade and backup controller owns in this operator generation.
 pub(in crate::sim) const fn admin_ops(since_0_4: bool) -> &'static Plane {
     if since_0_4 {
         &ADMIN_OPS_SINCE_0_4
@@ -76,7 +76,7 @@ pub(in crate::sim) const fn admin_ops(since_0_4: bool) -> &'static Plane {
     }
 }
 
-/// All of them, in the order in which they first write.
+/// Every controller's part of the status, in the order in which the controllers first write.
 pub(in crate::sim) const fn all(since_0_4: bool) -> &'static [Plane] {
     if since_0_4 {
         &[ADMIN_OPS_SINCE_0_4, LOCK, WORKLOAD, STATUS]
@@ -85,11 +85,11 @@ pub(in crate::sim) const fn all(since_0_4: bool) -> &'static [Plane] {
     }
 }
 
-/// The manager of rolling upgrades: it applies the whole status.
+/// The field manager of the operator's rolling upgrades, which applies the whole status.
 pub(in crate::sim) const UPGRADES: &str = "openbao-upgrade-manager";
 
 impl Plane {
-    /// Its part of a status as read.
+    /// Extracts this controller's fields from a status.
     pub(in crate::sim) fn of(&self, status: &Map<String, Value>) -> Map<String, Value> {
         self.fields
             .iter()
@@ -98,7 +98,7 @@ impl Plane {
     }
 }
 
-/// The status of a resource as the operator reads it: what is null is absent.
+/// An OpenBaoCluster's status as the operator reads it, with null fields omitted.
 pub(in crate::sim) fn status(object: &Value) -> Map<String, Value> {
     let mut status = object
         .get("status")

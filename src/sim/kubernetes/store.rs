@@ -29,7 +29,7 @@ impl Store {
         self.objects.get(key)
     }
 
-    /// All of a kind in a namespace (empty: in all).
+    /// All objects of a kind in a namespace, or in every namespace if `namespace` is empty.
     pub(super) fn all<'a>(
         &'a self,
         kind: Kind,
@@ -42,7 +42,7 @@ impl Store {
         })
     }
 
-    /// Those of them that are selected.
+    /// The objects of a kind in a namespace that match the filter.
     pub(super) fn list<'a>(
         &'a self,
         kind: Kind,
@@ -53,7 +53,7 @@ impl Store {
             .filter(|(_, object)| filter.matches(object))
     }
 
-    /// Stores a new state under the next revision.
+    /// Stores an object with the next revision.
     pub(super) fn put(&mut self, key: &Key, mut value: Value) -> Arc<Object> {
         self.revision += 1;
         value["metadata"]["resourceVersion"] = Value::String(self.revision.to_string());
@@ -68,7 +68,7 @@ impl Store {
         after
     }
 
-    /// Removes an object; its last state, under the revision of the removal.
+    /// Removes an object, and returns its last state with the revision of the removal.
     pub(super) fn remove(&mut self, key: &Key) -> Option<Arc<Object>> {
         let before = self.objects.remove(key)?;
         self.revision += 1;

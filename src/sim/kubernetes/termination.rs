@@ -19,19 +19,19 @@ const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
-/// The kubelet hears of the deletion.
+/// How long the kubelet takes to notice a pod's deletion.
 const NOTICE: [Duration; 2] = [ms(15), ms(45)];
-/// How often it then looks whether the process has ended.
+/// How often the kubelet checks whether a terminating pod's process has exited.
 const POLL: Duration = ms(100);
-/// Sandbox and volumes are cleaned up: the next pod exists 0.9 to 1.5 s after a
-/// deletion whose process ends at once.
+/// How long it takes to clean up the sandbox and the volumes. If the process exits immediately, the
+/// replacement pod exists 0.9 to 1.5 s after the deletion.
 const CLEANUP: [Duration; 2] = [ms(700), ms(1150)];
-/// How often a stuck pod is tried again.
+/// How often the kubelet retries the removal of a pod that is stuck in Terminating.
 const RETRY: Duration = ms(1000);
 
 impl Kubernetes {
-    /// Marks a pod as deleted, or shortens its grace; `None` when it is gone at
-    /// once.
+    /// Marks a pod as terminating, or shortens its grace period. Returns `None` if the pod is
+    /// removed immediately.
     pub(super) fn begin_deletion(&mut self, key: &Key, grace: Option<u64>) -> Option<Arc<Object>> {
         #[cfg(test)]
         if grace != Some(0) && self.keeps_helper(key) {
@@ -40,7 +40,7 @@ impl Kubernetes {
         let object = self.store.get(key)?.clone();
         let uid = object.uid().to_owned();
         let Some(pod) = self.pods.get(&uid) else {
-            // Nobody's pod: no kubelet has it.
+            // The kubelet does not run this pod, so there is no process to stop.
             self.erase(key);
             return None;
         };
@@ -73,7 +73,7 @@ impl Kubernetes {
         Some(self.commit(key, value))
     }
 
-    /// The next step of a pod that was deleted.
+    /// Runs the next step of a pod's termination.
     pub(super) fn step_ending(&mut self, uid: &str, processes: &mut dyn Processes) {
         let now = self.now;
         let Some(pod) = self.pods.get(uid) else {
@@ -86,7 +86,7 @@ impl Kubernetes {
         let running = pod.stage == Stage::Running && pod.exit_code.is_none();
         match state {
             Ending::Asked if !running => self.ended(uid, ends, pod.exit_code),
-            // The grace runs meanwhile.
+            // The `preStop` hook counts against the grace period.
             Ending::Asked if !pod.pre_stop.is_zero() && now < ends => {
                 let sleeps = pod.pre_stop.min(ends.since(now));
                 if let Some(pod) = self.pods.get_mut(uid) {
@@ -106,7 +106,7 @@ impl Kubernetes {
                 }
                 Some(Process::Running { .. }) => {
                     processes.kill(uid, now);
-                    // 128 and the signal's number.
+                    // Exit code 137 is 128 plus the number of SIGKILL.
                     self.ended(uid, ends, Some(137));
                 }
                 None => self.ended(uid, ends, Some(137)),

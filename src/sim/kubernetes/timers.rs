@@ -5,24 +5,24 @@ use std::collections::BTreeMap;
 use super::object::Key;
 use crate::sim::sim_time::SimTime;
 
-/// A controller's or the kubelet's next look at something.
+/// A scheduled task of a controller or the kubelet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Task {
     Set(Key),
     Budget(Key),
-    /// By UID.
+    /// Runs the next lifecycle step of the pod with this UID.
     Pod(String),
     Job(Key),
     Claim(Key),
-    /// By its Service.
+    /// Syncs the EndpointSlice of this Service.
     Slice(Key),
-    /// The kubelet tells what it could not tell before; by UID.
+    /// Writes the status of the pod with this UID, after an API server outage delayed it.
     Report(String),
-    /// The kubelet looks whether processes have ended.
+    /// The kubelet checks for exited processes.
     Relist,
 }
 
-/// Tasks by time; those of the same moment in the order they were added.
+/// The tasks, ordered by due time and then by insertion.
 #[derive(Debug, Default)]
 pub(super) struct Timers {
     tasks: BTreeMap<(SimTime, u64), Task>,
@@ -39,7 +39,7 @@ impl Timers {
         self.tasks.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// The next task that is due.
+    /// Removes and returns the next task that is due.
     pub(super) fn take(&mut self, now: SimTime) -> Option<(SimTime, Task)> {
         let entry = self.tasks.first_entry()?;
         let at = entry.key().0;

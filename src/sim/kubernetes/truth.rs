@@ -4,24 +4,24 @@ use serde_json::Value;
 
 use super::{Kind, Kubernetes, object::Key, pod::PodWork};
 
-/// A StatefulSet.
+/// The actual state of a StatefulSet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetTruth {
-    /// Its key.
+    /// The StatefulSet's key in the object store.
     pub key: Key,
-    /// Its UID.
+    /// The StatefulSet's UID.
     pub uid: String,
-    /// Pods wanted.
+    /// The desired number of pods.
     pub replicas: u32,
-    /// `OnDelete`.
+    /// Whether the update strategy is `OnDelete`.
     pub on_delete: bool,
-    /// The partition; 0 without one.
+    /// The rolling update partition, or 0 if none is set.
     pub partition: u32,
     /// Generation of the spec.
     pub generation: i64,
     /// Generation the controller has acted on.
     pub observed: i64,
-    /// Revision of the pods before the last change that is complete.
+    /// The revision of the last completed rollout (`status.currentRevision`).
     pub current_revision: String,
     /// Revision of the template.
     pub update_revision: String,
@@ -29,36 +29,36 @@ pub struct SetTruth {
     pub image: String,
 }
 
-/// A pod of a StatefulSet.
+/// The actual state of a StatefulSet's pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PodTruth {
-    /// Its key.
+    /// The pod's key in the object store.
     pub key: Key,
-    /// Its UID.
+    /// The pod's UID.
     pub uid: String,
-    /// The StatefulSet.
+    /// The StatefulSet that the pod belongs to.
     pub set: Key,
-    /// Its ordinal.
+    /// The pod's ordinal.
     pub ordinal: u32,
-    /// Its revision.
+    /// The StatefulSet revision that the pod was created from.
     pub revision: String,
-    /// Its server image.
+    /// The image of the OpenBao container.
     pub image: String,
-    /// Why its container waits; `None` when it runs or is yet to be scheduled.
+    /// The container's waiting reason, or `None` if it is running or the pod is not scheduled yet.
     pub waiting: Option<&'static str>,
-    /// Its process was started and has not ended.
+    /// Whether the server process has started and has not exited.
     pub running: bool,
-    /// Condition Ready.
+    /// Whether the pod's Ready condition is true.
     pub ready: bool,
-    /// It was deleted and is not yet gone.
+    /// Whether the pod was deleted but still exists.
     pub terminating: bool,
-    /// Its address.
+    /// The pod's IP address.
     pub ip: Option<String>,
-    /// Restarts of its container.
+    /// The container's restart count.
     pub restarts: u32,
 }
 
-/// What there is to judge of a StatefulSet at every look.
+/// The StatefulSet fields that the invariant checker reads on every check.
 pub(in crate::sim) struct SetNow<'a> {
     pub(in crate::sim) replicas: u32,
     pub(in crate::sim) on_delete: bool,
@@ -68,7 +68,7 @@ pub(in crate::sim) struct SetNow<'a> {
     pub(in crate::sim) image: &'a str,
 }
 
-/// What there is to judge of a pod at every look.
+/// The pod fields that the invariant checker reads on every check.
 pub(in crate::sim) struct PodNow<'a> {
     pub(in crate::sim) name: &'a str,
     pub(in crate::sim) uid: &'a str,
@@ -79,7 +79,7 @@ pub(in crate::sim) struct PodNow<'a> {
 }
 
 impl Kubernetes {
-    /// The pods of the StatefulSets of this name, by their UIDs.
+    /// The pods of the StatefulSets with this name, sorted by UID.
     pub(in crate::sim) fn pods_of(&self, set: &str) -> impl Iterator<Item = PodNow<'_>> {
         self.pods
             .values()
@@ -94,13 +94,13 @@ impl Kubernetes {
             })
     }
 
-    /// All StatefulSets, by namespace and name.
+    /// All StatefulSets, sorted by namespace and name.
     #[must_use]
     pub fn sets(&self) -> Vec<SetTruth> {
         self.sets.keys().filter_map(|key| self.set(key)).collect()
     }
 
-    /// The StatefulSet of this key.
+    /// The StatefulSet with this key.
     #[must_use]
     pub fn set(&self, key: &Key) -> Option<SetTruth> {
         let set = self.sets.get(key)?;
@@ -127,7 +127,7 @@ impl Kubernetes {
         image.unwrap_or_default()
     }
 
-    /// What there is to judge of a StatefulSet at every look.
+    /// The current state of a StatefulSet, for the invariant checker.
     pub(in crate::sim) fn set_now(&self, key: &Key) -> Option<SetNow<'_>> {
         let set = self.sets.get(key)?;
         Some(SetNow {
@@ -139,7 +139,7 @@ impl Kubernetes {
         })
     }
 
-    /// The UID of the pod of this name.
+    /// The UID of the pod with this name.
     #[must_use]
     pub fn pod_uid(&self, namespace: &str, name: &str) -> Option<&str> {
         self.pods
@@ -158,7 +158,7 @@ impl Kubernetes {
         found.map(|(key, object)| (key, &object.value))
     }
 
-    /// All pods of StatefulSets, by namespace and name.
+    /// All pods of StatefulSets, sorted by namespace and name.
     #[must_use]
     pub fn pods(&self) -> Vec<PodTruth> {
         let mut pods: Vec<PodTruth> = self.pods.values().map(truth).collect();

@@ -7,7 +7,7 @@ use super::{
     object::{Key, Object},
 };
 
-/// Metadata only the server writes.
+/// The metadata fields that only the API server writes.
 const FIXED: [&str; 7] = [
     "name",
     "namespace",
@@ -19,7 +19,7 @@ const FIXED: [&str; 7] = [
 ];
 
 impl Kubernetes {
-    /// Puts back what this request does not write.
+    /// Restores the stored values of the fields that this request cannot change.
     pub(super) fn keep(&self, key: &Key, old: &Object, new: &mut Value, sub: &str) {
         let restore = |new: &mut Value, from: &Value, field: &str| match from.get(field) {
             Some(value) => new[field] = value.clone(),
@@ -49,7 +49,7 @@ impl Kubernetes {
     }
 }
 
-/// Makes all but the status what it was.
+/// Restores every field except the status from the old object.
 fn put_back(new: &mut Value, old: &Value) {
     let (Some(map), Some(old)) = (new.as_object_mut(), old.as_object()) else {
         *new = old.clone();

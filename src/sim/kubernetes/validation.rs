@@ -1,4 +1,4 @@
-//! The admission policies of operators from 0.4, other than the lock.
+//! The admission policies of operators from 0.4, other than the lock on managed objects.
 
 use serde_json::Value;
 
@@ -46,7 +46,8 @@ impl Kubernetes {
         })
     }
 
-    /// The policy checks the whole spec on every update, not only the fields that changed.
+    /// Returns a denial if the caller lacks a permission that the spec requires. The policy checks
+    /// the whole spec on every update, not only the fields that changed.
     fn missing_permission(
         &mut self,
         kind: Kind,
@@ -71,8 +72,9 @@ impl Kubernetes {
     }
 }
 
-/// Both rules read the status of the stored object, and apply even if `spec.version` does not
-/// change.
+/// Returns a denial if `spec.version` is below the current version, or below the target of an
+/// upgrade that has made progress. Both rules read the stored status, and apply even if
+/// `spec.version` does not change.
 fn lowered_version(old: &Value, new: &Value) -> Option<String> {
     let version = |value: &Value| value.as_str()?.parse::<Version>().ok();
     let requested = version(&new["spec"]["version"])?;
@@ -91,7 +93,8 @@ fn lowered_version(old: &Value, new: &Value) -> Option<String> {
     })
 }
 
-/// This rule has no exemption, not even for the operator.
+/// Returns a denial if a workload requires digests and an image has none. Not even the operator is
+/// exempt.
 fn unpinned_image(workload: &Value) -> Option<String> {
     let labels = &workload["metadata"]["labels"];
     if labels["app.kubernetes.io/managed-by"] != "openbao-operator"

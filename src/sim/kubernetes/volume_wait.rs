@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::Kubernetes;
 
-/// How often a volume is tried again.
+/// How often the kubelet retries an unavailable volume.
 const REATTACH: Duration = Duration::from_secs(2);
-/// How often the kubelet says that one has not come.
+/// How often the kubelet repeats its warning about an unavailable volume.
 const COMPLAINT: Duration = Duration::from_secs(123);
 
 impl Kubernetes {
-    /// Whether a pod waits for a volume; it is tried again then.
+    /// Whether a pod must wait for a volume. If so, schedules a retry.
     pub(super) fn waits_for_volume(&mut self, uid: &str) -> bool {
         let Some(pod) = self.pods.get(uid) else {
             return false;
@@ -33,8 +33,8 @@ impl Kubernetes {
         missing.is_some()
     }
 
-    /// A volume is tried again. What is the matter is said once; that it has not come,
-    /// by the kubelet again and again.
+    /// Schedules a retry of an unavailable volume. Records one event with the cause, and then
+    /// periodic `FailedMount` timeout events.
     fn lacks_volume(&mut self, uid: &str, reason: &'static str, text: &str) {
         let now = self.now;
         let Some(pod) = self.pods.get(uid) else {

@@ -19,23 +19,23 @@ use super::{
     status_body::Refusal,
 };
 
-/// How an object is to change.
+/// The body of an update or patch request.
 pub(super) enum Change {
     Put(Value),
     Merge(Value),
     Strategic(Value),
     Json(json_patch::Patch),
-    /// The configuration, and whether others' fields may be taken.
+    /// A server-side apply: the configuration and the `force` flag.
     Apply(Value, bool),
 }
 
-/// Who writes, and how.
+/// The caller and the options of a write request.
 pub(super) struct Terms<'a> {
     pub(super) caller: &'a Caller,
     pub(super) manager: String,
     pub(super) sub: String,
     pub(super) dry_run: bool,
-    /// No admission policy applies.
+    /// Whether the write bypasses the validating admission policies.
     pub(super) skips_admission: bool,
 }
 
@@ -102,7 +102,7 @@ impl Kubernetes {
         Ok(self.commit(&key, object))
     }
 
-    /// Gives a new object what the server gives.
+    /// Sets the metadata that the API server assigns to a new object, and prunes unknown fields.
     pub(super) fn complete(&mut self, key: &Key, object: &mut Value) {
         let uid = self.uid();
         let metadata = &mut object["metadata"];
@@ -122,7 +122,7 @@ impl Kubernetes {
         self.prune(key.kind, object);
     }
 
-    /// Changes an object; the stored one when nothing came of it.
+    /// Updates or patches an object. Returns the stored object if nothing changed.
     pub(super) fn change(
         &mut self,
         key: &Key,
@@ -236,7 +236,7 @@ impl Kubernetes {
         let created = self.create(key.kind, &key.namespace, config, terms)?;
         let mut owners = Owners::default();
         let writer = writer(key.kind, terms, true);
-        // Nobody else owns anything yet.
+        // A new object has no other field managers, so this cannot conflict.
         let _ = owners.applied(&writer, &claims, &Difference::default(), true, self.now);
         let mut value = created.value.clone();
         value["metadata"]["managedFields"] = owners.write();
@@ -251,7 +251,7 @@ fn meta_absent(metadata: &Value, field: &str) -> bool {
     metadata.get(field).is_none_or(Value::is_null)
 }
 
-/// The conditions a body carries: version and UID.
+/// Checks that the resourceVersion, UID and name in a request body match the stored object.
 fn conditions(key: &Key, old: &Object, new: &Value) -> Result<(), Refusal> {
     let version = meta(new, "resourceVersion");
     if !version.is_empty() && version != meta(&old.value, "resourceVersion") {

@@ -1,4 +1,5 @@
-//! The real adapter through a real client: a whole upgrade's calls.
+//! Tests the calls of a whole upgrade, made by baoctl's Kubernetes adapter through a real client
+//! against the simulated API server.
 
 use super::world::{Shared, World};
 use crate::sim::kubernetes::{Caller, Fixture, Key, Kind, Lock};
@@ -96,7 +97,7 @@ fn managers(shared: &Shared) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_whole_leader_last_upgrade_leaves_the_operator_its_own() {
+async fn a_complete_leader_last_upgrade_leaves_only_the_original_field_managers() {
     let shared = locked_world();
     let kube = adapter(&shared);
     let at_rest = managers(&shared);
@@ -178,7 +179,7 @@ async fn a_whole_leader_last_upgrade_leaves_the_operator_its_own() {
     assert_eq!(left, before);
 }
 
-/// Evicts one pod after the other, each once the one before is Ready.
+/// Evicts the pods one at a time, waiting for each replacement to become Ready.
 async fn replace_all(shared: &Shared, kube: &Kube<Shared>) {
     for ordinal in [2, 1, 0] {
         let set = voters(kube, Freshness::Watched).await;
@@ -214,7 +215,7 @@ fn pod(set: &Workload, ordinal: u32) -> PodRef {
 }
 
 #[tokio::test]
-async fn the_partition_walks_down_and_the_lock_denies_others() {
+async fn setting_the_partition_needs_the_operator_identity_and_limits_the_rollout() {
     let shared = locked_world();
     let plain = shared.adapter(Caller::admin("jane"), None);
     let set = voters(&plain, Freshness::Fresh).await;
@@ -255,7 +256,7 @@ async fn the_partition_walks_down_and_the_lock_denies_others() {
 }
 
 #[tokio::test]
-async fn an_eviction_of_another_incarnation_is_not_tried() {
+async fn the_adapter_rejects_an_eviction_with_a_stale_uid_without_consuming_the_pdb() {
     let shared = locked_world();
     let kube = adapter(&shared);
     let set = voters(&kube, Freshness::Fresh).await;

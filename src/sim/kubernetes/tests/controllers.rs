@@ -1,4 +1,4 @@
-//! The controllers in virtual time.
+//! Tests the simulated controllers and kubelet in virtual time.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ fn pod(world: &World, name: &str) -> PodTruth {
     found.expect("the pod")
 }
 
-/// Passes time until it is so; how long that took.
+/// Advances time until the condition holds, and returns the elapsed time.
 fn until(world: &mut World, so: impl Fn(&World) -> bool) -> Duration {
     let from = world.now;
     while !so(world) {
@@ -48,7 +48,7 @@ fn image(world: &mut World, image: &str) {
 }
 
 #[test]
-fn at_rest_nothing_changes() {
+fn the_controllers_write_nothing_in_an_idle_cluster() {
     let mut world = at_rest();
     let before = world.kube.revision();
     world.pass(Duration::from_secs(60));
@@ -60,7 +60,7 @@ fn at_rest_nothing_changes() {
 }
 
 #[test]
-fn a_deleted_pod_is_replaced_in_the_measured_times() {
+fn a_deleted_pod_is_replaced_with_the_timing_of_a_real_cluster() {
     let mut world = at_rest();
     let old = pod(&world, "prod-2");
     let now = world.now;
@@ -86,7 +86,7 @@ fn a_deleted_pod_is_replaced_in_the_measured_times() {
 }
 
 #[test]
-fn a_new_template_rolls_one_pod_at_a_time_from_the_top() {
+fn a_new_template_replaces_one_pod_at_a_time_highest_ordinal_first() {
     let mut world = at_rest();
     image(&mut world, "openbao:2.7.2");
     let mut order = Vec::new();
@@ -148,7 +148,7 @@ fn a_broken_pod_is_not_replaced_until_it_is_deleted() {
 }
 
 #[test]
-fn a_crashing_server_is_restarted_with_growing_pauses() {
+fn a_crashing_server_is_restarted_with_backoff() {
     let mut world = at_rest();
     world.kube.faults().crashing.insert("bad:1".to_owned(), 1);
     image(&mut world, "bad:1");
@@ -161,7 +161,7 @@ fn a_crashing_server_is_restarted_with_growing_pauses() {
 }
 
 #[test]
-fn a_process_that_ends_by_itself_is_noticed() {
+fn a_process_that_exits_is_restarted_in_the_same_pod() {
     let mut world = at_rest();
     let uid = pod(&world, "prod-1").uid;
     world.servers.end(&uid, 2);
@@ -172,10 +172,10 @@ fn a_process_that_ends_by_itself_is_noticed() {
     assert_eq!(pod(&world, "prod-1").uid, uid);
 }
 
-/// `early-activation` on real servers: a server frozen for 20 s never became
-/// `NotReady`, for each of the six probes waits its 5 s.
+/// In the `early-activation` scenario on real servers, a server that was frozen for 20 s never
+/// became `NotReady`, because each of the six probes takes 5 s to time out.
 #[test]
-fn a_frozen_server_misses_a_probe_only_at_its_timeout() {
+fn a_frozen_server_stays_ready_until_six_probes_time_out() {
     let mut world = at_rest();
     let uid = pod(&world, "prod-1").uid;
     world.servers.meet(&uid, Probed::Silence);
@@ -192,9 +192,10 @@ fn a_frozen_server_misses_a_probe_only_at_its_timeout() {
     assert!(back <= Duration::from_millis(600), "{back:?}");
 }
 
-/// Refused is not frozen: six misses at the period of 2 s.
+/// Unlike a frozen server, this server fails each probe immediately, so six failures take six
+/// periods of 2 s.
 #[test]
-fn a_server_that_refuses_is_not_ready_after_six_periods() {
+fn a_server_that_fails_its_probes_is_not_ready_after_six_probe_periods() {
     let mut world = at_rest();
     let uid = pod(&world, "prod-1").uid;
     world.servers.meet(&uid, Probed::NotReady);
@@ -203,7 +204,7 @@ fn a_server_that_refuses_is_not_ready_after_six_periods() {
 }
 
 #[test]
-fn a_stuck_pod_stays_until_it_may_go() {
+fn a_stuck_pod_stays_terminating_until_the_fault_expires() {
     let mut world = at_rest();
     let until_then = world.now + Duration::from_secs(30);
     world
@@ -220,7 +221,7 @@ fn a_stuck_pod_stays_until_it_may_go() {
 }
 
 #[test]
-fn an_eviction_with_a_wrong_uid_uses_the_budget_up() {
+fn an_eviction_with_a_wrong_uid_fails_but_consumes_the_disruption_budget() {
     let mut world = at_rest();
     let caller = Caller::admin("jane");
     let evict = |world: &mut World, pod: &str, uid: &str| {
@@ -239,7 +240,7 @@ fn an_eviction_with_a_wrong_uid_uses_the_budget_up() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_bytes() {
+fn two_rollouts_with_the_same_seed_produce_identical_state() {
     let run = || {
         let mut world = at_rest();
         image(&mut world, "openbao:2.7.2");

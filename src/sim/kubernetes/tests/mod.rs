@@ -1,5 +1,5 @@
-//! The cluster as a whole: controllers by exact requests, and the real adapter
-//! through a real client.
+//! Tests of the simulated Kubernetes cluster, with raw API requests and with baoctl's Kubernetes
+//! adapter.
 
 mod adapter;
 mod controllers;

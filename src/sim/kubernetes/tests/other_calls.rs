@@ -1,4 +1,4 @@
-//! The real adapter's smaller calls: leases, logins, evidence, Jobs.
+//! Tests the Kubernetes adapter's calls for Leases, login tokens, pod diagnostics and Jobs.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn the_lease_is_made_renewed_and_fought_for() {
+async fn a_lease_is_created_and_renewed_and_competing_writes_conflict() {
     let shared = locked_world();
     let kube = adapter(&shared);
     assert_eq!(kube.lease().await, Ok(None));
@@ -45,7 +45,7 @@ async fn the_lease_is_made_renewed_and_fought_for() {
 }
 
 #[tokio::test]
-async fn what_is_read_once() {
+async fn the_adapter_fetches_config_ca_version_schema_login_token_and_identities() {
     let shared = locked_world();
     let kube = adapter(&shared);
     let seen = cluster(&kube).await;
@@ -73,7 +73,7 @@ async fn what_is_read_once() {
 }
 
 #[tokio::test]
-async fn evidence_of_a_pod_that_cannot_start() {
+async fn the_evidence_for_a_pod_with_a_missing_image_includes_the_pull_failure_event() {
     let shared = locked_world();
     let kube = adapter(&shared);
     let bad = "bad:1".to_owned();
@@ -96,7 +96,7 @@ async fn evidence_of_a_pod_that_cannot_start() {
 }
 
 #[tokio::test]
-async fn the_executor_job_runs_and_is_removed() {
+async fn a_step_down_job_succeeds_and_leaves_no_active_job() {
     let shared = locked_world();
     let kube = adapter(&shared);
     kube.allow_account_creation();

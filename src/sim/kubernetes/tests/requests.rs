@@ -1,4 +1,4 @@
-//! Exact requests, and what they leave in managedFields.
+//! Tests raw API requests and their effect on managedFields.
 
 use serde_json::{Value, json};
 
@@ -36,7 +36,7 @@ fn managers(object: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn a_foreign_merge_blocks_the_operators_apply_until_it_is_stripped() {
+fn another_field_manager_blocks_the_operators_apply_until_its_entry_is_removed() {
     let mut world = at_rest();
     let uri = format!("{CR}/status?fieldManager=baoctl");
     let body = json!({ "status": { "phase": "Failed" } });
@@ -65,7 +65,7 @@ fn a_foreign_merge_blocks_the_operators_apply_until_it_is_stripped() {
           "value": object["metadata"]["resourceVersion"] },
         { "op": "remove", "path": format!("/metadata/managedFields/{at}") },
     ]);
-    // Through the subresource a strip is ignored.
+    // The status subresource ignores the removal of a managedFields entry.
     let (_, same) = ask(&mut world, "PATCH", &uri, JSON, &strip);
     assert!(managers(&same).contains(&"baoctl"));
     let main = format!("{CR}?fieldManager=baoctl");
@@ -80,13 +80,13 @@ fn a_foreign_merge_blocks_the_operators_apply_until_it_is_stripped() {
     let (code, applied) = ask(&mut world, "PATCH", &apply, APPLY, &body);
     assert_eq!(code, 200, "{applied}");
     assert_eq!(applied["status"]["phase"], "Running");
-    // What it left out and nobody else owns is gone.
+    // The apply removed the fields that it omitted, unless another manager owns them.
     assert_eq!(applied["status"].get("readyReplicas"), None);
     assert_eq!(applied["status"]["initialized"], true);
 }
 
 #[test]
-fn equal_values_are_no_change_and_take_nothing() {
+fn no_op_patches_and_dry_runs_leave_the_stored_object_unchanged() {
     let mut world = at_rest();
     let before = get(&mut world, CR);
     let body = json!({ "status": { "phase": "Running" }, "spec": { "version": "9.9.9" } });
@@ -111,7 +111,7 @@ fn equal_values_are_no_change_and_take_nothing() {
 }
 
 #[test]
-fn half_an_upgrade_and_a_lost_admin_plane_are_refused() {
+fn a_status_with_an_incomplete_upgrade_or_null_admin_ops_is_rejected() {
     let mut world = at_rest();
     let uri = format!("{CR}/status?fieldManager=x");
     let body = json!({ "status": { "upgrade": { "targetVersion": "1" } } });
@@ -123,7 +123,8 @@ fn half_an_upgrade_and_a_lost_admin_plane_are_refused() {
         ask(&mut world, "PATCH", &stuck, APPLY, &apply(error)).0,
         200
     );
-    // `docs/facts/kubernetes.md` K28: an empty apply does not release it.
+    // An empty apply cannot release the ownership of `status.adminOps` (`docs/facts/kubernetes.md`
+    // K28).
     let (code, body) = ask(&mut world, "PATCH", &stuck, APPLY, &apply(json!({})));
     assert_eq!(code, 422, "{body}");
     let null = json!({ "status": { "adminOps": { "lastError": null } } });
@@ -133,7 +134,7 @@ fn half_an_upgrade_and_a_lost_admin_plane_are_refused() {
 }
 
 #[test]
-fn strategies_are_validated_and_defaulted() {
+fn statefulset_updates_are_validated_and_defaulted() {
     let mut world = at_rest();
     let rolling = json!({ "spec": { "updateStrategy": { "type": "RollingUpdate",
         "rollingUpdate": { "partition": 3 } } } });
@@ -150,7 +151,7 @@ fn strategies_are_validated_and_defaulted() {
 }
 
 #[test]
-fn faults_rights_and_the_audit() {
+fn the_audit_log_records_failed_forbidden_and_successful_writes() {
     let mut world = at_rest();
     world.kube.faults().writes.push(WriteFault {
         verb: "patch".to_owned(),
@@ -179,7 +180,7 @@ fn faults_rights_and_the_audit() {
 }
 
 #[test]
-fn the_generations_differ_by_their_schema() {
+fn the_upgrade_failure_field_is_pruned_only_before_operator_0_4() {
     let failure = json!({ "status": { "upgrade": {
         "targetVersion": "2", "fromVersion": "1", "currentPartition": 1,
         "failure": { "reason": "r" },
@@ -198,7 +199,7 @@ fn the_generations_differ_by_their_schema() {
 }
 
 #[test]
-fn a_watch_tells_changes_and_ends_when_history_is_dropped() {
+fn a_watch_reports_changes_and_returns_410_for_a_compacted_revision() {
     let mut world = at_rest();
     let since = world.kube.revision();
     let watch = |world: &mut World| {

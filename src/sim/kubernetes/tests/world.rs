@@ -1,5 +1,5 @@
-//! A small world for the tests: the cluster, processes that obey, watches that
-//! are fed, and a real client.
+//! A test harness: the simulated Kubernetes cluster, stub server processes, watch streams and a
+//! real client.
 
 use std::{
     collections::BTreeMap,
@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// Servers that are ready at once and end at the first signal.
+/// Stub servers that are ready immediately and exit on the first signal.
 #[derive(Default)]
 pub(super) struct Servers(pub(super) BTreeMap<String, (String, Process)>);
 
@@ -82,7 +82,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// `vault/prod` at rest, some time after the beginning.
+    /// An idle cluster, 5 s after the fixture was installed.
     pub(super) fn at_rest(fixture: &Fixture) -> Self {
         let mut world = Self {
             kube: Kubernetes::new(SimRng::seeded(1)),
@@ -96,7 +96,7 @@ impl World {
         world
     }
 
-    /// Lets time pass.
+    /// Advances virtual time, running the controllers and delivering watch events.
     pub(super) fn pass(&mut self, span: Duration) {
         let end = self.now + span;
         while let Some(at) = self.kube.due().filter(|at| *at <= end) {
@@ -122,7 +122,7 @@ impl World {
         });
     }
 
-    /// One request, answered whole.
+    /// Sends a request other than a watch, and returns the response's status and body.
     pub(super) fn ask(
         &mut self,
         caller: &Caller,
@@ -152,7 +152,7 @@ impl World {
     }
 }
 
-/// A world shared with its clients, and their clock.
+/// A handle to the test cluster that its clients share. It is also their clock.
 #[derive(Clone)]
 pub(super) struct Shared(Arc<Mutex<World>>);
 
@@ -209,7 +209,7 @@ impl Shared {
         }
     }
 
-    /// The real adapter of `vault/prod`.
+    /// Creates baoctl's Kubernetes adapter for `vault/prod`.
     pub(super) fn adapter(&self, own: Caller, locked: Option<Caller>) -> Kube<Self> {
         let access = Access {
             own: self.client(own),
