@@ -12,7 +12,8 @@ use super::{
     phases,
 };
 
-/// One look, and what it does at once.
+/// Starts a blue/green reconciliation. If there is work to do, takes the operation lock and then
+/// advances or cancels the upgrade.
 pub(super) fn begin(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -25,7 +26,8 @@ pub(super) fn begin(
     let current = pass.text("currentVersion").unwrap_or_default();
     let is_current = current.is_empty() || current == version;
     if !under_way && is_current {
-        // A lock of its own stays as well: only a finished Cleanup releases it.
+        // The operator keeps any operation lock that it holds. Only a finished Cleanup phase
+        // releases it.
         return pass;
     }
     if let Some(holder) = entry::foreign_holder(&pass) {
@@ -45,7 +47,7 @@ pub(super) fn begin(
         phases::advance(client, shape, servers, &mut pass);
         return pass;
     }
-    // Whatever it is to raft, and without a word to it.
+    // The operator deletes green regardless of its Raft role, and does not remove its Raft members.
     if let Some(green) = pass.text("blueGreen/greenRevision").map(str::to_owned) {
         let name = format!("{}-{green}", shape.name);
         let path = client.set_path(&name);

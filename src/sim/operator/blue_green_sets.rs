@@ -15,11 +15,10 @@ use crate::sim::{
     scenario::Shape,
 };
 
-/// The phases in which clients are led to green, and no StatefulSet is
-/// rendered.
+/// The phases in which the public Service selects green, and no StatefulSet is rendered.
 const GREEN_SERVES: [&str; 2] = ["DemotingBlue", "Cleanup"];
 
-/// Applies its rendering of the colour that is blue by the status.
+/// Applies the public Service, and the objects of the revision that the status reports as blue.
 pub(super) fn render(
     client: &mut Client<'_>,
     shape: &Shape,

@@ -1,5 +1,6 @@
-//! The Raft check of operator 0.6.3. It takes two passes: the first records the leader's index
-//! on the StatefulSet, and a later one requires every remaining voter to have reached it.
+//! The check with which operator 0.6.3 waits for voters to catch up. It takes two reconciliations:
+//! the first records the leader's Raft index on the StatefulSet, and a later one requires every
+//! remaining voter to have reached it.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -14,7 +15,7 @@ use super::{
 /// How long a recorded observation is valid, in seconds.
 const LIFETIME: i64 = 60;
 
-/// What the check is for.
+/// The point in the rollout at which the catch-up check runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Subject {
     /// The pod with this ordinal is about to be replaced, so it need not be healthy.
@@ -63,7 +64,8 @@ pub(super) fn check(
 }
 
 struct Sample {
-    /// Changes with the pods, the leader, the template and the subject.
+    /// A hash of the pods, the leader, the template and the subject. If it changes, the recorded
+    /// observation is invalid.
     context: String,
     leader_index: u64,
     lowest_index: u64,
@@ -82,7 +84,7 @@ fn sample(voters: &Voters, servers: &mut Servers, subject: Subject) -> Option<Sa
     let mut lowest_index = leader.last_index;
     for pod in &voters.pods {
         let must_be_updated = match subject {
-            // Under a hold, the pods are not necessarily replaced in order.
+            // With `OnDelete`, the pods are not necessarily replaced in order.
             Subject::Before(target) | Subject::After(target) => {
                 pod.ordinal > target && !voters.is_on_delete()
             }

@@ -1,5 +1,4 @@
-//! The operator's requests to the API server, under the names of its
-//! controllers.
+//! The operator's requests to the API server, sent with its controllers' field managers.
 
 use http::{Method, Request};
 use hyper::body::Bytes;
@@ -10,18 +9,18 @@ use crate::sim::{
     sim_time::SimTime,
 };
 
-/// What came of its requests, for the oracle and for tests.
+/// The results of the operator's requests, for the invariant checker and for tests.
 #[derive(Debug, Default)]
 pub(super) struct Told {
-    /// Applies refused because somebody else owns a field.
+    /// How many applies failed because another manager owns a field.
     pub(super) conflicts: u64,
-    /// What it did to servers and pods since the last look.
+    /// The operator's actions on servers and pods that have not been reported yet.
     pub(super) effects: Vec<String>,
-    /// The names and UIDs of the pods that its template rollout released.
+    /// The names and UIDs of the pods that the operator's template rollout began to replace.
     pub(super) released: Vec<(String, String)>,
 }
 
-/// Its client.
+/// The operator's Kubernetes API client.
 pub(super) struct Client<'a> {
     pub(super) kubernetes: &'a mut Kubernetes,
     pub(super) key: &'a Key,
@@ -39,11 +38,11 @@ pub(super) struct Refused {
 /// How the status is applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Manner {
-    /// A foreign owner of a field stops it.
+    /// Without `force`: the apply fails if it changes a field that another manager owns.
     Asking,
-    /// It takes what it wants.
+    /// With `force`: the apply takes ownership of conflicting fields.
     Forcing,
-    /// It only asks whether it could.
+    /// As a dry run, without `force`.
     Trying,
 }
 
@@ -54,12 +53,12 @@ const APPLY: &str = "application/apply-patch+yaml";
 const MERGE: &str = "application/merge-patch+json";
 
 impl Client<'_> {
-    /// The resource as stored.
+    /// The stored OpenBaoCluster.
     pub(super) fn resource(&self) -> Option<&Value> {
         self.kubernetes.object(self.key)
     }
 
-    /// Applies a part of the resource's status.
+    /// Applies a part of the OpenBaoCluster's status.
     pub(super) fn apply_status(
         &mut self,
         manager: &str,
@@ -90,24 +89,24 @@ impl Client<'_> {
         done
     }
 
-    /// Merges into the resource's status as the operator's plain client does.
+    /// Merge-patches the OpenBaoCluster's status with the operator's default field manager.
     pub(super) fn merge_status(&mut self, status: &Value) -> Result<(), Refused> {
         let path = format!("{}?fieldManager=manager", self.resource_path("/status"));
         self.send(Method::PATCH, &path, MERGE, &json!({ "status": status }))
     }
 
-    /// Applies an object of its own, taking its fields from everybody.
+    /// Force-applies one of the operator's objects, taking ownership of conflicting fields.
     pub(super) fn apply(&mut self, path: &str, object: &Value) -> Result<(), Refused> {
         let path = format!("{path}?fieldManager=openbao-operator&force=true");
         self.send(Method::PATCH, &path, APPLY, object)
     }
 
-    /// Merges into an object.
+    /// Merge-patches an object with the operator's default field manager.
     pub(super) fn merge(&mut self, path: &str, body: &Value) -> Result<(), Refused> {
         self.merge_as(PLAIN, path, body)
     }
 
-    /// Merges into an object under a field manager.
+    /// Merge-patches an object with the given field manager.
     pub(super) fn merge_as(
         &mut self,
         manager: &str,
@@ -136,7 +135,7 @@ impl Client<'_> {
         ))
     }
 
-    /// The path of a StatefulSet.
+    /// The API path of a StatefulSet.
     pub(super) fn set_path(&self, name: &str) -> String {
         format!(
             "/apis/apps/v1/namespaces/{}/statefulsets/{name}",

@@ -17,7 +17,8 @@ fn said(
     (kind, status, reason.to_owned(), message.into())
 }
 
-/// What it says while paused; everything else stays as read.
+/// The conditions that the status controller sets while the cluster is paused. It leaves the others
+/// unchanged.
 pub(super) fn paused() -> Vec<Said> {
     const WHY: &str = "Reconciliation is paused";
     vec![
@@ -27,14 +28,14 @@ pub(super) fn paused() -> Vec<Said> {
     ]
 }
 
-/// What it sees besides the resource.
+/// The pod state that the status controller observes, in addition to the OpenBaoCluster.
 pub(super) struct Sight<'a> {
     pub(super) ready: usize,
     pub(super) replicas: u64,
     pub(super) leader: Option<&'a str>,
 }
 
-/// What it says otherwise.
+/// The conditions that the status controller sets while the cluster is not paused.
 pub(super) fn working(status: &Map<String, Value>, sight: &Sight<'_>) -> Vec<Said> {
     let replicas = sight.replicas;
     let available = match sight.ready {
@@ -125,7 +126,7 @@ fn upgrading(status: &Map<String, Value>) -> Said {
     )
 }
 
-/// The failure of the upgrade in the status, in the words of either generation.
+/// The reason and message of a failed upgrade, from `failure` or the older `lastError*` fields.
 pub(super) fn failure(status: &Map<String, Value>) -> Option<(String, String)> {
     let upgrade = status.get("upgrade")?;
     let text = |pointer: &str| {
@@ -138,8 +139,7 @@ pub(super) fn failure(status: &Map<String, Value>) -> Option<(String, String)> {
     Some((reason, message))
 }
 
-/// Writes what it says into the conditions; a time changes with its status
-/// only.
+/// Updates the conditions. A condition's `lastTransitionTime` changes only if its status does.
 pub(super) fn renew(conditions: &mut Vec<Value>, saids: &[Said], generation: i64, now: SimTime) {
     for found in conditions.iter_mut() {
         found["observedGeneration"] = json!(generation);

@@ -1,5 +1,5 @@
-//! What must hold before the operator's rolling upgrade takes a step, on every
-//! pass (`docs/facts/operator.md` P24).
+//! The preconditions that the operator checks on every reconciliation of a rolling upgrade
+//! (`docs/facts/operator.md` P24).
 
 use std::time::Duration;
 
@@ -18,25 +18,26 @@ use crate::{
     },
 };
 
-/// Who its lock is held by (P18).
+/// The holder name with which the operator takes the operation lock (P18).
 const HOLDER: &str = "openbaocluster/upgrade";
 
-/// Its short requeue (P23).
+/// The operator's short requeue interval (P23).
 pub(super) const SOON: Duration = Duration::from_secs(5);
 
-/// Whether the lock is its own.
+/// Whether the operator holds the operation lock.
 pub(super) fn holds_lock(pass: &Pass) -> bool {
     pass.text("operationLock/holder") == Some(HOLDER)
 }
 
-/// Who else holds the lock.
+/// The holder of the operation lock, unless it is the operator's upgrade manager.
 pub(super) fn foreign_holder(pass: &Pass) -> Option<&str> {
     let holder = pass.text("operationLock/holder");
     holder.filter(|holder| *holder != HOLDER)
 }
 
-/// Takes the lock and checks everything; why it cannot go on. A foreign lock
-/// before an upgrade has begun is waited for.
+/// Takes the operation lock and checks the preconditions. The error is the reason why the upgrade
+/// cannot continue. If another holder has the lock before the upgrade has started, requeues instead
+/// of failing.
 pub(super) fn enter(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -49,7 +50,8 @@ pub(super) fn enter(
     {
         let message = format!("operation lock is held by {holder}");
         if pass.upgrade().is_some() {
-            // In memory only: its controller stores it, the manager does not.
+            // Record the failure in memory only. The adminops controller stores it, not the upgrade
+            // manager.
             pass.failed(shape, &message, client.now);
             pass.progress = false;
             return Err(message);
@@ -105,7 +107,7 @@ fn lock(
     )
 }
 
-/// Takes the lock, or renews it.
+/// Acquires or renews the operation lock.
 pub(super) fn take_lock(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -134,7 +136,7 @@ pub(super) fn take_lock(
     Ok(())
 }
 
-/// The account its Jobs run under; it outlives the upgrade.
+/// Applies the ServiceAccount of the upgrade Jobs, which remains after the upgrade.
 fn account(client: &mut Client<'_>, shape: &Shape) -> Result<(), String> {
     let name = format!("{}-upgrade-serviceaccount", shape.name);
     let path = format!(
@@ -158,7 +160,8 @@ fn account(client: &mut Client<'_>, shape: &Shape) -> Result<(), String> {
         .map_err(|refused| refused.message)
 }
 
-/// All pods except the one being replaced are Ready, a quorum responds, and there is a leader.
+/// Checks that all pods except the one being replaced are Ready, that a quorum responds, and that
+/// there is a leader.
 fn healthy(
     client: &Client<'_>,
     shape: &Shape,
@@ -170,8 +173,8 @@ fn healthy(
         .kubernetes
         .pods()
         .iter()
-        // One that is going counts until its server has gone: so the walk runs
-        // on (P28).
+        // A terminating pod counts as Ready until its server exits, so the operator continues to
+        // the next pod (P28).
         .filter(|pod| pod.set.name == shape.name && pod.ready)
         .filter(|pod| replaced != Some(pod.ordinal.into()))
         .count();
@@ -202,7 +205,8 @@ fn healthy(
     Ok(())
 }
 
-/// Begins an upgrade: the partition goes up before the status says so.
+/// Starts an upgrade. The operator raises the partition before it records the upgrade in the
+/// status.
 pub(super) fn start(shape: &Shape, pass: &mut Pass, version: &str, now: SimTime) {
     let from = pass.text("currentVersion").unwrap_or_default().to_owned();
     let mut upgrade = json!({

@@ -5,20 +5,20 @@ use sha2::{Digest as _, Sha256};
 
 use crate::sim::kubernetes::{Key, Kind, Profile};
 
-/// Its action.
+/// The `openbao.org/upgrade-action` of a step-down Job.
 pub(super) const STEP_DOWN: &str = "rolling-stepdown-leader";
 
-/// The longest part of a Job's name that is for people.
+/// The maximum length of the readable prefix of a Job's name.
 const READABLE: usize = 52;
 
-/// The Job of one cluster for the step-down of one pod.
+/// Identifies the step-down Job for one pod of a cluster.
 pub(super) struct Executor<'a> {
     pub(super) namespace: &'a str,
     pub(super) cluster: &'a str,
     pub(super) pod: &'a str,
 }
 
-/// What became of a Job (P29).
+/// The state of a Job (P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     Running,
@@ -27,8 +27,8 @@ pub(super) enum Outcome {
 }
 
 impl Executor<'_> {
-    /// Its name (P29): the same for the same pod, so that an old result passes
-    /// for a new one.
+    /// The Job's key (P29). The name is always the same for a given pod, so the operator can
+    /// mistake an old Job's result for a new one.
     pub(super) fn key(&self) -> Key {
         let (cluster, pod) = (self.cluster, self.pod);
         let readable: String = format!("upgrade-{cluster}-{STEP_DOWN}")
@@ -46,12 +46,12 @@ impl Executor<'_> {
         Key::new(Kind::Job, self.namespace, &name)
     }
 
-    /// The path of its collection.
+    /// The API path of the namespace's Jobs.
     pub(super) fn path(&self) -> String {
         format!("/apis/batch/v1/namespaces/{}/jobs", self.namespace)
     }
 
-    /// The object, as far as anybody looks at it.
+    /// The Job object, with only the fields that the simulator or baoctl reads.
     pub(super) fn job(&self, cluster_uid: &str, profile: &Profile) -> Value {
         let cluster = self.cluster;
         let labels = json!({
@@ -105,7 +105,7 @@ impl Executor<'_> {
     }
 }
 
-/// Judges a Job by its status.
+/// Determines a Job's outcome from its status.
 pub(super) fn outcome(job: &Value) -> Outcome {
     let count = |field: &str| job["status"][field].as_u64().unwrap_or(0);
     if count("succeeded") > 0 {
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_that_were_recorded() {
+    fn step_down_job_names_match_those_of_the_real_operator() {
         let name = |pod| {
             let executor = Executor {
                 namespace: "vault",
@@ -131,7 +131,7 @@ mod tests {
             };
             executor.key().name
         };
-        // Names that were seen (P29).
+        // These names were recorded from a real operator (P29).
         assert_eq!(
             name("prod-2"),
             "upgrade-prod-rolling-stepdown-leader-4d1d5bfeca"

@@ -5,7 +5,7 @@ use crate::sim::{kubernetes::FinishedJob, oracle::WriteEffect, world::World};
 use super::executor::STEP_DOWN;
 
 impl World {
-    /// Has the leader step down for each Job that came to its end.
+    /// Makes the leader step down for each step-down Job that has succeeded.
     pub(in crate::sim) fn carry_out_jobs(&mut self) {
         for job in self.kubernetes.take_finished_jobs() {
             if job.action == STEP_DOWN && job.succeeded {

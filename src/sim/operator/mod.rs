@@ -45,14 +45,14 @@ use self::{
     workload::Workload,
 };
 
-/// The operator of one cluster.
+/// The simulated operator, which manages one cluster.
 #[derive(Debug)]
 pub struct Operator {
     shape: Shape,
     key: Key,
     rng: SimRng,
     runs: bool,
-    /// The store's revision, and the resource's, at its last look.
+    /// The store revision and the OpenBaoCluster's resourceVersion that the operator last observed.
     looked: (u64, String),
     seen: Seen,
     status: Status,
@@ -61,15 +61,15 @@ pub struct Operator {
     told: Told,
 }
 
-/// What its controllers watch of the resource.
+/// The OpenBaoCluster fields that the operator's controllers watch.
 #[derive(Debug, Default, PartialEq)]
 struct Seen {
     generation: i64,
-    /// Labels, annotations, finalizers.
+    /// The labels, annotations and finalizers.
     marks: [Value; 3],
-    /// The upgrade, blue/green.
+    /// `status.upgrade` and `status.blueGreen`.
     progress: [Value; 2],
-    /// The errors of its controllers.
+    /// The `lastError` of `status.workload` and of `status.adminOps`.
     errors: [Value; 2],
 }
 
@@ -93,7 +93,7 @@ impl Seen {
 }
 
 impl Operator {
-    /// The operator of a cluster.
+    /// Creates the operator for a cluster.
     #[must_use]
     pub fn new(shape: &Shape, rng: SimRng) -> Self {
         Self {
@@ -115,18 +115,19 @@ impl Operator {
         &self.key
     }
 
-    /// It is taken away, or put back.
+    /// Stops or resumes the operator, keeping its in-memory state.
     pub(crate) const fn set_running(&mut self, runs: bool) {
         self.runs = runs;
     }
 
-    /// Ends its process. A pass in progress is lost, and a restart reconciles everything.
+    /// Kills the operator's process. A reconciliation in progress is lost, and a restart reconciles
+    /// everything.
     pub(crate) fn kill(&mut self) {
         *self = Self::new(&self.shape, self.rng.split());
         self.runs = false;
     }
 
-    /// When it next does something.
+    /// When the operator's next task is due.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
         if !self.runs {
@@ -138,8 +139,8 @@ impl Operator {
             .min()
     }
 
-    /// Does what is due, and notices what has changed. What it did to servers
-    /// and pods is handed out.
+    /// Runs the controllers that are due, and checks for changes. Returns descriptions of the
+    /// operator's actions on servers and pods.
     pub fn advance(
         &mut self,
         now: SimTime,
@@ -165,7 +166,7 @@ impl Operator {
         std::mem::take(&mut self.told.effects)
     }
 
-    /// Wakes those whose part of the resource has changed.
+    /// Queues each controller whose watched OpenBaoCluster fields have changed.
     pub(super) fn notice(&mut self, now: SimTime, kubernetes: &Kubernetes) {
         if !self.runs || kubernetes.revision() == self.looked.0 {
             return;
@@ -196,7 +197,7 @@ impl Operator {
         }
     }
 
-    /// How often a foreign owner of a field has stopped an apply.
+    /// How many of the operator's applies failed because another manager owns a field.
     #[must_use]
     pub const fn conflicts(&self) -> u64 {
         self.told.conflicts

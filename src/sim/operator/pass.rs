@@ -1,5 +1,5 @@
-//! The state of one pass of the upgrade manager: the status that it read, and the changes that it
-//! has yet to write.
+//! The state of one reconciliation (a pass) of the upgrade manager: the status that it read, and
+//! the changes that it has yet to write.
 
 use std::time::Duration;
 
@@ -7,18 +7,18 @@ use serde_json::{Map, Value, json};
 
 use crate::sim::{scenario::Shape, sim_time::SimTime};
 
-/// One pass.
+/// One reconciliation of the upgrade manager.
 #[derive(Debug)]
 pub(super) struct Pass {
-    /// The status when the pass began; it may be stale when it is written.
+    /// The status as read at the start of the reconciliation. It may be stale when it is written.
     pub(super) status: Map<String, Value>,
-    /// The partition it is about to write.
+    /// The partition to set on the StatefulSet.
     pub(super) partition: Option<u32>,
-    /// The manager of upgrades has something to write.
+    /// Whether the upgrade manager has status changes to write.
     pub(super) progress: bool,
-    /// What went wrong.
+    /// The error message, if the reconciliation failed.
     pub(super) error: Option<String>,
-    /// When it looks again without being woken.
+    /// The delay after which the controller requeues the cluster.
     pub(super) again: Option<Duration>,
 }
 
@@ -37,7 +37,7 @@ impl Pass {
         self.status.get("upgrade")
     }
 
-    /// A text of the status.
+    /// The string at a path in the status, such as `upgrade/targetVersion`.
     pub(super) fn text(&self, pointer: &str) -> Option<&str> {
         let (field, rest) = match pointer.split_once('/') {
             Some((field, rest)) => (field, format!("/{rest}")),
@@ -46,7 +46,7 @@ impl Pass {
         self.status.get(field)?.pointer(&rest)?.as_str()
     }
 
-    /// Changes a field of the upgrade.
+    /// Sets a field of `status.upgrade`.
     pub(super) fn note(&mut self, field: &str, value: Value) {
         if let Some(Value::Object(upgrade)) = self.status.get_mut("upgrade") {
             upgrade.insert(field.to_owned(), value);
@@ -54,8 +54,8 @@ impl Pass {
         }
     }
 
-    /// The step of the upgrade failed: the reason is the same for all
-    /// (`docs/facts/operator.md` P27).
+    /// Records that an upgrade step failed. The operator uses the reason `UpgradeFailed` for every
+    /// failure (`docs/facts/operator.md` P27).
     pub(super) fn failed(&mut self, shape: &Shape, message: &str, now: SimTime) {
         let at = json!(now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
         if shape.profile().since_0_4 {

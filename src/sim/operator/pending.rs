@@ -7,12 +7,13 @@ use crate::sim::kubernetes::{Kubernetes, pinned};
 use super::{Operator, rendering::CONFIG_HASH, workload};
 
 impl Operator {
-    /// Whether it is rolling out, or will roll out, every template that it renders.
+    /// Whether the operator rolls out every pod template that it renders, now or later.
     fn rolls_out(&self, resource: &Value) -> bool {
         self.runs && self.guards_voters() && resource["spec"]["paused"] != true
     }
 
-    /// Whether its template guard applies to this cluster.
+    /// Whether the operator controls the rollout of the voters' template in this cluster (see
+    /// `template_guard`).
     pub(in crate::sim) fn guards_voters(&self) -> bool {
         self.shape.profile().guards_voters && !self.shape.is_blue_green()
     }
@@ -39,7 +40,8 @@ impl Operator {
         pods.into_iter().map(|pod| pod.key.name).collect()
     }
 
-    /// The names and UIDs of the pods that its template rollout released since the last call.
+    /// The names and UIDs of the pods that the operator's template rollout began to replace since
+    /// the last call.
     pub(in crate::sim) fn take_released(&mut self) -> Vec<(String, String)> {
         std::mem::take(&mut self.told.released)
     }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use crate::sim::sim_time::SimTime;
 
-/// Until a refused write is tried again: 0.3, 1, 2, 4 s and so on were seen,
+/// The first retry delay after a rejected write. A real operator waited 0.3, 1, 2, 4 s and so on,
 /// up to a minute (`docs/facts/operator.md` P23).
 const FIRST: Duration = Duration::from_millis(300);
 const MOST: Duration = Duration::from_secs(60);
 
-/// A controller's work queue; it holds one resource.
+/// A controller's work queue for a single OpenBaoCluster.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     due: Option<SimTime>,
@@ -17,17 +17,17 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// When it next looks.
+    /// When the next reconciliation is due.
     pub(super) const fn due(&self) -> Option<SimTime> {
         self.due
     }
 
-    /// Has it look then, or earlier if that is planned.
+    /// Schedules a reconciliation, unless an earlier one is already scheduled.
     pub(super) fn wake(&mut self, at: SimTime) {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Whether it is time; if so, it is taken off.
+    /// Returns whether a reconciliation is due, and if so dequeues it.
     pub(super) fn take(&mut self, now: SimTime) -> bool {
         let due = self.due.is_some_and(|at| at <= now);
         if due {
@@ -36,12 +36,12 @@ impl Queue {
         due
     }
 
-    /// What it did went well.
+    /// Resets the backoff after a successful reconciliation.
     pub(super) const fn done(&mut self) {
         self.failures = 0;
     }
 
-    /// What it did was refused: it tries again, later each time.
+    /// Schedules a retry with exponential backoff after a failed reconciliation.
     pub(super) fn failed(&mut self, now: SimTime) {
         let wait = match self.failures {
             0 => FIRST,
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_refusal_waits_longer_up_to_a_minute() {
+    fn the_retry_backoff_grows_to_one_minute_and_resets_on_success() {
         let mut queue = Queue::default();
         let mut waits = Vec::new();
         for _ in 0..9 {

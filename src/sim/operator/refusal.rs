@@ -16,8 +16,8 @@ use crate::sim::{
 };
 
 impl Operator {
-    /// Who stands in the way of its controllers: each tries, without force, to
-    /// change every field of its own.
+    /// The field ownership conflicts that would block the operator's controllers. Each controller
+    /// tries to change all its status fields in a dry run, without `force`.
     #[must_use]
     pub fn refusals(&self, kubernetes: &mut Kubernetes, now: SimTime) -> Vec<String> {
         let Some(object) = kubernetes.object(&self.key) else {
@@ -43,7 +43,8 @@ impl Operator {
     }
 }
 
-/// A plane with another value in each field that it may have to change.
+/// A controller's part of the status, with a different value in each field that the controller may
+/// need to change.
 fn changed(plane: &Plane, status: &Map<String, Value>) -> Map<String, Value> {
     let mut mine = plane.of(status);
     for field in plane.fields {

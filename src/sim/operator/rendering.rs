@@ -26,7 +26,8 @@ const LISTENER: &str = "listener \"tcp\" {\n";
 const AUTO_RELOAD: &str =
     "  tls_auto_reload          = true\n  tls_auto_reload_interval = \"10s\"\n";
 
-/// Completes a ConfigMap or a StatefulSet of the fixture, whose image is already set.
+/// Adds the settings of operators from 0.6 to a ConfigMap, or to a StatefulSet whose image is
+/// already set.
 pub(in crate::sim) fn complete(shape: &Shape, resource: &Value, object: &mut Value) {
     if !shape.profile().renders_0_6 {
         return;
@@ -90,7 +91,7 @@ fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
     let image = server["image"].clone();
     let hash = sha256(&template.to_string());
     let metadata = &mut set["metadata"];
-    // The template guard covers only the voters of a rolling cluster with more than one.
+    // The template guard covers only the voters of a rolling cluster with more than one voter.
     if shape.profile().guards_voters && metadata["name"] == *shape.name && shape.replicas > 1 {
         metadata["annotations"][TEMPLATE] = json!(hash);
     }
@@ -101,14 +102,15 @@ fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
         metadata["labels"]["openbao.org/digest-enforcement"] = json!("required");
     }
     set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = json!(STORAGE_CLASS);
-    // A scenario can override the policy.
+    // A scenario can override the claim retention policy.
     if shape.retention.retains() {
         set["spec"]["persistentVolumeClaimRetentionPolicy"] =
             json!({ "whenScaled": "Delete", "whenDeleted": "Retain" });
     }
 }
 
-/// The tag stays beside the digest, because a simulated server reads its version from it.
+/// Adds digests to a pod's images. The tag is kept, because a simulated server reads its version
+/// from it.
 fn pin_images(pod: &mut Value) {
     for list in ["containers", "initContainers"] {
         let containers = pod.get_mut(list).and_then(Value::as_array_mut);

@@ -1,5 +1,5 @@
-//! The operator's own rolling upgrade. Each pass works from the status that it read at its start
-//! (`docs/facts/operator.md` P26).
+//! The operator's own rolling upgrade. Each reconciliation works from the status that it read at
+//! its start (`docs/facts/operator.md` P26).
 
 use std::time::Duration;
 
@@ -19,28 +19,28 @@ use crate::sim::{
     servers::Servers, sim_time::SimTime,
 };
 
-/// Until a change begins a pass: it held the lock after 0.02 s
-/// (P23), before the status controller had answered: so its first applies are
-/// all refused, four runs of four (P28).
+/// The delay from a change to the start of a reconciliation. A real operator held the lock after
+/// 0.02 s (P23), before the status controller had reacted. As a result, its first applies were all
+/// rejected in four of four runs (P28).
 const NOTICE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(30));
 
-/// From the lock to the partition: 0.08 s.
+/// The delay from taking the operation lock to writing the partition, measured at 0.08 s.
 const LOOKS: (Duration, Duration) = (Duration::from_millis(70), Duration::from_millis(110));
 
-/// From the partition to the status: 0.05 s, and 0.03 s more to the plane of
-/// its controller.
+/// The delay from writing the partition to writing the status, measured at 0.05 s, plus 0.03 s
+/// until the adminops controller applies its fields.
 const WRITES: (Duration, Duration) = (Duration::from_millis(60), Duration::from_millis(110));
 
-/// How far a pass is.
+/// The next stage of a reconciliation in progress.
 #[derive(Debug)]
 enum Stage {
-    /// It has decided, and is about to act on the StatefulSet.
+    /// The controller has chosen its step, and is about to patch the StatefulSet.
     Acts,
-    /// It has acted, and is about to write the status.
+    /// The controller has patched the StatefulSet, and is about to write the status.
     Writes,
 }
 
-/// The controller.
+/// The operator's upgrade controller.
 #[derive(Debug, Default)]
 pub(super) struct Rolling {
     queue: Queue,
@@ -50,11 +50,11 @@ pub(super) struct Rolling {
 impl Rolling {
     pub(super) fn due(&self) -> Option<SimTime> {
         let pass = self.pass.as_ref().map(|(at, ..)| *at);
-        // One pass after the other.
+        // The next reconciliation starts only after the current one finishes.
         pass.or_else(|| self.queue.due())
     }
 
-    /// Something it watches has changed.
+    /// Schedules a reconciliation because a watched field changed.
     pub(super) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
         self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
     }
@@ -85,7 +85,7 @@ impl Rolling {
         }
     }
 
-    /// Writes what came of a pass, and plans the next.
+    /// Writes the result of a reconciliation to the status, and schedules the next one.
     fn end(&mut self, client: &mut Client<'_>, shape: &Shape, mut pass: Pass) {
         let since_0_4 = shape.profile().since_0_4;
         if pass.progress {
@@ -100,8 +100,8 @@ impl Rolling {
                 pass.error = Some(refused.message);
             }
         }
-        // Its controller applies its plane in any case: what the manager could
-        // not store is stored here (P28).
+        // The adminops controller always applies its status fields, so it stores the changes that
+        // the upgrade manager failed to write (P28).
         let error = match &pass.error {
             None => json!({}),
             Some(message) => json!({ "lastError": {
@@ -125,7 +125,8 @@ impl Rolling {
     }
 }
 
-/// Looks, takes the lock and decides. Nothing while paused.
+/// Reads the OpenBaoCluster, takes the operation lock and chooses the next step. Returns `None`
+/// while the cluster is paused.
 fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Option<Pass> {
     let object = client.resource()?;
     let spec = object.get("spec")?.clone();
@@ -164,7 +165,7 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
         .upgrade()
         .is_some_and(|upgrade| upgrade.get("failure").is_some())
     {
-        // Later generations do nothing after a failure until somebody asks (P27).
+        // After a failure, operators from 0.4 do nothing until a user requests a retry (P27).
         let asked =
             asked.filter(|asked| pass.text("upgradeRequests/lastHandledRetry") != Some(*asked))?;
         if shape.profile().guards_voters {
@@ -193,7 +194,7 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
     Some(pass)
 }
 
-/// Acts on the StatefulSet.
+/// Writes the chosen partition to the StatefulSet.
 fn act(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass) {
     let Some(partition) = pass.partition else {
         return;
@@ -212,7 +213,7 @@ fn act(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass) {
             client.told.effects.push(effect);
         }
         Err(Refused { message, .. }) => {
-            // Without the partition there was no progress.
+            // The partition was not written, so there is no progress to record.
             pass.progress = false;
             pass.error = Some(message);
         }

@@ -14,17 +14,19 @@ use crate::sim::{
     kubernetes::status_field_owners, rng::SimRng, sim_time::SimTime, strategy::revision,
 };
 
-/// Until it has noticed a change: with [`PASS`] 0.1 s until it has answered (P19).
+/// How long the status controller takes to notice a change. Together with [`PASS`], this gives the
+/// measured response time of 0.1 s (P19).
 const NOTICE: (Duration, Duration) = (Duration::from_millis(35), Duration::from_millis(110));
 
-/// From what it read to what it writes: a write in between is overlooked.
+/// The delay between the controller's read and its write. The write does not reflect changes made
+/// in between.
 const PASS: (Duration, Duration) = (Duration::from_millis(3), Duration::from_millis(12));
 
-/// The controller.
+/// The operator's status controller.
 #[derive(Debug, Default)]
 pub(super) struct Status {
     queue: Queue,
-    /// What it is about to apply.
+    /// The pending status write, and when it is due.
     written: Option<(SimTime, Map<String, Value>)>,
 }
 
@@ -34,7 +36,7 @@ impl Status {
         written.into_iter().chain(self.queue.due()).min()
     }
 
-    /// Something it watches has changed.
+    /// Schedules a reconciliation because a watched field changed.
     pub(super) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
         self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
     }
@@ -55,7 +57,7 @@ impl Status {
                 Err(_) => self.queue.failed(now),
             }
         }
-        // One pass after the other.
+        // The next reconciliation starts only after the current one finishes.
         if self.written.is_none() && self.queue.take(now) {
             let at = now + rng.between(PASS.0, PASS.1);
             self.written = read(client, leader).map(|written| (at, written));
@@ -63,7 +65,7 @@ impl Status {
     }
 }
 
-/// What it makes of the resource as it is.
+/// Computes the status controller's fields from the current OpenBaoCluster and pods.
 fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>> {
     let object = client.resource()?;
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
@@ -72,7 +74,7 @@ fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>>
     let saids = if object.pointer("/spec/paused") == Some(&Value::Bool(true)) {
         conditions::paused()
     } else {
-        // Where there are colours, the blue one is the cluster.
+        // In a blue/green cluster, only the blue StatefulSet's pods are counted.
         let colour = status
             .get("blueGreen")
             .and_then(|colours| colours["blueRevision"].as_str());
@@ -128,8 +130,8 @@ fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>>
     Some(mine)
 }
 
-/// Under `BlueGreen` the version is current once the colour in use is that of
-/// the spec (P32).
+/// Whether a blue/green upgrade is complete: the phase is Idle and the blue revision matches the
+/// spec. `spec.version` then becomes the current version (P32).
 fn is_finished(object: &Value, status: &Map<String, Value>) -> bool {
     let spec = &object["spec"];
     let colours = status.get("blueGreen");

@@ -22,10 +22,10 @@ use crate::sim::{
     servers::Servers,
 };
 
-/// The whole upgrade's budget for step-downs, in seconds from its start (P26).
+/// The deadline for all step-downs, in seconds from the start of the upgrade (P26).
 const BUDGET_S: i64 = 60;
 
-/// Takes the step.
+/// Takes the next step of the rolling upgrade.
 pub(super) fn step(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -66,7 +66,7 @@ pub(super) fn step(
         return;
     }
     pass.partition = Some(target);
-    // Before 0.4 it takes the old pod, still Ready, for the new one.
+    // Operators before 0.4 mistake the old pod, which is still Ready, for its replacement.
     let replaced = if since_0_4 {
         done
     } else {
@@ -89,7 +89,8 @@ pub(super) fn step(
     }
 }
 
-/// Has the leader step down by a Job; whether it has.
+/// Creates or checks the Job that makes the leader step down. Always returns false, because only a
+/// later reconciliation sees the new leader.
 fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str) -> bool {
     let now = client.now;
     let age = pass
@@ -108,7 +109,8 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
     let found = client.kubernetes.object(&executor.key()).map(outcome);
     match found {
         Some(Outcome::Failed) => pass.failed(shape, "step-down Job failed", now),
-        // Whether it ran for this leadership or an earlier one, nobody asks.
+        // The operator does not check whether the Job ran for this leadership term or an earlier
+        // one.
         Some(Outcome::Succeeded | Outcome::Running) => pass.again = Some(SOON),
         None => match client.create(
             &executor.path(),
@@ -127,13 +129,13 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
     false
 }
 
-/// Somebody asked for another try: the failure goes, the Job whose old result
-/// would pass for a new one, and every pod that is not on the target.
+/// Handles a retry request. Clears the failure, deletes the step-down Jobs so that old results are
+/// not mistaken for new ones, and deletes every pod that is not Ready on the target revision.
 pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, asked: &str) {
     if let Some(Value::Object(upgrade)) = pass.status.get_mut("upgrade") {
         upgrade.remove("failure");
         if shape.profile().guards_voters {
-            // The time limit starts again.
+            // A retry resets the upgrade's time limit.
             let now = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
             upgrade.insert("startedAt".to_owned(), json!(now));
         }
@@ -150,7 +152,7 @@ pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, ask
         };
         let job = executor.key();
         if client.kubernetes.object(&job).is_some() {
-            // One that is gone already is as good.
+            // Ignore the error if the Job was already deleted.
             let _ = client.delete(&format!("{}/{}", executor.path(), job.name));
         }
         if !is_on_target(client, shape, &pod) && client.delete_pod(&pod).is_ok() {
@@ -180,7 +182,7 @@ fn pods<'a>(client: &Client<'_>, shape: &'a Shape) -> impl Iterator<Item = PodTr
     pods.filter(|pod| pod.set.name == shape.name)
 }
 
-/// Whether the voters' template is from this generation of the resource (P30).
+/// Whether the voters' template was rendered from this generation of the OpenBaoCluster (P30).
 pub(super) fn is_rendered(client: &Client<'_>, shape: &Shape, generation: i64) -> bool {
     Voters::read(client).is_some_and(|voters| {
         voters.is_rendered_from(generation)
@@ -188,8 +190,8 @@ pub(super) fn is_rendered(client: &Client<'_>, shape: &Shape, generation: i64) -
     })
 }
 
-/// Whether the upgrade can continue with the voters. The read replicas come first (P30), and the
-/// time limit does not apply while they do.
+/// Whether the upgrade can continue with the voters. The read replicas are upgraded first (P30),
+/// and the time limit is not checked until they are done.
 fn can_continue(client: &Client<'_>, shape: &Shape, pass: &mut Pass, generation: i64) -> bool {
     if shape.read_replicas > 0 && !is_converged(client, shape, &format!("{}-read", shape.name)) {
         return false;
@@ -199,7 +201,7 @@ fn can_continue(client: &Client<'_>, shape: &Shape, pass: &mut Pass, generation:
     !is_overdue && is_rendered(client, shape, generation)
 }
 
-/// All pods of a set are on its template's revision and Ready.
+/// Whether all pods of a StatefulSet are Ready and on its update revision.
 fn is_converged(client: &Client<'_>, shape: &Shape, name: &str) -> bool {
     let key = Key::new(Kind::StatefulSet, &shape.namespace, name);
     let Some(set) = client.kubernetes.set(&key) else {
@@ -215,7 +217,7 @@ fn is_converged(client: &Client<'_>, shape: &Shape, name: &str) -> bool {
     done == set.replicas as usize
 }
 
-/// A pod is replaced: on the template's revision, Ready, not going.
+/// Whether a pod is on the update revision, Ready and not terminating.
 fn is_on_target(client: &Client<'_>, shape: &Shape, pod: &str) -> bool {
     let key = Key::new(Kind::StatefulSet, &shape.namespace, &shape.name);
     let Some(set) = client.kubernetes.set(&key) else {

@@ -1,4 +1,4 @@
-//! How an operator before 0.4 leaves a rolling upgrade that it cannot finish
+//! Builds the state of a rolling upgrade that an operator before 0.4 cannot finish
 //! (`docs/facts/operator.md` P28).
 
 use serde_json::{Map, Value, json};
@@ -15,12 +15,12 @@ use crate::sim::{
     sim_time::SimTime,
 };
 
-/// The step at which it stops: the last pod is old, and leads.
+/// The partition at which the upgrade is stuck. Pod 0 still runs the old version and is the leader.
 const PARTITION: u32 = 1;
 
 impl Operator {
-    /// Releases all pods but the last: the resource, then the partition, then
-    /// the template.
+    /// Starts the replacement of every pod except pod 0. Updates the OpenBaoCluster, then the
+    /// partition, then the template.
     pub(in crate::sim) fn release_all_but_one(
         &mut self,
         (version, image): (&str, &str),
@@ -39,13 +39,13 @@ impl Operator {
         let lock = json!({ "spec": { "updateStrategy": {
             "rollingUpdate": { "partition": PARTITION, "maxUnavailable": null },
         } } });
-        // Nothing is in the way of either in a world that has just begun.
+        // Neither write can fail in a newly created simulation.
         let _ = client.merge(&path, &lock);
         let _ = workload::pass(&mut client, &self.shape);
         self.told.effects.clear();
     }
 
-    /// Leaves the status of an upgrade that began then, and every claim to it.
+    /// Writes the status and the field ownership of a stuck upgrade that started at `began`.
     pub(in crate::sim) fn freeze(
         &mut self,
         version: &str,
@@ -112,8 +112,8 @@ impl Operator {
         }
         let _ = client.merge_status(&json!({ "operationLock": lock }));
         status.insert("operationLock".to_owned(), lock);
-        // Each writes what the others write, too, so that all own it; the
-        // manager of upgrades comes last, with more of its own.
+        // The managers apply the same values, so they share ownership of the fields. The upgrade
+        // manager applies last, and adds the error fields.
         claim(
             &mut client,
             status_field_owners::STATUS.manager,
@@ -135,7 +135,7 @@ impl Operator {
 }
 
 fn claim(client: &mut Client<'_>, manager: &str, status: &Map<String, Value>) {
-    // With force nothing refuses it.
+    // A forced apply cannot conflict.
     let _ = client.apply_status(manager, status, Manner::Forcing);
 }
 

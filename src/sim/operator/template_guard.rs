@@ -1,5 +1,5 @@
-//! What operator 0.6.3 does before it applies the voters' template: it restores its update
-//! strategy, and then holds the pods or postpones the template.
+//! The template guard of operator 0.6.3. Before the operator applies the voters' template, it
+//! restores its update strategy, and then either blocks pod replacement or postpones the template.
 
 use serde_json::{Value, json};
 
@@ -45,7 +45,8 @@ pub(super) fn is_version_pending(resource: &Value) -> bool {
     current.is_some_and(|current| resource["spec"]["version"] != current)
 }
 
-/// `OnDelete` lasts only while one of the operator's own annotations explains it.
+/// Restores the operator's update strategy. `OnDelete` is kept only while the operator's repair or
+/// retry annotation requires it.
 fn restore_strategy(
     client: &mut Client<'_>,
     resource: &Value,
@@ -96,7 +97,8 @@ fn marker_for(
     if upgrade.is_object() {
         return Ok(None);
     }
-    // This is meant for the switch from blue/green, whose pods can lag behind their template.
+    // The operator intends this case for a switch from blue/green to rolling upgrades, when pods
+    // can be older than their template.
     if voters.is_on_delete()
         && voters.has_mixed_revisions()
         && repair
@@ -138,7 +140,7 @@ fn correction(
         }
         return Ok(None);
     }
-    // The operator stops looking at the first missing pod.
+    // The operator checks the pods in order, and stops at the first missing one.
     let mut present = (0..)
         .zip(&voters.pods)
         .take_while(|(at, pod)| pod.ordinal == *at);

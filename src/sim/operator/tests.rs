@@ -1,4 +1,4 @@
-//! The operator alone with a cluster, without baoctl.
+//! Tests of the simulated operator on its own, without a baoctl run.
 
 mod admission;
 mod api_groups;
@@ -64,7 +64,7 @@ fn versions(world: &World) -> Vec<String> {
 }
 
 #[test]
-fn at_rest_it_changes_nothing() {
+fn reconciling_an_idle_cluster_changes_nothing() {
     for state in [OperatorState::Before0_4, OperatorState::Since0_4] {
         let mut world = world(state, |_| {});
         let set = Key::new(Kind::StatefulSet, "vault", "prod");
@@ -84,7 +84,7 @@ fn at_rest_it_changes_nothing() {
 }
 
 #[test]
-fn a_pause_is_answered_in_a_moment_and_overwrites_a_degraded_condition() {
+fn a_pause_sets_the_paused_conditions_within_200_ms_and_prevents_an_upgrade() {
     let mut world = world(OperatorState::Before0_4, |_| {});
     edit(
         &mut world,
@@ -102,7 +102,7 @@ fn a_pause_is_answered_in_a_moment_and_overwrites_a_degraded_condition() {
 }
 
 #[test]
-fn a_foreign_owner_of_a_field_stops_its_answer_until_the_claim_is_gone() {
+fn the_operators_status_apply_conflicts_if_another_manager_owns_a_field() {
     let mut world = world(OperatorState::Before0_4, |_| {});
     edit(&mut world, json!({ "status": { "phase": "Upgrading" } }));
     edit(
@@ -119,7 +119,7 @@ fn a_foreign_owner_of_a_field_stops_its_answer_until_the_claim_is_gone() {
 }
 
 #[test]
-fn the_upgrade_of_january_never_ends() {
+fn a_rolling_upgrade_by_an_operator_before_0_4_gets_stuck() {
     let mut world = world(OperatorState::Before0_4, |scenario| {
         scenario.cluster.leader = 0;
     });
@@ -136,7 +136,7 @@ fn the_upgrade_of_january_never_ends() {
 }
 
 #[test]
-fn the_upgrade_of_today_comes_to_its_end() {
+fn a_rolling_upgrade_by_operator_0_4_completes() {
     let mut world = world(OperatorState::Since0_4, |scenario| {
         scenario.cluster.read_replicas = 1;
         scenario.cluster.leader = 0;
@@ -154,7 +154,7 @@ fn the_upgrade_of_today_comes_to_its_end() {
 }
 
 #[test]
-fn stuck_is_as_it_was_recorded() {
+fn the_simulated_stuck_upgrade_matches_the_recording_of_a_real_one() {
     let world = world(OperatorState::Stuck, |_| {});
     assert_eq!(versions(&world), ["2.6.2", "2.7.2", "2.7.2"]);
     assert_eq!(world.servers.active_pod(), Some("prod-0"));
@@ -199,7 +199,7 @@ fn stuck_is_as_it_was_recorded() {
 }
 
 #[test]
-fn stuck_it_does_not_answer_a_pause() {
+fn a_stuck_operator_does_not_acknowledge_a_pause() {
     let mut world = world(OperatorState::Stuck, |_| {});
     edit(&mut world, json!({ "spec": { "paused": true } }));
     let before = world.operator.conflicts();
@@ -209,7 +209,7 @@ fn stuck_it_does_not_answer_a_pause() {
 }
 
 #[test]
-fn today_a_failed_upgrade_waits_for_a_request_and_then_goes_on() {
+fn operator_0_4_resumes_a_failed_upgrade_only_after_a_retry_request() {
     let mut world = world(OperatorState::Since0_4, |_| {});
     world.kubernetes.faults().failing_jobs = true;
     let image = "docker.io/openbao/openbao:2.7.2";

@@ -65,7 +65,8 @@ fn lower_partition(
     Ok(())
 }
 
-/// Under a repair hold, the operator deletes the pods itself, an unavailable one first.
+/// Deletes the next outdated pod, preferring an unavailable one. A template repair uses `OnDelete`,
+/// so the operator deletes the pods itself.
 fn replace_next(
     client: &mut Client<'_>,
     servers: &mut Servers,

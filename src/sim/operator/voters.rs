@@ -9,10 +9,10 @@ use super::{
     rendering::CLUSTER_GENERATION,
 };
 
-/// The field manager of the holds and of the partition in a template rollout.
+/// The field manager that sets `OnDelete` and the partition during a template rollout.
 pub(in crate::sim) const MANAGER: &str = "openbao-voter-rollout";
 
-/// The hash of the template that the operator last rendered.
+/// The annotation with the hash of the template that the operator last rendered.
 pub(super) const TEMPLATE: &str = "openbao.org/voter-rollout-template";
 pub(super) const OBSERVATION: &str = "openbao.org/voter-rollout-observation";
 pub(super) const REPAIR: &str = "openbao.org/voter-template-repair";
@@ -25,7 +25,7 @@ pub(super) const DEFERRED: &str = "deferred:";
 /// A snapshot of the StatefulSet and its pods.
 pub(super) struct Voters {
     pub(super) set: Value,
-    /// Sorted by ordinal.
+    /// The StatefulSet's pods, sorted by ordinal.
     pub(super) pods: Vec<PodTruth>,
 }
 

@@ -1,5 +1,5 @@
-//! The workload controller: it applies its rendering of the StatefulSets. Before 0.6, it does so
-//! whatever the partition (`docs/facts/operator.md` P25).
+//! The workload controller, which renders and applies the StatefulSets. Before 0.6, it applies them
+//! regardless of the partition (`docs/facts/operator.md` P25).
 
 use std::time::Duration;
 
@@ -23,11 +23,12 @@ use crate::sim::{
     sim_time::SimTime,
 };
 
-/// Until its rendering has arrived: 0.40 s and 0.49 s were seen, and a third
-/// that came before the lock of the partition at 0.2 s (P25).
+/// The delay from a change until the workload controller applies the StatefulSet. Two real runs
+/// took 0.40 s and 0.49 s. In a third, the apply arrived before the partition was raised at 0.2 s
+/// (P25).
 const NOTICE: (Duration, Duration) = (Duration::from_millis(150), Duration::from_millis(500));
 
-/// The controller.
+/// The operator's workload controller.
 #[derive(Debug, Default)]
 pub(super) struct Workload {
     queue: Queue,
@@ -38,7 +39,7 @@ impl Workload {
         self.queue.due()
     }
 
-    /// Something it watches has changed.
+    /// Schedules a reconciliation because a watched field changed.
     pub(super) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
         self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
     }
@@ -69,7 +70,7 @@ impl Workload {
     }
 }
 
-/// One pass, which does nothing while paused. Returns whether it postponed a template.
+/// Reconciles once, unless the cluster is paused. Returns whether a template was postponed.
 pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refused> {
     let Some(resource) = client.resource().filter(|it| it["spec"]["paused"] != true) else {
         return Ok(false);
@@ -122,7 +123,7 @@ pub(super) fn stateful_set(shape: &Shape, resource: &Value, read: bool) -> Value
         set["metadata"]["annotations"][CLUSTER_GENERATION] = json!(generation.to_string());
     }
     rendering::complete(shape, resource, &mut set);
-    // The apply leaves the strategy alone, so that it keeps a partition or a hold.
+    // Omit the update strategy, so that the apply preserves an existing partition or `OnDelete`.
     if shape.profile().guards_voters
         && let Some(spec) = set["spec"].as_object_mut()
     {
@@ -131,7 +132,8 @@ pub(super) fn stateful_set(shape: &Shape, resource: &Value, read: bool) -> Value
     set
 }
 
-/// Applies a StatefulSet. Its configuration changes with it, never ahead of it.
+/// Applies a StatefulSet together with its ConfigMap, so that the configuration never changes while
+/// the template is postponed.
 fn apply(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -157,7 +159,7 @@ fn apply(
     Ok(())
 }
 
-/// Applies its part of the status.
+/// Applies the workload controller's part of the status.
 fn report(client: &mut Client<'_>, resource: &Value, workload: Value) -> Result<(), Refused> {
     let plane = status_field_owners::WORKLOAD;
     let mut mine = plane.of(&status_field_owners::status(resource));

@@ -1,4 +1,4 @@
-//! The admission policies of operators from 0.4.
+//! Tests the admission policies of operators from 0.4.
 
 use serde_json::{Value, json};
 
@@ -72,7 +72,7 @@ fn a_version_below_the_current_one_blocks_every_update_from_0_4() {
 }
 
 #[test]
-fn a_pause_requires_permissions_on_what_the_spec_names() {
+fn a_pause_requires_permissions_on_the_objects_that_the_spec_references() {
     let mut bench = Bench::of("operator: 0.7, strategy: blueGreen");
     let own = |verbs| role(Some("vault"), "kubebao.org", "openbaoclusters", verbs);
     let class = |namespace| role(namespace, "storage.k8s.io", "storageclasses", &["use"]);
@@ -95,7 +95,7 @@ fn a_pause_requires_permissions_on_what_the_spec_names() {
 }
 
 #[test]
-fn maintenance_is_granted_in_the_operators_group_and_does_not_cover_the_owner_uid() {
+fn the_maintenance_verb_needs_the_operators_api_group_and_cannot_change_owner_uid() {
     let mut bench = Bench::of("operator: 0.7, lock: since0.6");
     let annotate = |key: &str, value: Value| json!({ "metadata": { "annotations": { "openbao.org/maintenance": "true", key: value } } });
     for (group, is_admitted) in [("openbao.org", false), ("kubebao.org", true)] {
@@ -122,7 +122,7 @@ fn maintenance_is_granted_in_the_operators_group_and_does_not_cover_the_owner_ui
 }
 
 #[test]
-fn only_enforcement_rejects_an_image_without_a_digest() {
+fn an_image_without_a_digest_is_rejected_only_if_verification_is_enforced() {
     for (setting, accepts_tag) in [("enabled", true), ("enforced", false)] {
         let mut bench = Bench::of(&format!("operator: 0.7, imageVerification: {setting}"));
         assert_eq!(

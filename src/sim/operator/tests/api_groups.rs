@@ -1,4 +1,5 @@
-//! The API groups that each generation and each stage of the migration serves.
+//! Tests which API groups are served for each operator generation and each stage of the migration
+//! to `kubebao.org`.
 
 use serde_json::json;
 
@@ -6,7 +7,7 @@ use super::bench::{Bench, NEW, OLD};
 use crate::sim::scenario::Scenario;
 
 #[test]
-fn each_installation_has_its_own_groups_objects_and_owner() {
+fn operator_version_and_migration_stage_determine_api_groups_and_statefulset_owner() {
     for (fields, served, exists, owner) in [
         ("operator: since0.4", [true, false], [true, false], OLD),
         ("operator: 0.6", [true, false], [true, false], OLD),
@@ -66,7 +67,7 @@ fn each_installation_has_its_own_groups_objects_and_owner() {
 }
 
 #[test]
-fn a_migrated_object_names_its_source_and_is_not_upgraded_before_the_commit() {
+fn a_cluster_in_mid_migration_records_its_source_uid_and_is_not_upgraded() {
     let mut bench = Bench::of("operator: 0.7, migration: inProgress");
     let source = bench.get(OLD).1["metadata"]["uid"].take();
     let metadata = bench.cluster()["metadata"].take();
@@ -80,7 +81,7 @@ fn a_migrated_object_names_its_source_and_is_not_upgraded_before_the_commit() {
 }
 
 #[test]
-fn only_the_operator_of_its_own_group_reconciles_an_object() {
+fn an_operator_reconciles_only_clusters_in_its_own_api_group() {
     for (operator, observed) in [("0.6", 2), ("0.7", 1)] {
         let mut bench = Bench::of(&format!("operator: {operator}, migration: notStarted"));
         bench
@@ -92,7 +93,7 @@ fn only_the_operator_of_its_own_group_reconciles_an_object() {
 }
 
 #[test]
-fn a_scenario_keeps_its_generation_and_rejects_settings_of_another() {
+fn a_scenario_round_trips_and_rejects_settings_for_another_operator_version() {
     let parse =
         |fields: &str| Scenario::parse(&format!("name: x\nto: 2.7.2\ncluster: {{ {fields} }}"));
     let fields =

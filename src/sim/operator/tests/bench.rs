@@ -1,4 +1,5 @@
-//! A cluster with operator 0.6 or 0.7, and requests to its API server.
+//! A test harness: a cluster with operator 0.6 or 0.7, and helpers that send requests to its API
+//! server.
 
 use std::time::Duration;
 
@@ -26,7 +27,7 @@ pub(super) fn image(version: &str) -> String {
 pub(super) struct Bench(pub(super) World);
 
 impl Bench {
-    /// The cluster with these scenario fields.
+    /// Builds a cluster from the YAML fields of a scenario's `cluster` section.
     pub(super) fn of(fields: &str) -> Self {
         let text = format!("name: test\nto: 2.7.2\ncluster: {{ {fields} }}\n");
         Self(fixture::world(&Scenario::parse(&text).expect(&text), 1))

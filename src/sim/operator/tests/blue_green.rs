@@ -1,4 +1,5 @@
-//! Un-paused under `BlueGreen`, in each state that somebody may have left.
+//! Tests how an unpaused operator handles the blue/green states that another client may leave
+//! behind.
 
 use serde_json::{Value, json};
 
@@ -11,7 +12,7 @@ use crate::sim::{
     world::World,
 };
 
-fn coloured() -> World {
+fn blue_green_world() -> World {
     world(OperatorState::Before0_4, |scenario| {
         scenario.cluster.strategy = Strategy::BlueGreen;
     })
@@ -22,7 +23,8 @@ fn object(world: &World, kind: Kind, name: &str) -> Value {
     world.kubernetes.object(&key).cloned().unwrap_or_default()
 }
 
-/// Green's StatefulSet, without pods, and the phase of an upgrade.
+/// Sets up an upgrade in this phase, with a green StatefulSet that has no pods. Returns that
+/// StatefulSet's name.
 fn under_way(world: &mut World, phase: &str, lock: Option<&str>) -> String {
     let [blue, green] = [world.sets[0].clone(), world.sets[1].clone()];
     let revision = green.trim_start_matches("prod-").to_owned();
@@ -36,7 +38,7 @@ fn under_way(world: &mut World, phase: &str, lock: Option<&str>) -> String {
         let lock = json!({ "operation": "Upgrade", "holder": holder });
         edit(world, json!({ "status": { "operationLock": lock } }));
     }
-    // As its own, or it could not change it.
+    // Use the operator's field manager, or the operator could not change these fields later.
     let mut mine = status_field_owners::admin_ops(false).of(&status_field_owners::status(&object(
         world,
         Kind::OpenBaoCluster,
@@ -70,8 +72,8 @@ fn kick(world: &mut World) {
 }
 
 #[test]
-fn at_rest_it_changes_nothing() {
-    let mut world = coloured();
+fn reconciling_an_idle_cluster_changes_nothing() {
+    let mut world = blue_green_world();
     let revision = world.kubernetes.revision();
     kick(&mut world);
     wait(&mut world, 60);
@@ -79,8 +81,8 @@ fn at_rest_it_changes_nothing() {
 }
 
 #[test]
-fn a_version_that_is_current_costs_green_its_servers() {
-    let mut world = coloured();
+fn the_operator_deletes_green_if_the_requested_version_is_already_current() {
+    let mut world = blue_green_world();
     let green = under_way(&mut world, "Syncing", None);
     kick(&mut world);
     wait(&mut world, 10);
@@ -92,8 +94,8 @@ fn a_version_that_is_current_costs_green_its_servers() {
 }
 
 #[test]
-fn under_a_foreign_lock_green_stays_and_all_else_is_rendered() {
-    let mut world = coloured();
+fn if_baoctl_holds_the_lock_the_operator_keeps_green_but_applies_service_and_config() {
+    let mut world = blue_green_world();
     let blue = world.sets[0].clone();
     let green = under_way(&mut world, "DemotingBlue", Some("baoctl/somebody/other"));
     let now = world.now();

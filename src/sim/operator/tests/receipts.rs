@@ -1,5 +1,5 @@
-//! The operator after a run that halted: what it writes over, and a request that it
-//! has handled already. Beside baoctl's own adapter.
+//! Tests the operator after a halted baoctl run: which status fields it overwrites, and how it
+//! treats a retry request that it has already handled. Uses baoctl's Kubernetes adapter.
 
 use std::{rc::Rc, sync::Arc, time::Duration};
 
@@ -24,8 +24,8 @@ use crate::{
     },
 };
 
-/// A run on a paused cluster that publishes its progress and halts. The halt is
-/// written again, as a run does that finds it overwritten.
+/// Simulates a run that pauses the cluster, publishes its progress and halts. It publishes the halt
+/// twice, as baoctl does if the operator overwrites it.
 async fn halted(shared: &Shared) {
     let clock = VirtualClock::start(shared);
     let counts = RequestCounts::default();
@@ -76,7 +76,7 @@ async fn halted(shared: &Shared) {
 }
 
 #[test]
-fn a_halt_that_is_written_again_does_not_wake_the_paused_operator_again() {
+fn a_paused_operator_does_not_overwrite_a_republished_halt_condition() {
     for state in [OperatorState::Before0_4, OperatorState::Since0_4] {
         let shared = Shared::new(world(state, |_| {}));
         let stage = Executor::new(shared.clone(), Pace::Max, Arc::default()).expect("a stage");
@@ -96,7 +96,7 @@ fn pods(world: &World) -> Vec<String> {
 }
 
 #[test]
-fn a_handled_retry_is_not_new_after_a_halt_and_an_unpause() {
+fn unpausing_after_a_halt_does_not_repeat_an_already_handled_retry_request() {
     let shared = Shared::new(world(OperatorState::Since0_4, |_| {}));
     let stage = Executor::new(shared.clone(), Pace::Max, Arc::default()).expect("a stage");
     let ended = stage.play(halted(&shared));
@@ -113,7 +113,7 @@ fn a_handled_retry_is_not_new_after_a_halt_and_an_unpause() {
     assert_eq!(at(&world, "/status/upgrade/failure/reason"), "CrashLoop");
     assert_eq!(pods(&world), before, "no pod was replaced");
 
-    // The same world obeys a request that is new.
+    // A new retry request does resume the upgrade.
     let asked = json!({ "spec": { "upgrade": { "requests": { "retry": "now" } } } });
     edit(&mut world, asked);
     wait(&mut world, 600);

@@ -1,4 +1,4 @@
-//! What operators 0.6 and 0.7 render, and the schema that they serve.
+//! Tests the objects that operators 0.6 and 0.7 render, and the schema that they serve.
 
 use serde_json::{Value, json};
 
@@ -55,7 +55,7 @@ fn the_configuration_changes_at_2_7_unless_tls_is_off_or_uses_acme() {
 }
 
 #[test]
-fn the_schema_has_an_execution_id_instead_of_the_last_error() {
+fn from_operator_0_6_the_schema_has_execution_id_instead_of_last_error() {
     for (operator, path, is_recent) in [
         ("since0.4", OLD, false),
         ("0.6", OLD, true),

@@ -1,4 +1,4 @@
-//! What operator 0.6.3 does with a template that differs from the one it last rendered.
+//! Tests how operator 0.6.3 handles a pod template that differs from the one it last rendered.
 
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ fn after_an_image_only_upgrade_to_2_7_every_pod_is_replaced_again() {
 }
 
 #[test]
-fn after_a_patch_upgrade_the_partition_rises_and_falls_without_a_replacement() {
+fn after_a_patch_upgrade_the_operator_ends_at_partition_0_and_replaces_no_pod() {
     let mut bench = upgraded("2.6.3");
     assert!(bench.replacements(60).is_empty());
     assert_eq!(bench.strategy(), "partition 0");
@@ -85,7 +85,7 @@ fn the_invariant_checker_reports_a_pending_rollout_only_while_there_is_one() {
 }
 
 #[test]
-fn an_upgrade_without_a_failure_postpones_the_template_and_ends_a_foreign_hold() {
+fn during_an_upgrade_the_operator_postpones_the_template_and_reverts_on_delete() {
     let mut bench = edited("2.7.2", &on_delete());
     bench.record_upgrade(false);
     let marker = bench.annotation("voter-rollout-template");
@@ -98,7 +98,7 @@ fn an_upgrade_without_a_failure_postpones_the_template_and_ends_a_foreign_hold()
 }
 
 #[test]
-fn a_failed_upgrade_gets_the_template_under_a_hold_and_a_retry_replaces_one_pod_at_a_time() {
+fn a_failed_upgrade_switches_to_on_delete_and_a_retry_replaces_one_pod_at_a_time() {
     for strategy in [on_delete(), partition(3)] {
         let mut bench = edited("2.7.2", &strategy);
         bench.record_upgrade(true);
@@ -115,7 +115,7 @@ fn a_failed_upgrade_gets_the_template_under_a_hold_and_a_retry_replaces_one_pod_
 }
 
 #[test]
-fn without_an_upgrade_mixed_revisions_postpone_the_template_of_a_new_version() {
+fn an_unfinished_rollout_postpones_the_template_of_a_new_version() {
     let mut bench = edited("2.7.2", &partition(3));
     unpause(&mut bench);
     assert!(!bench.reloads_certificates());
@@ -134,7 +134,7 @@ fn on_delete_with_the_rendered_template_defers_the_rollout() {
     assert_eq!(bench.strategy(), "partition 3");
     let marker = bench.annotation("voter-rollout-template").to_string();
     assert!(marker.contains("deferred:"), "{marker}");
-    // The next change of the template repairs the deferred pods.
+    // The next template change replaces the pods whose rollout was deferred.
     bench.spec(&json!({ "probes": { "startup": { "failureThreshold": 90 } } }));
     bench.wait(2);
     assert_eq!(bench.strategy(), "OnDelete");

@@ -1,11 +1,11 @@
-//! The own upgrades of operators 0.6 and 0.7.
+//! Tests the upgrades that operators 0.6 and 0.7 perform themselves.
 
 use serde_json::{Value, json};
 
 use super::bench::{Bench, OLD, image};
 
 #[test]
-fn its_rolling_upgrade_replaces_each_pod_once() {
+fn the_operators_rolling_upgrade_replaces_each_pod_once() {
     let mut bench = Bench::of("operator: 0.7, leader: 0");
     bench.request_version("2.7.2");
     bench.wait(7);
@@ -28,7 +28,8 @@ fn an_upgrade_fails_after_ten_minutes_unless_the_startup_probe_allows_more() {
             "operator: 0.7, paused: true, startupFailureThreshold: {threshold}"
         ));
         bench.request_version("2.7.2");
-        // The guard postpones the template of an upgrade that another client recorded.
+        // The operator postpones the template of an upgrade that another client recorded, so this
+        // upgrade stalls.
         bench.record_upgrade(false);
         bench.spec(&json!({ "paused": false }));
         bench.wait(limit - 10);
@@ -39,7 +40,7 @@ fn an_upgrade_fails_after_ten_minutes_unless_the_startup_probe_allows_more() {
 }
 
 #[test]
-fn only_0_7_refuses_to_cross_2_6() {
+fn only_operator_0_7_refuses_an_upgrade_from_2_5_to_2_6() {
     for strategy in ["rollingUpdate", "blueGreen"] {
         let mut bench = Bench::of(&format!(
             "operator: 0.7, version: 2.5.4, strategy: {strategy}"
