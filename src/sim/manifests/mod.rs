@@ -11,8 +11,8 @@ use super::scenario::Shape;
 
 pub(crate) use self::objects::{CLUSTER_UID, STORAGE_CLASS, condition};
 
-/// A StatefulSet as the operator renders it, with the image of the version the
-/// cluster began with: that of the voters, or of the read replicas.
+/// The StatefulSet of the voters or of the read replicas, as the operator renders it for the
+/// cluster's initial version.
 pub(crate) fn rendered(shape: &Shape, read: bool) -> Value {
     Objects { shape }.stateful_set(read)
 }
@@ -32,29 +32,29 @@ pub(crate) fn base_config(shape: &Shape) -> String {
     }
 }
 
-/// What the operator renders of the colour of a revision at rest: its settings,
-/// what founds a cluster, and the StatefulSet, by their kinds and names.
+/// The objects that the operator renders for an idle blue/green revision: the server and
+/// self-initialization ConfigMaps, and the StatefulSet.
 pub(crate) fn rendered_colour(shape: &Shape, revision: &str) -> Vec<Value> {
     let objects = Objects { shape };
     let mut all = objects.around_blue();
     all.retain(|object| object["kind"] == "ConfigMap");
     all.push(objects.stateful_set(false));
     all.into_iter()
-        .map(|object| recoloured(&object, shape, revision))
+        .map(|object| with_revision(&object, shape, revision))
         .collect()
 }
 
-/// The Service in front of the colour of a revision.
+/// The public Service, selecting the pods of this blue/green revision.
 pub(crate) fn rendered_public_service(shape: &Shape, revision: &str) -> Option<Value> {
     let mut all = Objects { shape }.around_blue().into_iter();
     let name = format!("{}-public", shape.name);
     let public_service = all.find(|object| object["metadata"]["name"] == *name)?;
-    Some(recoloured(&public_service, shape, revision))
+    Some(with_revision(&public_service, shape, revision))
 }
 
-/// An object of the first colour as another's has it: the revision stands in
-/// names, labels and nowhere by chance.
-fn recoloured(object: &Value, shape: &Shape, revision: &str) -> Value {
+/// Copies an object of the initial revision for another revision. Text replacement is safe, because
+/// the revision hash occurs only in names and labels.
+fn with_revision(object: &Value, shape: &Shape, revision: &str) -> Value {
     let text = object.to_string().replace(&shape.revision(), revision);
     let mut object: Value = serde_json::from_str(&text).unwrap_or_default();
     if object.get("apiVersion").is_none() {
