@@ -8,11 +8,10 @@ use std::{
 
 use super::{network::Reply, world::Shared};
 
-/// Resolves with the reply. Dropped before, the request is given up, which does
-/// not undo it.
+/// A future that resolves to the reply. Dropping it abandons the request but does not undo it.
 pub(super) struct Answer {
     world: Shared,
-    /// `None` for a process that has died: it waits for ever.
+    /// `None` if the baoctl process has died, in which case the future never resolves.
     ticket: Option<u64>,
 }
 

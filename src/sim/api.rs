@@ -28,8 +28,8 @@ use crate::{
     ports::Clock as _,
 };
 
-/// A client of the embedded API server with this identity, of which each request may take
-/// so long.
+/// Creates a client that calls the simulated API server as `caller`. Requests time out after
+/// `limit`.
 #[must_use]
 pub fn client(
     world: &Shared,
@@ -53,7 +53,7 @@ pub fn client(
     Client::new(service, namespace)
 }
 
-/// The service.
+/// The tower service that passes requests to the simulated API server.
 #[derive(Clone)]
 struct ApiServer {
     world: Shared,
@@ -94,13 +94,13 @@ impl Service<Request<kube::client::Body>> for ApiServer {
     }
 }
 
-/// What the API server sends.
+/// The body of an API server response.
 enum ApiBody {
     Whole(Option<Bytes>),
     Watch(WatchBody),
 }
 
-/// A watch's lines as they come.
+/// The streaming body of a watch, with one event per line.
 struct WatchBody {
     world: Shared,
     watching: Watching,

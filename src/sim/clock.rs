@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use super::{sim_time::SimTime, world::Shared};
 use crate::ports::Clock;
 
-/// The world's clock as one process reads it.
+/// The virtual clock of one simulated baoctl process.
 #[derive(Clone)]
 pub struct VirtualClock {
     world: Shared,
@@ -21,7 +21,7 @@ pub struct VirtualClock {
 }
 
 impl VirtualClock {
-    /// A process that starts now.
+    /// Creates the clock for a process that starts now.
     #[must_use]
     pub fn start(world: &Shared) -> Self {
         Self {
@@ -52,7 +52,8 @@ impl Clock for VirtualClock {
         .await;
     }
 
-    /// On another thread it would take as much of the world's time as the machine likes.
+    /// Runs `work` inline. On another thread, the virtual time it takes would depend on the
+    /// machine.
     async fn beside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -76,7 +77,8 @@ impl Future for Sleep {
         if world.now() >= this.until {
             return Poll::Ready(());
         }
-        // Every deadline is polled whenever any request of the process is answered.
+        // Reuse the timer, because every deadline is polled whenever the process receives any
+        // response.
         match this.alarm.and_then(|alarm| world.alarms.get_mut(&alarm)) {
             Some(waker) => waker.clone_from(cx.waker()),
             None => this.alarm = Some(world.alarm(this.until, cx.waker().clone())),

@@ -4,53 +4,54 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A moment around a write.
+/// When baoctl crashes, relative to a write request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Side {
-    /// Before the write leaves.
+    /// Before the write is sent.
     #[default]
     Before,
-    /// The write was applied, its reply never came.
+    /// After the write is applied, but before its response arrives.
     NoReply,
-    /// The reply was received; nothing was asked since.
+    /// After the response arrives, but before the next request is sent.
     After,
 }
 
 impl Side {
-    /// All of them.
+    /// All three crash timings.
     pub const ALL: [Self; 3] = [Self::Before, Self::NoReply, Self::After];
 }
 
-/// A crash that is planned.
+/// The point at which baoctl is planned to crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CrashPoint {
-    /// Counted from 1, dry runs and reviews left out.
+    /// The number of the write, starting at 1. Dry runs and access or identity reviews are not
+    /// counted.
     pub write: u64,
-    /// On which side of it.
+    /// When the crash occurs, relative to that write.
     pub side: Side,
 }
 
-/// Counts writes and says when it is time.
+/// Counts baoctl's writes and decides when the process crashes.
 #[derive(Debug, Clone, Default)]
 pub struct Crash {
     planned: Option<CrashPoint>,
     writes: u64,
-    /// The write has been answered: the next request is one too many.
+    /// Whether the process dies at its next request.
     armed: bool,
     struck: bool,
-    /// Until the process is run again, where that is longer than usual.
+    /// The delay before the process is restarted, if longer than the default.
     away: Option<Duration>,
 }
 
-/// What becomes of a request that is being sent.
+/// How a planned crash affects an outgoing request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SendOutcome {
-    /// It is sent.
+    /// The request is sent normally.
     Sent,
-    /// It is sent, and its reply must not come.
+    /// The request is sent, but the process dies before the response arrives.
     SentLast,
-    /// It is never sent.
+    /// The process dies before it sends the request.
     Unsent,
 }
 
@@ -70,13 +71,13 @@ impl Crash {
         self.writes
     }
 
-    /// The process has died.
+    /// Whether the process has crashed.
     #[must_use]
     pub const fn struck(&self) -> bool {
         self.struck
     }
 
-    /// It is to die, and has not yet.
+    /// Whether a planned crash has yet to occur.
     #[must_use]
     pub const fn is_pending(&self) -> bool {
         !self.struck
@@ -86,7 +87,7 @@ impl Crash {
             }
     }
 
-    /// The process dies now.
+    /// Kills the process now.
     pub const fn strike(&mut self) {
         self.struck = true;
     }
@@ -104,25 +105,25 @@ impl Crash {
         });
     }
 
-    /// Nobody runs it again for so long.
+    /// Sets the delay before the crashed process is restarted.
     pub const fn stays_away(&mut self, away: Option<Duration>) {
         self.away = away;
     }
 
-    /// Until somebody runs it again, where that was said.
+    /// The delay before the crashed process is restarted, if one was set.
     #[must_use]
     pub const fn away(&self) -> Option<Duration> {
         self.away
     }
 
-    /// Another process begins; its writes are counted on.
+    /// Clears the crash for a restarted process. The write count is not reset.
     pub const fn revive(&mut self) {
         self.struck = false;
         self.armed = false;
         self.away = None;
     }
 
-    /// Takes note of a request that is about to be sent.
+    /// Counts an outgoing request, and decides whether the process crashes at it.
     pub fn sending(&mut self, is_write: bool) -> SendOutcome {
         if self.struck || self.armed {
             self.struck = true;
@@ -154,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crash_after_a_write_lets_its_reply_come_and_nothing_more_be_asked() {
+    fn a_crash_planned_after_a_write_kills_the_process_at_its_next_request() {
         let mut crash = Crash::at(CrashPoint {
             write: 2,
             side: Side::After,

@@ -15,11 +15,11 @@ use super::{
     write_effect,
 };
 
-/// One way between baoctl and the API server, or through it to a node: what a
-/// small cluster on the same network takes.
+/// The range of one-way latency from baoctl to the API server, or through it to a pod. These values
+/// are typical of a small cluster on the same network.
 const LATENCY: (Duration, Duration) = (Duration::from_micros(600), Duration::from_millis(4));
 
-/// The condition of a step-down: that only the node asked acts on it.
+/// The header that makes a step-down conditional: only the addressed server may act on it.
 const NOT_FORWARDED: &str = "x-vault-no-request-forwarding";
 
 impl World {
@@ -80,7 +80,7 @@ impl World {
                 last,
             } => match self.kubernetes.pod_uid(&self.namespace, &pod) {
                 Some(found) if found == uid => {
-                    // What is refused for its token changes nothing.
+                    // A request whose token is rejected changes nothing, so it is not checked.
                     if write_effect::is_step_down(&request) && self.servers.lets_in(&request, now) {
                         let view = self.view_of_write();
                         let effect = WriteEffect::StepDown { pod: pod.clone() };
@@ -90,7 +90,7 @@ impl World {
                     let member = write_effect::membership(&request);
                     if let Some(effect) = member.filter(|_| self.servers.lets_in(&request, now)) {
                         let view = self.view_of_write();
-                        // It names the member it is about.
+                        // A membership change counts as conditional, because it names the member.
                         self.oracle.wrote(&effect, true, &view, now);
                     }
                     self.servers.ask(&pod, &uid, request, ticket, now);
@@ -113,11 +113,11 @@ impl World {
         }
     }
 
-    /// The same write once more: refused, or without effect.
+    /// Delivers a duplicate of a write, and reports a violation if the duplicate changes anything.
     fn repeat(&mut self, request: &Request<Bytes>, caller: &Caller) {
         let before = self.kubernetes.revision();
         let now = self.now;
-        // Nobody waits for this answer.
+        // No client waits for the response to the duplicate.
         let _ = self.kubernetes.handle(request, caller, now);
         if self.kubernetes.revision() != before {
             let what = format!("{} {}", request.method(), request.uri().path());
@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    /// The truth by which a write is judged.
+    /// The actual cluster state that the invariant checker evaluates a write against.
     fn view_of_write(&mut self) -> View {
         let mut view = self.view();
         view.snapshot = self.snapshot_seen();

@@ -5,26 +5,26 @@ use std::time::Duration;
 use jiff::SignedDuration;
 use serde::{Deserialize, Deserializer, Serializer, de::Error as _};
 
-/// Writes one.
+/// Serializes a duration as a string.
 ///
 /// # Errors
 ///
-/// The serializer's.
+/// Returns any error from the serializer.
 pub fn serialize<S: Serializer>(span: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(&text(*span))
 }
 
-/// Reads one.
+/// Deserializes a duration from a string.
 ///
 /// # Errors
 ///
-/// Not a span, or a negative one.
+/// Fails if the string is not a duration, or is negative.
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     let text = String::deserialize(deserializer)?;
     parse(&text).ok_or_else(|| D::Error::custom(wrong(&text)))
 }
 
-/// One that may be left out.
+/// Serde functions for an optional duration.
 pub mod maybe {
     use std::time::Duration;
 
@@ -32,11 +32,11 @@ pub mod maybe {
 
     use super::{parse, text, wrong};
 
-    /// Writes one.
+    /// Serializes an optional duration as a string.
     ///
     /// # Errors
     ///
-    /// The serializer's.
+    /// Returns any error from the serializer.
     pub fn serialize<S: Serializer>(
         span: &Option<Duration>,
         serializer: S,
@@ -47,11 +47,11 @@ pub mod maybe {
         }
     }
 
-    /// Reads one.
+    /// Deserializes an optional duration from a string.
     ///
     /// # Errors
     ///
-    /// Not a span, or a negative one.
+    /// Fails if the string is not a duration, or is negative.
     pub fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<Option<Duration>, D::Error> {
@@ -73,7 +73,7 @@ fn wrong(text: &str) -> String {
     format!("{text:?} is not a duration such as 500ms, 20s or 2m")
 }
 
-/// Writes one as a text.
+/// Formats a duration in whole seconds if possible, otherwise in milliseconds.
 #[must_use]
 pub fn text(span: Duration) -> String {
     if span.subsec_millis() == 0 {

@@ -7,7 +7,7 @@ use super::{
     world::World,
 };
 
-/// Fields that differ between two runs which did the same.
+/// Timestamps and counters, which differ even between equivalent runs.
 const TIMES: [&str; 6] = [
     "time",
     "lastTransitionTime",
@@ -18,10 +18,9 @@ const TIMES: [&str; 6] = [
 ];
 
 impl World {
-    /// Spec and managers of the voters' StatefulSets, the resource's spec,
-    /// status, annotations and managers, the lease, and what runs; where there
-    /// are colours, what belongs to them as well. Without times, counters, and
-    /// who happens to lead.
+    /// Returns the state to compare between runs: the spec and field managers of the voters'
+    /// StatefulSets; the OpenBaoCluster's spec, status, annotations and field managers; the Lease;
+    /// the pods; and any blue/green objects. Omits timestamps, counters and the leader's identity.
     #[must_use]
     pub fn end_state(&self) -> Value {
         let of = |kind, name: &str| {
@@ -39,7 +38,7 @@ impl World {
             (name.clone(), kept)
         });
         let sets: Map<String, Value> = sets.collect();
-        // One that has ended binds nobody.
+        // An expired Lease is equivalent to no Lease.
         let lease = self.lease_seen().filter(|(_, left)| *left > 0);
         let mut pods: Vec<(String, String, bool)> = self
             .kubernetes
@@ -70,7 +69,7 @@ impl World {
         end_state
     }
 
-    /// Settings, volumes, and where clients are led.
+    /// The ConfigMaps, Jobs, volume claims and Service selectors of a blue/green cluster.
     fn colours_at_end(&self) -> Option<Value> {
         if self.sets.len() == 1 {
             return None;
@@ -99,7 +98,7 @@ impl World {
     }
 }
 
-/// The managers of an object's fields, in an order of their own.
+/// An object's `managedFields`, sorted and without timestamps.
 fn managers(object: &Value) -> Value {
     let mut managers = object
         .pointer("/metadata/managedFields")
@@ -112,7 +111,7 @@ fn managers(object: &Value) -> Value {
     managers
 }
 
-/// Who leads at the end is the election's affair.
+/// Removes the leader's name from a status, because elections differ between runs.
 fn forget_leader(status: &mut Value) {
     if let Some(status) = status.as_object_mut() {
         status.remove("activeLeader");
@@ -138,7 +137,7 @@ fn forget_times(value: &mut Value) {
     }
 }
 
-/// Where two of them differ, as paths with both values.
+/// Lists the differences between two final states, each as a path with both values.
 #[must_use]
 pub fn differences(one: &Value, other: &Value) -> Vec<String> {
     let mut found = Vec::new();
@@ -177,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_do_not_count_and_everything_else_does() {
+    fn comparing_final_states_ignores_timestamps_and_reports_other_differences() {
         let mut one = json!({"a": [{"type": "Ready", "lastTransitionTime": "1"}], "b": 1});
         let mut other = json!({"a": [{"type": "Ready", "lastTransitionTime": "2"}], "b": 2});
         forget_times(&mut one);

@@ -17,54 +17,54 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::world::{Death, Shared};
 
-/// How fast the world's time passes.
+/// How fast virtual time passes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pace {
     /// As fast as the machine can.
     Max,
-    /// So many times as fast as real time.
+    /// This multiple of real time.
     Times(u32),
 }
 
-/// How long a person's request may go unnoticed while time passes at a human pace.
+/// How often a paced rehearsal checks for an interruption by the user.
 const NOTICE: Duration = Duration::from_millis(50);
 
-/// How a process in the world ended.
+/// How a simulated process ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ended<T> {
-    /// By itself.
+    /// The process finished with this result.
     With(T),
-    /// It did not.
+    /// The process was killed or hung.
     By(Death),
 }
 
-/// The one thread everything happens on.
+/// The single-threaded runtime that runs both baoctl and the simulation.
 pub struct Executor {
     runtime: Runtime,
     world: Shared,
 }
 
 impl Executor {
-    /// An executor for this world. Whoever wants to be heard from outside while
-    /// time passes slowly sets `called`.
+    /// Creates an executor for `world`. Another thread can set `called` to interrupt a real-time
+    /// wait in a paced rehearsal.
     ///
     /// # Errors
     ///
-    /// The runtime could not be built.
+    /// Fails if the runtime cannot be built.
     pub fn new(world: Shared, pace: Pace, called: Arc<AtomicBool>) -> io::Result<Self> {
         let parked = world.clone();
-        // No I/O, and no timer that matters: the runtime parks exactly when
-        // every task waits for the world, and a waker called in here ends the
-        // park at once. kube's watcher wants a timer for its own patience of
-        // minutes of real time, which no rehearsal lasts.
+        // Without I/O or relevant timers, the runtime parks exactly when every task waits for the
+        // simulation, and a waker called in this callback unparks it immediately. Timers are
+        // enabled only for the timeout of kube's watcher, which takes minutes of real time: longer
+        // than any rehearsal.
         let runtime = Builder::new_current_thread()
             .enable_time()
             .on_thread_park(move || {
                 if wait(&parked, pace, &called) {
                     parked.go_on(pace != Pace::Max);
                 } else {
-                    // A thread that parks with nobody woken sleeps for good,
-                    // and the caller may have woken none of its tasks.
+                    // The interrupting thread may not have woken any task, in which case the
+                    // runtime would park forever.
                     parked.wake_process();
                 }
             })
@@ -72,7 +72,7 @@ impl Executor {
         Ok(Self { runtime, world })
     }
 
-    /// Runs a process to its end or to its planned death.
+    /// Runs a process until it finishes, is killed or hangs.
     pub fn play<T>(&self, process: impl Future<Output = T>) -> Ended<T> {
         let world = self.world.clone();
         self.runtime.block_on(async move {
@@ -87,15 +87,14 @@ impl Executor {
 }
 
 impl Drop for Executor {
-    /// The runtime holds the world, and whoever waits in the world holds the
-    /// runtime: without this neither would ever be freed.
+    /// Breaks a reference cycle: the runtime holds the simulation, whose wakers hold the runtime.
     fn drop(&mut self) {
         self.world.lock().forget_everybody();
     }
 }
 
-/// Lets real time pass until the next thing in the world is due. False when
-/// somebody called meanwhile.
+/// Sleeps in real time until the next simulation event is due. Returns false if interrupted by
+/// `called`.
 fn wait(world: &Shared, pace: Pace, called: &AtomicBool) -> bool {
     let Pace::Times(times) = pace else {
         return true;
@@ -109,7 +108,7 @@ fn wait(world: &Shared, pace: Pace, called: &AtomicBool) -> bool {
             return true;
         }
         let part = left.min(NOTICE);
-        // A person watches at this pace: real time is what is asked for.
+        // A real sleep is intended: the user is watching the rehearsal at this pace.
         thread::sleep(part);
         left -= part;
     }

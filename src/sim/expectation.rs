@@ -4,16 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::halt::HaltReason;
 
-/// How a scenario is to end.
+/// The expected outcome of a scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expectation {
-    /// The exit code.
+    /// The expected exit code of baoctl.
     pub exit: u8,
-    /// How often leadership moves.
+    /// The expected number of leadership changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_moves: Option<u32>,
-    /// The reason of the halt.
+    /// The expected halt reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<HaltReason>,
 }

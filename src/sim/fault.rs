@@ -6,17 +6,16 @@ use serde::{Deserialize, Serialize};
 
 use super::{crash::Side, duration_text, fault_target::FaultTarget, written_to::WrittenTo};
 
-/// One thing that goes wrong. Each names the faults of the model it stands for.
+/// An injectable fault. The F numbers refer to `docs/faults.md`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub enum Fault {
-    /// F1: baoctl is killed, and run again. At a write, on which side
-    /// of it; else before the next.
+    /// F1: baoctl is killed and restarted. By default it dies before its next request.
     Crash {
-        /// Which.
+        /// When the crash occurs, relative to the next write.
         #[serde(default)]
         side: Side,
-        /// How long until somebody runs it again; a second without.
+        /// The delay before baoctl is restarted. Defaults to one second.
         #[serde(
             default,
             with = "duration_text::maybe",
@@ -24,242 +23,239 @@ pub enum Fault {
         )]
         away: Option<Duration>,
     },
-    /// F3: baoctl is suspended for so long, its lease included.
+    /// F3: the baoctl process is suspended, which also stops its Lease renewals.
     Suspend {
-        /// How long.
+        /// How long baoctl stays suspended.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
     /// F4: another baoctl takes the lease.
     SecondDriver {},
-    /// F7, F8, F9, F13, F14: the next writes are answered so and not done.
+    /// F7, F8, F9, F13, F14: the API server rejects the next writes with an HTTP error.
     Answer {
         /// The HTTP status.
         status: u16,
-        /// How many.
+        /// The number of writes to reject.
         #[serde(default = "one")]
         times: u32,
-        /// Which; all of them without.
+        /// The subresource whose writes are rejected. Defaults to all writes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         to: Option<WrittenTo>,
     },
     /// F10: the next requests never arrive.
     LoseRequests {
-        /// How many.
+        /// The number of requests to drop.
         #[serde(default = "one")]
         times: u32,
     },
-    /// F11: the next writes are done, and their replies never come.
+    /// F11: the next writes are applied, but their responses are lost.
     LoseReplies {
-        /// How many.
+        /// The number of responses to drop.
         #[serde(default = "one")]
         times: u32,
     },
-    /// F11: the next writes arrive twice, as through a proxy that sends again
-    /// what it has had no answer to.
+    /// F11: the next writes arrive twice, as if a proxy had retried them after getting no response.
     RepeatWrites {
-        /// How many.
+        /// The number of writes to duplicate.
         #[serde(default = "one")]
         times: u32,
     },
-    /// F12: the watches say nothing for so long.
+    /// F12: watches temporarily deliver no events.
     StaleWatches {
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F17: the API server is away; its watches break.
+    /// F17: the API server is unavailable, and open watches disconnect.
     ApiDown {
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
     /// F16, F45: every OpenBao token is revoked.
     RevokeTokens {},
-    /// F18: new pods find no node.
+    /// F18: new pods cannot be scheduled.
     Unschedulable {
-        /// How long; for ever without.
+        /// How long the fault lasts. If omitted, the fault is permanent.
         #[serde(rename = "for", default, with = "duration_text::maybe")]
         lasts: Option<Duration>,
     },
-    /// F19: the target's image cannot be pulled.
+    /// F19: the target image cannot be pulled.
     ImageMissing {},
-    /// F20: the target's server exits as soon as it is started.
+    /// F20: servers on the target version crash at startup.
     CrashLoop {
-        /// Its last line.
+        /// The last log line of the crashing server.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         log: Option<String>,
     },
-    /// F21, F22: starting takes so much longer.
+    /// F21, F22: pods with the target image start slowly.
     SlowStart {
-        /// How much.
+        /// The additional startup time.
         by: Seconds,
     },
-    /// F23: a pod that should go does not.
+    /// F23: a deleted pod is stuck in Terminating.
     StuckTerminating {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
     /// F24, F25: a pod is deleted by hand.
     DeletePod {
-        /// Which.
+        /// The pod to delete.
         on: FaultTarget,
     },
     /// F24: a pod is evicted, as a drain does.
     Drain {
-        /// Which.
+        /// The pod to evict.
         on: FaultTarget,
     },
-    /// F27: the StatefulSet controller does nothing for so long.
+    /// F27: the StatefulSet controller temporarily stops reconciling.
     ControllerStalled {
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F28: somebody sets the partition.
+    /// F28: another user changes the StatefulSet's partition.
     SetPartition {
-        /// To what.
+        /// The new partition.
         to: u32,
     },
-    /// F29: somebody un-pauses the operator.
+    /// F29: another user unpauses the operator.
     Unpause {},
-    /// F62: somebody asks for a pause with `baoctl pause`.
+    /// F62: another user runs `baoctl pause`.
     RequestPause {},
-    /// F30: somebody changes `spec.version`.
+    /// F30: another user changes `spec.version`.
     SetVersion {
-        /// To what.
+        /// The new version.
         to: String,
     },
-    /// F32: a node stays sealed when it next starts.
+    /// F32: a server stays sealed when it next starts.
     Sealed {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
     },
-    /// F51: nodes of the target that start from now on cannot lead: something
-    /// their setup needs, an audit sink for one, is not theirs to use
+    /// F51: servers that start on the target version from now on cannot become active, because
+    /// their post-unseal setup cannot use a dependency such as an audit sink
     /// (`docs/facts/openbao.md` O2).
     CannotLead {},
-    /// F52: somebody adds a voter that is no pod of the cluster; nobody answers
-    /// for it.
+    /// F52: another user adds a Raft voter that has no pod and never responds.
     AddVoter {
-        /// Its id.
+        /// The voter's Raft ID.
         id: String,
     },
-    /// F53: somebody makes a node a permanent non-voter.
+    /// F53: another user demotes a server to a permanent non-voter.
     Demote {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
     },
     /// F54: the next pre-promotion hooks fail.
     HookFails {
-        /// How many.
+        /// The number of hook runs that fail.
         #[serde(default = "one")]
         times: u32,
     },
     /// F55: the API server refuses every new pod of the StatefulSet: a quota is
     /// used up.
     RefusePods {
-        /// How long; for ever without.
+        /// How long the fault lasts. If omitted, the fault is permanent.
         #[serde(rename = "for", default, with = "duration_text::maybe")]
         lasts: Option<Duration>,
     },
-    /// F56: the volume of a pod that is made anew stays attached elsewhere.
+    /// F56: the volume of a recreated pod stays attached to another node.
     HoldVolume {
-        /// Whose.
+        /// The pod whose volume is affected.
         on: FaultTarget,
-        /// How long; for ever without.
+        /// How long the fault lasts. If omitted, the fault is permanent.
         #[serde(rename = "for", default, with = "duration_text::maybe")]
         lasts: Option<Duration>,
     },
     /// F57: a webhook puts an init container that fails into every new pod.
     FailInit {},
-    /// F58: a webhook puts a sidecar into every new pod that is not ready.
+    /// F58: a webhook injects an unready sidecar into every new pod.
     HoldSidecar {
-        /// How long; for ever without.
+        /// How long the fault lasts. If omitted, the fault is permanent.
         #[serde(rename = "for", default, with = "duration_text::maybe")]
         lasts: Option<Duration>,
     },
-    /// F59: the node of a pod is away, with everything on it.
+    /// F59: a pod's Kubernetes node goes down, with everything that runs on it.
     LoseNode {
-        /// Whose.
+        /// The pod whose node goes down.
         on: FaultTarget,
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F60: somebody has every pod restarted, as `kubectl rollout restart` and
-    /// reloaders do: the template gets an annotation with the time.
+    /// F60: another user restarts all pods by adding a timestamp annotation to the pod template, as
+    /// `kubectl rollout restart` and reloaders do.
     RestartRollout {},
     /// F33: the next step-downs are accepted and not carried out.
     RefuseTransfer {
-        /// How many.
+        /// The number of step-downs to ignore.
         #[serde(default = "one")]
         times: u32,
     },
-    /// F61: a server accepts every step-down and never steps down; a restart ends
-    /// that (`docs/facts/openbao.md` O31).
+    /// F61: until it restarts, a server accepts step-down requests but remains leader
+    /// (`docs/facts/openbao.md` O31).
     IgnoreStepDowns {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
     },
-    /// F34, F35: somebody else has the leader step down.
+    /// F34, F35: another user makes the leader step down.
     StepDown {},
-    /// F25, F36: a server is killed; its container starts it again.
+    /// F25, F36: a server process is killed, and its container restarts.
     KillNode {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
     },
     /// F36, F37: a server hangs.
     FreezeNode {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F36, F37: a node is cut off from the others.
+    /// F36, F37: a network partition isolates a server from its peers.
     CutNode {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F43: a node receives entries slowly.
+    /// F43: a server receives Raft entries slowly.
     SlowReplication {
-        /// Which.
+        /// The pod that the fault affects.
         on: FaultTarget,
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// Somebody downloads a snapshot slowly (O10).
+    /// Another client downloads a snapshot slowly (O10).
     HoldDownload {
-        /// From which node.
+        /// The pod that serves the download.
         on: FaultTarget,
-        /// How long.
+        /// How long the download takes.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F10, F49: baoctl is cut off from everything: what it sends never arrives,
-    /// and nothing refuses it.
+    /// F10, F49: baoctl loses all network access. Its requests are dropped, not refused.
     CutOff {
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
-    /// F49, F50: connections to the nodes cannot be made.
+    /// F49, F50: baoctl cannot connect to the OpenBao servers.
     CutConnections {
-        /// How long.
+        /// How long the fault lasts.
         #[serde(rename = "for", with = "duration_text")]
         lasts: Duration,
     },
 }
 
-/// A time that is written like `20s`.
+/// A duration that is serialized as a string such as `20s`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Seconds(#[serde(with = "duration_text")] pub Duration);
@@ -269,7 +265,7 @@ const fn one() -> u32 {
 }
 
 impl Fault {
-    /// Whom it befalls, where that is a single pod.
+    /// The fault's target, if it affects a single pod.
     #[must_use]
     pub const fn on(&self) -> Option<&FaultTarget> {
         match self {
@@ -290,7 +286,7 @@ impl Fault {
         }
     }
 
-    /// The faults of the model it stands for.
+    /// The fault's F numbers in `docs/faults.md`.
     #[must_use]
     pub const fn numbers(&self) -> &'static [u8] {
         match self {

@@ -2,26 +2,26 @@
 
 use super::world::World;
 
-/// What is to happen later to a fault that has struck; most of them end.
+/// A scheduled follow-up to an injected fault. Most follow-ups end the fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum FaultEnd {
-    /// A frozen process goes on.
+    /// A frozen server process resumes.
     Thaw(String),
-    /// A node is back on the network.
+    /// A partitioned server is reconnected to its peers.
     Mend(String),
-    /// Entries reach a node as usual.
+    /// Replication to a server returns to normal speed.
     Hasten(String),
-    /// A download ends.
+    /// A slow snapshot download finishes.
     Close(String),
-    /// Pods find nodes again.
+    /// Pods can be scheduled again.
     Schedulable,
     /// The node controller has missed the heartbeats of a pod's node.
     NodeMissed(String),
-    /// A pod has tolerated its node's absence for long enough.
+    /// A pod's toleration for its unreachable node expires.
     NodeTainted {
-        /// The pod.
+        /// The pod's name.
         pod: String,
-        /// Its UID.
+        /// The pod's UID.
         uid: String,
     },
 }

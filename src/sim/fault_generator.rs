@@ -12,26 +12,26 @@ use super::{
     scenario::{OperatorState, Planned, Scenario, When},
 };
 
-/// How much goes wrong.
+/// How many random faults to generate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Amount {
-    /// Nothing.
+    /// No faults.
     None,
-    /// One or two things.
+    /// One or two faults.
     Some,
-    /// Up to six.
+    /// Up to six faults from `DRAWN`, and possibly more from `ADDED`.
     All,
-    /// Up to three, of faults of these numbers.
+    /// Up to three faults, chosen from these F numbers.
     Of(Vec<u8>),
 }
 
-/// The longest undisturbed upgrade is over by then; what is planned for later
-/// never strikes.
+/// The time window for random faults. The longest fault-free upgrade finishes within it, so a later
+/// fault would never be injected.
 const SPAN: Duration = Duration::from_secs(90);
-/// Writes of an undisturbed upgrade of three pods.
+/// The number of writes in a fault-free upgrade of three pods.
 const WRITES: u64 = 40;
 
-/// Draws what goes wrong in a rehearsal of this scenario.
+/// Generates random faults for a rehearsal of `scenario`.
 #[must_use]
 pub fn draw(scenario: &Scenario, amount: &Amount, rng: &mut SimRng) -> Vec<Planned> {
     let most = match amount {
@@ -65,7 +65,8 @@ pub fn draw(scenario: &Scenario, amount: &Amount, rng: &mut SimRng) -> Vec<Plann
         }
     }
     if scenario.has_no_token() {
-        // Nobody is asked who votes then, and the run says so before it begins.
+        // Without a token, baoctl cannot see which servers are voters, and warns about that before
+        // it starts.
         drawn.retain(|planned| {
             !matches!(planned.what, Fault::AddVoter { .. } | Fault::Demote { .. })
         });
@@ -73,8 +74,8 @@ pub fn draw(scenario: &Scenario, amount: &Amount, rng: &mut SimRng) -> Vec<Plann
     drawn
 }
 
-/// The scenario on a cluster that is drawn: its size, who leads, in which order,
-/// from which version to which, whether the run is sent back, and the operator's generation.
+/// Returns `scenario` with a random cluster size, leader, replacement order, pair of versions,
+/// rollback setting and operator generation.
 #[must_use]
 pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
     let pick = |rng: &mut SimRng, most: u64| usize::try_from(rng.below(most)).unwrap_or(0);
@@ -83,7 +84,8 @@ pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
     drawn.cluster.replicas = replicas;
     drawn.cluster.leader = u32::try_from(rng.below(u64::from(replicas))).unwrap_or(0);
     let order = [None, Some("reverse-ordinal"), Some("leader-last")][pick(rng, 3)];
-    // Drawn in any case: a seed is the same cluster under both strategies.
+    // The order is generated even if unused, so that a seed gives the same cluster under both
+    // strategies.
     drawn.order = order
         .filter(|_| scenario.cluster.strategy.is_rolling())
         .map(str::to_owned);
@@ -113,15 +115,16 @@ pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
 /// that predate operators 0.6 and 0.7 keep the default operator.
 const GENERATION_STREAM: u64 = 0x0082_317a;
 
-/// The faults that chance draws; the others need a scenario that says more.
+/// The F numbers in the main pool of random faults. Faults that are neither here nor in `ADDED`
+/// need a more specific scenario.
 pub const DRAWN: [u8; 30] = [
     1, 3, 4, 7, 9, 10, 11, 12, 16, 17, 18, 19, 20, 21, 23, 24, 25, 27, 29, 30, 32, 33, 34, 36, 37,
     39, 43, 49, 50, 51,
 ];
 
-/// Those that came later: each has a chance of its own beside the others, so
-/// that a seed that failed once stays the world it was, or one fault more.
-/// How many times in a thousand stands beside each.
+/// Additional random faults, as pairs of F number and probability per thousand. Each is chosen
+/// independently after the main pool, so that a regression seed keeps its faults and can only gain
+/// more.
 pub const ADDED: [(u8, u64); 10] = [
     (52, 80),
     (53, 80),
@@ -135,7 +138,7 @@ pub const ADDED: [(u8, u64); 10] = [
     (62, 30),
 ];
 
-/// The faults of these numbers that can be drawn.
+/// The F numbers that can be generated for `amount`.
 fn kinds(amount: &Amount) -> Vec<u8> {
     match amount {
         Amount::Of(numbers) => DRAWN
@@ -148,7 +151,7 @@ fn kinds(amount: &Amount) -> Vec<u8> {
 }
 
 fn when(what: &Fault, rng: &mut SimRng) -> When {
-    // Around a write is where a driver is weakest.
+    // Prefer to inject these faults at a write, where baoctl is most vulnerable.
     let at_write = matches!(
         what,
         Fault::Crash { .. }
@@ -264,7 +267,7 @@ fn span(rng: &mut SimRng, least: u64, most: u64) -> Duration {
     whole_ms(rng.between(Duration::from_secs(least), Duration::from_secs(most)))
 }
 
-/// As a scenario file can say it.
+/// Truncates to milliseconds, the resolution of scenario files.
 fn whole_ms(span: Duration) -> Duration {
     Duration::from_millis(u64::try_from(span.as_millis()).unwrap_or(u64::MAX))
 }
@@ -275,7 +278,7 @@ mod tests {
     use crate::model::version::Version;
 
     #[test]
-    fn every_generation_is_drawn_and_regression_seeds_keep_their_operator() {
+    fn random_clusters_vary_the_operator_but_regression_seeds_keep_the_default() {
         let scenario = Scenario::undisturbed(Version::new(2, 7, 2));
         let operator = |seed: u64| {
             let drawn = any_cluster(&scenario, &mut SimRng::seeded(seed ^ 0xc105));
@@ -301,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_drawn_can_be_saved_and_rehearsed_again() {
+    fn generated_faults_round_trip_through_a_scenario_file() {
         let scenario = Scenario::undisturbed(Version::new(2, 7, 2));
         for seed in 0..200 {
             let drawn = draw(&scenario, &Amount::All, &mut SimRng::seeded(seed));
@@ -316,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_faults_named_are_drawn() {
+    fn only_the_requested_fault_numbers_are_generated() {
         let scenario = Scenario::undisturbed(Version::new(2, 7, 2));
         let amount = Amount::Of(vec![11, 24]);
         for seed in 0..50 {

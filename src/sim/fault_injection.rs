@@ -18,19 +18,19 @@ use super::{
 
 /// `--node-monitor-grace-period` of the controller manager.
 const HEARTBEATS_MISSED: std::time::Duration = std::time::Duration::from_secs(40);
-/// The toleration that every pod gets for a node that is away.
+/// How long a pod tolerates an unreachable node by default.
 const TAINT_TOLERATED: std::time::Duration = std::time::Duration::from_secs(300);
-/// How seldom entries reach a slow node.
+/// The interval at which Raft entries reach a server with slow replication.
 const SLOWNESS: std::time::Duration = std::time::Duration::from_secs(3);
 
-/// When a fault is over; some never are.
+/// When a fault ends. A fault without a duration outlasts the rehearsal.
 fn end(now: SimTime, lasts: Option<std::time::Duration>) -> SimTime {
     /// Longer than any rehearsal.
     const FOR_EVER: std::time::Duration = std::time::Duration::from_secs(1_000_000);
     now + lasts.unwrap_or(FOR_EVER)
 }
 
-/// The next so many writes, answered with this status.
+/// Builds a fault that rejects the next `left` writes with HTTP status `code`.
 fn refused((code, left): (u16, u32), to: Option<WrittenTo>) -> WriteFault {
     WriteFault {
         verb: "*".to_owned(),
@@ -42,7 +42,7 @@ fn refused((code, left): (u16, u32), to: Option<WrittenTo>) -> WriteFault {
 }
 
 impl World {
-    /// Lets a fault strike now.
+    /// Injects a fault now.
     pub(crate) fn strike(&mut self, fault: &Fault) {
         let now = self.now();
         let pod = fault.on().map(|on| self.who(on));
@@ -143,7 +143,7 @@ impl World {
         }
     }
 
-    /// What is wrong with the target's image.
+    /// Injects a fault that affects the target image.
     fn strike_image(&mut self, fault: &Fault) {
         // An admission policy may add the digest to the reference, which is still the same image.
         let references = [self.target_image.clone(), pinned(&self.target_image)];
@@ -159,7 +159,7 @@ impl World {
         }
     }
 
-    /// What befalls every pod that is made from now on.
+    /// Injects a fault that affects every pod created from now on.
     fn strike_new_pods(&mut self, fault: &Fault, now: SimTime) {
         let faults = self.kubernetes.faults();
         match fault {
@@ -173,7 +173,7 @@ impl World {
         }
     }
 
-    /// What befalls a single pod.
+    /// Injects a fault that affects a single pod.
     fn strike_pod(&mut self, fault: &Fault, pod: &str, now: SimTime) {
         let uid = self.kubernetes.pod_uid(&self.namespace, pod);
         let uid = uid.unwrap_or_default().to_owned();
@@ -242,7 +242,8 @@ impl World {
         }
     }
 
-    /// Server and kubelet of a pod are away, and say so to nobody.
+    /// Simulates a node outage: the pod's server and kubelet stop responding, without notice, until
+    /// `back`.
     fn lose_node(&mut self, pod: &str, uid: String, back: SimTime) {
         let now = self.now();
         self.kubernetes
@@ -261,7 +262,7 @@ impl World {
         }
     }
 
-    /// Stops a server until then, or for longer where it is stopped for longer.
+    /// Freezes a server until the given time, without shortening an existing freeze.
     fn freeze(&mut self, uid: String, until: SimTime) {
         let now = self.now();
         self.servers.pause(&uid, now);
@@ -283,8 +284,8 @@ impl World {
         }
     }
 
-    /// The pod of this name. Under blue/green no pod is called by the cluster's name
-    /// and an ordinal: then it is one of either colour, spread over both.
+    /// Resolves a scenario's pod name. Blue/green pods are not named `<cluster>-<ordinal>`, so such
+    /// names are spread over the blue and green pods.
     fn of_that_ordinal(&self, name: &str) -> String {
         let pods = self.pod_names();
         let ordinal = name.strip_prefix(&format!("{}-", self.cluster));

@@ -4,15 +4,15 @@ use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-/// A pod, by its name or by what it is at that moment.
+/// A pod, selected by name or by its role when the fault is injected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum FaultTarget {
-    /// The active node's.
+    /// The pod of the active server.
     Leader,
     /// The standby with the lowest ordinal.
     Standby,
-    /// This one.
+    /// The pod with this name.
     Pod(String),
 }
 

@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::{crash::Side, fault::Fault, fault_target::FaultTarget, written_to::WrittenTo};
 
 impl Fault {
-    /// Its numbers in the model, then what it does; to the pod it befell, where
-    /// that is known.
+    /// Describes the fault: its F numbers, its effect and, if known, the affected pod.
     #[must_use]
     pub fn text(&self, pod: Option<&str>) -> String {
         let numbers: Vec<String> = self.numbers().iter().map(|n| format!("F{n}")).collect();
@@ -25,7 +24,7 @@ impl Fault {
         }
     }
 
-    /// Its name in a scenario file.
+    /// The fault's name in a scenario file.
     #[must_use]
     pub fn name(&self) -> String {
         let value = serde_json::to_value(self).unwrap_or_default();
@@ -146,7 +145,7 @@ impl Fault {
     }
 }
 
-/// The next so many of these, as the beginning of a sentence.
+/// Starts a sentence, such as "the next write is" or "the next 2 writes are".
 fn next(times: u32, what: &str) -> String {
     if times == 1 {
         format!("the next {what} is")
@@ -155,7 +154,7 @@ fn next(times: u32, what: &str) -> String {
     }
 }
 
-/// For how long, where it ends.
+/// Formats a suffix such as " for 20 s", or an empty string for a permanent fault.
 fn maybe(lasts: Option<Duration>) -> String {
     lasts.map_or(String::new(), |lasts| format!(" for {}", span(lasts)))
 }
@@ -173,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_is_told_by_its_number_what_it_does_and_to_whom() {
+    fn a_fault_description_includes_its_numbers_effect_and_target() {
         let lasts = Duration::from_millis(2500);
         let on = FaultTarget::Leader;
         let frozen = Fault::FreezeNode { on, lasts };

@@ -20,27 +20,28 @@ use super::{
     write_effect,
 };
 
-/// More writes than any rehearsal has: its lease renewed for as long as its time
-/// lasts, and a hundred processes that each do their part. Whoever sends more
-/// undoes what it did.
+/// The write count above which baoctl is assumed to be looping and undoing its own changes. It
+/// allows for Lease renewals throughout the longest rehearsal, plus the work of a hundred
+/// processes.
 const MOST_WRITES: u64 = 20_000;
 
-/// How long an API server that starts has no RBAC rules yet: 0.1 s where there are few
-/// (`docs/facts/kubernetes.md` K31), and longer the more there are.
+/// How long a starting API server takes to load its RBAC rules. This is 0.1 s with few rules
+/// (`docs/facts/kubernetes.md` K31), and longer with more.
 const WITHOUT_RULES: Duration = Duration::from_secs(1);
 
-/// What a watch can read.
+/// The result of reading from a watch.
 pub(super) enum WatchRead {
-    /// These lines; none when there is nothing yet.
+    /// The new events, one per line. Empty if there are none yet.
     Lines(Vec<Bytes>),
-    /// A last line.
+    /// The watch has expired, and this is its final event.
     Gone(Bytes),
     /// The connection broke.
     Broken,
 }
 
 impl World {
-    /// Sends a request to the API server. `None` when the process died over it.
+    /// Sends a request to the API server and returns its ID, or `None` if the process crashed
+    /// before sending.
     pub(super) fn ask_api(&mut self, request: Request<Bytes>, caller: Caller) -> Option<u64> {
         let is_write = write_effect::is_write(&request);
         let outcome = self.send(is_write)?;
@@ -65,8 +66,8 @@ impl World {
         Some(ticket)
     }
 
-    /// Sends a request to one incarnation of a node. `None` when the process
-    /// died over it.
+    /// Sends a request to the server in the pod with this UID. Returns the request ID, or `None` if
+    /// the process crashed before sending.
     pub(super) fn ask_node(
         &mut self,
         pod: &str,
@@ -100,7 +101,7 @@ impl World {
         if is_write {
             let (number, now) = (self.crash.writes() + 1, self.now);
             self.schedule.write(number, now);
-            // A fault at this very write strikes before it leaves.
+            // Inject the faults planned for this write before sending it.
             while let Some(fault) = self.schedule.take(now) {
                 self.strike(&fault);
             }
@@ -113,19 +114,20 @@ impl World {
         Some(outcome)
     }
 
-    /// The reply to a request.
+    /// Polls for the reply to a request.
     pub(super) fn poll_reply(&mut self, ticket: u64, waker: &Waker) -> Poll<Reply> {
         self.network.poll(ticket, waker)
     }
 
-    /// Nobody waits for a reply any more.
+    /// Abandons a request whose caller has stopped waiting.
     pub(super) fn forget(&mut self, ticket: u64) {
         if self.network.forget(ticket) {
             self.servers.abandon(ticket, self.now);
         }
     }
 
-    /// What a watch begun in this epoch has to read.
+    /// Reads a watch's new events. The watch is broken if the API server has restarted since
+    /// `epoch`.
     pub(super) fn read_watch(
         &mut self,
         watching: &mut Watching,
@@ -136,7 +138,7 @@ impl World {
             return WatchRead::Broken;
         }
         let mut lines = Vec::new();
-        // Between a change and the news of it nothing is heard.
+        // Deliver no events until the watch delay for the latest change has passed.
         if self.kubernetes.revision() == self.told {
             match self.kubernetes.watch_events(watching) {
                 Ok(read) => lines = read,
@@ -149,12 +151,12 @@ impl World {
         WatchRead::Lines(lines)
     }
 
-    /// How often the API server has gone away so far.
+    /// The number of API server outages so far.
     pub(super) const fn epoch(&self) -> u64 {
         self.link.epoch
     }
 
-    /// Sets an alarm; its key takes it back.
+    /// Sets a timer, and returns the key for cancelling it.
     pub(super) fn alarm(&mut self, at: SimTime, waker: Waker) -> (SimTime, u64) {
         self.next_alarm += 1;
         let key = (at, self.next_alarm);
@@ -162,12 +164,12 @@ impl World {
         key
     }
 
-    /// Takes an alarm back.
+    /// Cancels a timer.
     pub(super) fn silence(&mut self, key: (SimTime, u64)) {
         self.alarms.remove(&key);
     }
 
-    /// Whether the process has died; wakes the one who asks when it does.
+    /// Polls whether the process was killed or has hung, and registers `waker` otherwise.
     pub(super) fn poll_death(&mut self, waker: &Waker) -> Poll<Death> {
         if self.crash.struck() {
             return Poll::Ready(Death::Killed);
@@ -181,7 +183,7 @@ impl World {
         Poll::Pending
     }
 
-    /// Nobody will ever be woken again.
+    /// Drops all stored wakers, which would otherwise keep the runtime alive.
     pub(super) fn forget_everybody(&mut self) {
         self.network.forget_all();
         self.alarms.clear();
@@ -191,14 +193,14 @@ impl World {
         self.strikes.listener = None;
     }
 
-    /// The process that died is run again.
+    /// Resets per-process state before baoctl is restarted.
     pub fn revive(&mut self) {
         self.crash.revive();
         self.oracle.begun_again();
         self.link.begun_again();
     }
 
-    /// The last process has ended, or never will.
+    /// Reports to the invariant checker that the last baoctl process has exited or hung.
     pub fn ended(&mut self, ending: Ending, killed: bool) {
         let now = self.now;
         self.oracle.ended(ending, killed, now);
@@ -211,7 +213,7 @@ impl World {
         self.oracle.tokens_left(valid, killed, now);
     }
 
-    /// Baoctl told of an event: its name, and the pod it is about.
+    /// Schedules the faults that a baoctl event triggers. `event` returns the event's name and pod.
     pub fn hear(&mut self, event: impl FnOnce() -> Option<(String, Option<String>)>) {
         if self.schedule.listens()
             && let Some((name, pod)) = event()
@@ -221,7 +223,7 @@ impl World {
         }
     }
 
-    /// Whether a crash is planned, for who wants to count its writes.
+    /// The crash state, which includes the number of writes sent.
     #[must_use]
     pub const fn crash(&self) -> &Crash {
         &self.crash
@@ -235,7 +237,7 @@ impl World {
         self.watches_go_on_at = Some(until);
     }
 
-    /// The API server goes away, and every watch with it.
+    /// Takes the API server down until the given time, and disconnects all watches.
     pub(super) fn cut_api(&mut self, until: SimTime) {
         self.link.api_down_until = until;
         self.link.forbidden_until = until + WITHOUT_RULES;

@@ -20,9 +20,9 @@ pub(super) fn tag(image: &str) -> String {
     image::tag(image).unwrap_or_default().to_owned()
 }
 
-/// What the oracle looks at all the time.
+/// The keys of the objects that the invariant checker reads on every check.
 pub(super) struct Keys {
-    /// The resource.
+    /// The OpenBaoCluster.
     pub(super) resource: Key,
     /// The voters' StatefulSet.
     set: Key,
@@ -33,7 +33,7 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// Those of this cluster.
+    /// Builds the keys for the given OpenBaoCluster and StatefulSet.
     pub(super) fn of(resource: &Key, set: &str) -> Self {
         let (namespace, cluster) = (&resource.namespace, &resource.name);
         Self {
@@ -46,7 +46,8 @@ impl Keys {
 }
 
 impl World {
-    /// `spec.version` of the resource; without one the template says what is wanted.
+    /// The desired version: the OpenBaoCluster's `spec.version`, or the pod template's image tag in
+    /// a Helm chart cluster.
     pub(super) fn declared(&self) -> String {
         let Some(resource) = self.resource() else {
             return self.set_seen().version;
@@ -57,21 +58,21 @@ impl World {
         version.unwrap_or_default().to_owned()
     }
 
-    /// The run record as it is stored: on the resource, or where there is none on the lease.
+    /// The stored run record, from the OpenBaoCluster or, in a Helm chart cluster, from the Lease.
     pub(super) fn recorded(&self) -> Option<&str> {
         let holds = self.resource().or_else(|| self.lease())?;
         let annotations = holds.get("metadata")?.get("annotations")?;
         annotations.get("baoctl.openbao.org/run")?.as_str()
     }
 
-    /// The StatefulSet whose pods the public Service's selector names.
+    /// The StatefulSet whose pods the public Service selects.
     pub(super) fn selected(&self) -> Option<String> {
         let service = self.kubernetes.object(&self.keys.service)?;
         let revision = service["spec"]["selector"]["openbao.org/revision"].as_str()?;
         Some(format!("{}-{revision}", self.cluster))
     }
 
-    /// `spec.replicas` of the resource.
+    /// The OpenBaoCluster's `spec.replicas`.
     pub(super) fn replicas(&self) -> u32 {
         let spec = self.resource().and_then(|object| object.get("spec"));
         let replicas = spec.and_then(|spec| spec["replicas"].as_u64());
@@ -102,7 +103,7 @@ impl World {
         names.collect()
     }
 
-    /// The voters' StatefulSet of the beginning.
+    /// The name of the voters' original StatefulSet.
     pub(super) fn first_set(&self) -> &str {
         &self.keys.set.name
     }
@@ -115,8 +116,8 @@ impl World {
         self.kubernetes.object(&self.keys.lease)
     }
 
-    /// Has the oracle judge what the StatefulSet's controller replaced because
-    /// nothing held it, while a run is under way.
+    /// Reports to the invariant checker the pods that the StatefulSet controller replaced during a
+    /// run because their rollout was not blocked.
     pub(super) fn judge_replacements(&mut self) {
         for claim in self.kubernetes.take_collected_claims() {
             self.oracle.claim_collected(&claim, self.now);
@@ -133,7 +134,7 @@ impl World {
         }
     }
 
-    /// From here on baoctl is asked to go back to where the cluster came from.
+    /// Makes a rollback to the original version the expected outcome.
     pub fn turn_back(&mut self, scenario: &Scenario) {
         let shape = &scenario.cluster;
         let version = shape.version.to_string();
@@ -143,7 +144,8 @@ impl World {
         }
     }
 
-    /// That way is shut: from here on it is asked to finish the upgrade.
+    /// Makes finishing the upgrade the expected outcome again, when a rollback is no longer
+    /// possible.
     pub fn turn_forward(&mut self, scenario: &Scenario) {
         let image = self.target_image.clone();
         let (version, tag) = (scenario.to.to_string(), tag(&image));
@@ -153,7 +155,7 @@ impl World {
         }
     }
 
-    /// Holder of the lease, and the seconds it is still good for.
+    /// The Lease's holder, and the seconds until the Lease expires.
     pub(super) fn lease_seen(&self) -> Option<(String, i64)> {
         let spec = self.lease()?.get("spec")?;
         let holder = spec["holderIdentity"]
@@ -164,9 +166,10 @@ impl World {
         Some((holder.to_owned(), ends - self.now().unix_second()))
     }
 
-    /// Lets the world go on for a while after the last process, then judges it.
+    /// Runs the simulation for `aftermath` after the last process exits, then runs the final
+    /// invariant check.
     pub fn settle(&mut self, aftermath: Duration, finished: bool) -> Verdict {
-        // What strikes after the last word is nobody's to answer for.
+        // Cancel the remaining faults: baoctl cannot react to them after it has exited.
         self.schedule = Schedule::default();
         let outdated = self.operator.outdated_pods(&self.kubernetes);
         self.oracle.exited_with_outdated(outdated);
@@ -176,7 +179,7 @@ impl World {
         let truth = self.servers.truth();
         let attempts = self.servers.attempts();
         let now = self.now();
-        // What is still planned against writes is none of the operator's.
+        // Leftover write faults were meant for baoctl, and must not affect the operator.
         self.kubernetes.faults().writes.clear();
         let refused = self.operator.refusals(&mut self.kubernetes, now);
         let mut oracle = std::mem::take(&mut self.oracle);
@@ -215,7 +218,7 @@ mod tests {
     use super::tag;
 
     #[test]
-    fn a_digest_is_no_tag() {
+    fn the_image_tag_excludes_the_digest_and_the_registry_port() {
         assert_eq!(tag("r.example:5000/bao:2.7.2@sha256:0123"), "2.7.2");
         assert_eq!(tag("r.example:5000/bao:2.7.2"), "2.7.2");
     }

@@ -8,7 +8,7 @@ use super::{
 };
 
 impl World {
-    /// The resource has a hook, and no Job of its name has succeeded.
+    /// Whether the OpenBaoCluster defines a pre-promotion hook whose Job has not succeeded.
     pub(super) fn hook_owed(&self) -> bool {
         const HOOK: &str = "/spec/upgrade/blueGreen/verification/prePromotionHook";
         let has_one = self

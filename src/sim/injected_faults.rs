@@ -7,20 +7,20 @@ use std::{
 
 use super::{fault::Fault, scenario::When, sim_time::SimTime, world::World};
 
-/// A fault that struck.
+/// A record of an injected fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InjectedFault {
-    /// When.
+    /// When the fault was injected.
     pub at: SimTime,
-    /// What.
+    /// The fault that was injected.
     pub fault: Fault,
-    /// Which pod, where it befell one.
+    /// The affected pod, if the fault targets one.
     pub pod: Option<String>,
-    /// Why nothing came of it.
+    /// The reason, if the fault had no effect.
     pub missed: Option<String>,
 }
 
-/// What has struck so far, and who wants to hear of it.
+/// The faults injected so far, and the task that waits to report them.
 #[derive(Debug, Default)]
 pub(super) struct InjectedFaults {
     all: Vec<InjectedFault>,
@@ -29,8 +29,8 @@ pub(super) struct InjectedFaults {
 }
 
 impl World {
-    /// Takes note of a strike. Whoever listens is woken, but not while the process
-    /// is suspended: it would look about.
+    /// Records an injected fault. Wakes the listener unless baoctl is suspended, because waking
+    /// would let the suspended process run.
     pub(super) fn record_strike(&mut self, fault: &Fault, pod: Option<String>) {
         let at = self.now();
         self.strikes.all.push(InjectedFault {
@@ -44,20 +44,20 @@ impl World {
         }
     }
 
-    /// Nothing came of the latest.
+    /// Records why the most recently injected fault had no effect.
     pub(super) fn missed(&mut self, why: &str) {
         if let Some(strike) = self.strikes.all.last_mut() {
             strike.missed = Some(why.to_owned());
         }
     }
 
-    /// Those that were not told yet.
+    /// Returns the faults injected since the previous call.
     pub fn untold_strikes(&mut self) -> Vec<InjectedFault> {
         let told = mem::replace(&mut self.strikes.told, self.strikes.all.len());
         self.strikes.all[told..].to_vec()
     }
 
-    /// The same, once there are any.
+    /// Polls for injected faults that have not been reported yet.
     pub fn poll_strikes(&mut self, waker: &Waker) -> Poll<Vec<InjectedFault>> {
         let strikes = self.untold_strikes();
         if strikes.is_empty() {
@@ -67,14 +67,14 @@ impl World {
         Poll::Ready(strikes)
     }
 
-    /// All that have struck.
+    /// All faults injected so far.
     #[must_use]
     pub fn strikes(&self) -> &[InjectedFault] {
         &self.strikes.all
     }
 
-    /// What is still planned, and why it has not struck; to be asked when the
-    /// last process has ended.
+    /// Lists the planned faults that never took effect, each with the reason. Call this after the
+    /// last process has exited.
     #[must_use]
     pub fn never_struck(&self) -> Vec<(Fault, String)> {
         let over = self.now();
@@ -109,8 +109,8 @@ impl World {
         }
     }
 
-    /// Faults that wait for a request which never came; one that has met some
-    /// of its requests has struck.
+    /// Lists the faults that still wait for a matching request. A fault that has affected some of
+    /// its requests counts as injected.
     fn unused(&self) -> Vec<(Fault, String)> {
         let link = &self.link;
         let mut kinds = Vec::new();
@@ -161,7 +161,7 @@ mod tests {
         fn wake(self: Arc<Self>) {}
     }
 
-    /// The runtime holds the world, so a waker that stays in the world leaks both.
+    /// The runtime holds the `World`, so a waker left in the `World` would leak both.
     #[test]
     fn the_listener_is_released_with_the_executor() {
         let mut world = fixture::world(&Scenario::undisturbed(Version::new(2, 7, 2)), 1);

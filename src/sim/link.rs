@@ -4,55 +4,55 @@ use std::{collections::HashMap, time::Duration};
 
 use super::sim_time::SimTime;
 
-/// Round trips until a node is connected to: TCP, TLS and the port-forward of
-/// the API server, then TLS of the node itself.
+/// The round trips needed to connect to a server: TCP, TLS and port-forward to the API server, then
+/// TLS to the server itself.
 const HANDSHAKES: u32 = 5;
 
-/// The state of the way.
+/// The state of baoctl's network link to the cluster.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Link {
-    /// What one way takes beside the usual.
+    /// One-way latency in addition to the default.
     pub(super) far: Duration,
-    /// From when on the process is connected to a node, by its pod's UID.
+    /// When each connection to a server is established, by pod UID.
     connected: HashMap<String, SimTime>,
-    /// So many of the next requests never arrive.
+    /// The number of upcoming requests to drop.
     pub(super) lost_requests: u32,
-    /// So many of the next writes are done and never answered.
+    /// The number of upcoming writes to apply without a response.
     pub(super) lost_replies: u32,
-    /// So many of the next writes arrive twice.
+    /// The number of upcoming writes to deliver twice.
     pub(super) repeated_writes: u32,
-    /// Nothing arrives anywhere before this.
+    /// All requests are dropped until this time.
     pub(super) cut_off_until: SimTime,
-    /// No node can be reached before this.
+    /// The OpenBao servers are unreachable until this time.
     pub(super) nodes_cut_until: SimTime,
-    /// The API server is away before this.
+    /// The API server is down until this time.
     pub(super) api_down_until: SimTime,
-    /// It forbids everybody everything before this.
+    /// The restarted API server rejects all requests as forbidden until this time.
     pub(super) forbidden_until: SimTime,
-    /// How often the API server has gone away: a watch of before is broken.
+    /// The number of API server outages. A watch opened before the latest outage is broken.
     pub(super) epoch: u64,
-    /// The process stands still before this.
+    /// The baoctl process is suspended until this time.
     pub(super) suspended_until: SimTime,
-    /// The last request to the API server will never be answered: the process
-    /// waits for its deadline.
+    /// Whether the last API request or its response was lost, so that baoctl is waiting for a
+    /// timeout.
     unanswered: bool,
 }
 
-/// What becomes of a request on its way.
+/// What the network does with a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
-    /// It arrives, and so does its reply.
+    /// The request and its response are delivered.
     Open,
-    /// It never arrives.
+    /// The request is dropped.
     Lost,
-    /// It arrives, its reply never does.
+    /// The request is delivered, but its response is dropped.
     ReplyLost,
     /// There is no connection.
     Closed,
 }
 
 impl Link {
-    /// The way of a request to the API server.
+    /// Decides whether a request to the API server, and its response, are delivered.
     pub(super) fn way_to_api(&mut self, is_write: bool, now: SimTime) -> Way {
         let way = if now < self.cut_off_until {
             Way::Lost
@@ -76,7 +76,8 @@ impl Link {
             || self.unanswered
     }
 
-    /// Whether the API server has just started, and forbids everybody everything.
+    /// Whether the API server has just restarted, and rejects all requests until it has loaded its
+    /// RBAC rules.
     pub(super) fn is_forbidden(&self, now: SimTime) -> bool {
         (self.api_down_until..self.forbidden_until).contains(&now)
     }
@@ -86,8 +87,8 @@ impl Link {
         take(&mut self.repeated_writes)
     }
 
-    /// When a request to this incarnation of a node leaves: not before it is
-    /// connected, which goes on after whoever waited for it has given up.
+    /// The earliest time at which a request to this pod can be sent, which is after the connection
+    /// handshakes. They continue even if the caller stops waiting.
     pub(super) fn leaves(&mut self, uid: &str, now: SimTime) -> SimTime {
         if self.far.is_zero() {
             return now;
@@ -102,7 +103,8 @@ impl Link {
         self.connected.clear();
     }
 
-    /// The way of a request to a node, which leads through the API server.
+    /// Decides whether a request to an OpenBao server, tunneled through the API server, is
+    /// delivered.
     pub(super) fn way_to_node(&self, now: SimTime) -> Way {
         if now < self.cut_off_until {
             Way::Lost

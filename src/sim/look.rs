@@ -11,20 +11,20 @@ use super::{
     world::World,
 };
 
-/// How often the oracle looks when nothing changes on Kubernetes.
+/// How often the invariants are checked while Kubernetes objects do not change.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The last look.
+/// The invariant checker's most recent observation.
 #[derive(Default)]
 pub(super) struct Look {
     at: SimTime,
-    /// The store's revision and the servers' generation.
+    /// The change counters of the Kubernetes store and of the servers at that time.
     of: (u64, u64),
     view: View,
 }
 
 impl World {
-    /// Has the oracle judge the world, if it has changed or was not judged for a while.
+    /// Checks the invariants if the state has changed or `POLL_INTERVAL` has passed.
     pub(super) fn judge(&mut self) {
         let now = self.now;
         let of = (self.kubernetes.revision(), self.servers.generation());
@@ -33,7 +33,8 @@ impl World {
         }
         let last = std::mem::take(&mut self.look);
         let mut view = last.view;
-        // A kubelet that cannot reach the API server knows more than the store.
+        // Compare the pods too: while the API server is unreachable, they change without a new
+        // store revision.
         if of.0 == last.of.0 && self.has_pods(&view.pods) {
             if let Some((_, left)) = &mut view.lease {
                 *left -= now.unix_second() - last.at.unix_second();
@@ -47,7 +48,7 @@ impl World {
         self.look = Look { at: now, of, view };
     }
 
-    /// The truth now.
+    /// Builds a view of the cluster's actual current state.
     pub(super) fn view(&mut self) -> View {
         let set = self.set_seen();
         let (selected, wanted) = if self.sets.len() > 1 {
@@ -82,7 +83,7 @@ impl World {
         view
     }
 
-    /// Whether these are the pods, each as it is now.
+    /// Whether `seen` still matches the current pods and their state.
     fn has_pods(&self, seen: &[PodSeen]) -> bool {
         let sets = self.sets.iter();
         let mut pods = sets.flat_map(|set| self.kubernetes.pods_of(set));
@@ -95,7 +96,7 @@ impl World {
         same == Some(seen.len())
     }
 
-    /// Writes what the servers know over what a view has of them.
+    /// Updates `view` with the current state of the OpenBao servers.
     fn add_servers(&mut self, view: &mut View) {
         for pod in &mut view.pods {
             pod.ran = pod.ran || self.servers.has_run(&pod.uid);
@@ -107,14 +108,14 @@ impl World {
         view.nodes.resize_with(members.len(), NodeSeen::default);
         for (node, member) in view.nodes.iter_mut().zip(members) {
             let process = truth.process(&member.id);
-            // The texts keep their room.
+            // Reuse the strings' allocations.
             let NodeSeen {
                 mut pod,
                 mut version,
                 ..
             } = std::mem::take(node);
             pod.clone_from(&member.id);
-            // One that is being replaced counts by what will run there.
+            // A server that is being replaced counts as having the version of its new pod.
             match (view.pods.iter().find(|seen| seen.name == pod), &process) {
                 (Some(seen), _) => version.clone_from(&seen.version),
                 (None, Some(process)) => version = process.release.to_string(),

@@ -13,59 +13,59 @@ use super::{
     sim_time::SimTime,
 };
 
-/// Something that arrives.
+/// A request or reply in flight.
 pub(super) enum Message {
-    /// A request at the API server.
+    /// A request to the API server.
     ToApi {
-        /// Whose reply it will be.
+        /// The request ID, which matches the reply to the request.
         ticket: u64,
-        /// The request.
+        /// The HTTP request.
         request: Request<Bytes>,
-        /// Who sent it.
+        /// The sender's Kubernetes identity.
         caller: Caller,
-        /// The sender dies before the reply comes.
+        /// Whether the sender crashes before the reply arrives.
         last: bool,
-        /// The reply never comes.
+        /// Whether the reply is dropped.
         silent: bool,
     },
-    /// A request at one incarnation of a node.
+    /// A request to the OpenBao server in the pod with a specific UID.
     ToNode {
-        /// Whose reply it will be.
+        /// The request ID, which matches the reply to the request.
         ticket: u64,
         /// The pod's name.
         pod: String,
-        /// Its UID.
+        /// The pod's UID.
         uid: String,
-        /// The request.
+        /// The HTTP request.
         request: Request<Bytes>,
-        /// The sender dies before the reply comes.
+        /// Whether the sender crashes before the reply arrives.
         last: bool,
     },
-    /// A reply at baoctl.
+    /// A reply to baoctl.
     Back {
-        /// Whose.
+        /// The ID of the original request.
         ticket: u64,
-        /// The reply.
+        /// The response to a request, or its connection error.
         reply: Reply,
     },
 }
 
-/// What comes back.
+/// The response to a request, or its connection error.
 pub(super) enum Reply {
-    /// An answer.
+    /// A complete HTTP response.
     Whole(Response<Bytes>),
-    /// An answer that goes on.
+    /// A streaming watch response.
     Watch(Watching),
-    /// The connection broke, or there is none to be had; why.
+    /// The connection broke or could not be opened, for the given reason.
     Broken(String),
-    /// The pod is another one by now.
+    /// The pod has been replaced, and has a different UID.
     Replaced,
 }
 
-/// Everything on its way, and who waits for what.
+/// The messages in flight, and the requests that await a reply.
 #[derive(Default)]
 pub(super) struct Network {
-    /// Boxed, as the replies are: a map moves its values whenever one comes or goes.
+    /// Messages, like replies, are boxed because the map moves its values on insertion and removal.
     arriving: BTreeMap<(SimTime, u64), Box<Message>>,
     waiting: BTreeMap<u64, Slot>,
     next: u64,
@@ -78,28 +78,28 @@ struct Slot {
 }
 
 impl Network {
-    /// A place for a reply.
+    /// Allocates a request ID and a slot for the reply.
     pub(super) fn ticket(&mut self) -> u64 {
         self.next += 1;
         self.waiting.insert(self.next, Slot::default());
         self.next
     }
 
-    /// Sends a message that arrives at a moment; those of one moment arrive in
-    /// the order in which they were sent.
+    /// Queues a message for delivery at `arrives`. Messages with the same arrival time keep their
+    /// order.
     pub(super) fn send(&mut self, arrives: SimTime, message: Message) {
         self.next += 1;
         self.arriving
             .insert((arrives, self.next), Box::new(message));
     }
 
-    /// When the next one arrives.
+    /// When the next message arrives.
     #[must_use]
     pub(super) fn due(&self) -> Option<SimTime> {
         self.arriving.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// The next one that has arrived by now.
+    /// Removes and returns the next message that is due by `now`.
     pub(super) fn arrived(&mut self, now: SimTime) -> Option<Message> {
         if self.due()? > now {
             return None;
@@ -107,15 +107,15 @@ impl Network {
         self.arriving.pop_first().map(|(_, message)| *message)
     }
 
-    /// Puts a reply where it is waited for; the one to wake.
+    /// Stores a reply, and returns the waker of the task that awaits it.
     pub(super) fn deliver(&mut self, ticket: u64, reply: Reply) -> Option<Waker> {
-        // Who gave up waiting gets nothing.
+        // Discard the reply if the caller has stopped waiting.
         let slot = self.waiting.get_mut(&ticket)?;
         slot.reply = Some(Box::new(reply));
         slot.waker.take()
     }
 
-    /// The reply, once it is there.
+    /// Polls for the reply to a request.
     pub(super) fn poll(&mut self, ticket: u64, waker: &Waker) -> Poll<Reply> {
         let Some(slot) = self.waiting.get_mut(&ticket) else {
             return Poll::Ready(Reply::Broken("nobody waits for it".to_owned()));
@@ -130,12 +130,12 @@ impl Network {
         Poll::Pending
     }
 
-    /// Nobody waits for anything any more.
+    /// Abandons all pending requests.
     pub(super) fn forget_all(&mut self) {
         self.waiting.clear();
     }
 
-    /// Nobody waits any more. True when it was still open.
+    /// Abandons a request. Returns true if it was still pending.
     pub(super) fn forget(&mut self, ticket: u64) -> bool {
         self.waiting.remove(&ticket).is_some()
     }

@@ -14,18 +14,18 @@ use crate::{
     ports::PortError,
 };
 
-/// How long the certificates of the embedded nodes are good for: the operator's
-/// are renewed long before.
+/// The remaining validity of the simulated servers' certificates. The operator renews its
+/// certificates long before they expire.
 const CERTIFICATE: Duration = Duration::from_secs(300 * 24 * 3600);
 
-/// Requests to single pods of the world.
+/// A transport that sends requests to individual simulated pods.
 #[derive(Clone)]
 pub struct WorldTransport {
     world: Shared,
 }
 
 impl WorldTransport {
-    /// To the nodes of this world.
+    /// Creates a transport to the servers in `world`.
     #[must_use]
     pub fn to(world: &Shared) -> Self {
         Self {
@@ -69,7 +69,7 @@ impl Transport for WorldTransport {
         let now = self.world.lock().now().wall();
         Ok(ServerCertificate {
             expires: now.checked_add(CERTIFICATE).unwrap_or(Timestamp::MAX),
-            // The operator's has a wildcard for the headless Service.
+            // The operator's certificate covers all pods, with a wildcard for the headless Service.
             not_for: Vec::new(),
         })
     }

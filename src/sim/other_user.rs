@@ -11,7 +11,7 @@ use super::{
 };
 use crate::model::pause::PauseRequest;
 
-/// Who it is, among the managers of fields too.
+/// The other user's username and field manager name.
 pub(super) const SOMEBODY: &str = "somebody";
 
 impl World {
@@ -45,7 +45,8 @@ impl World {
         self.kubernetes.edit(&key, change, manager, now);
     }
 
-    /// Whether it was done: refused or not, that is somebody's own affair.
+    /// Sends an API request as the other user, and returns whether it succeeded. A rejection is not
+    /// a baoctl failure.
     pub(crate) fn by_somebody(&mut self, method: Method, path: &str, body: Vec<u8>) -> bool {
         let request = Request::builder()
             .method(method)
@@ -62,13 +63,13 @@ impl World {
         }
     }
 
-    /// A colleague types `baoctl pause`.
+    /// Simulates another user running `baoctl pause`.
     pub(super) fn request_pause(&mut self) {
         let Some(resource) = self.resource() else {
             self.missed("there is no operator");
             return;
         };
-        // What a run has set is not what was there before.
+        // A run in progress has changed `spec.paused`, so use the value from before the run.
         let before = match self.recorded() {
             Some(_) => self.paused_before,
             None => resource.pointer("/spec/paused").and_then(Value::as_bool),
@@ -90,8 +91,8 @@ impl World {
         self.oracle.asked_to_pause();
     }
 
-    /// Another baoctl begins: it takes the lease if nobody alive has it, and
-    /// then is gone, as one that crashed at once.
+    /// Simulates a second baoctl that takes the Lease, if it is free or expired, and then crashes
+    /// immediately.
     pub(super) fn second_driver(&mut self) {
         let now = self.now();
         if self.lease_seen().is_some_and(|(_, left)| left > 0) {

@@ -5,66 +5,66 @@ use super::sim_time::SimTime;
 /// A container's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Process {
-    /// It runs.
+    /// The process is running, with this readiness probe result.
     Running(Probed),
-    /// It has ended.
+    /// The process has exited.
     Exited {
-        /// Its exit code.
+        /// The process's exit code.
         code: i32,
     },
 }
 
-/// What a readiness probe (`sys/health`, standby and sealed nodes told apart
-/// as in the fixture's probe) meets.
+/// The result of a readiness probe on `sys/health`. Like the fixture's probe, it distinguishes
+/// standby from sealed servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Probed {
-    /// An answer: it is ready.
+    /// The server reports that it is ready.
     Ready,
-    /// A refusal, or an answer: it is not ready.
+    /// The server refuses the connection, or reports that it is not ready.
     NotReady,
-    /// An open connection and no answer: the process is frozen or waits.
+    /// The connection opens but gets no response, because the process is frozen or blocked.
     Silence,
 }
 
-/// What a server's settings say of its way into a cluster.
+/// The settings that determine how a server joins or creates a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Settings {
-    /// On an empty volume it joins as a permanent non-voter.
+    /// Whether a server with an empty volume joins as a permanent non-voter.
     pub joins_without_vote: bool,
-    /// On an empty volume it initializes itself.
+    /// Whether a server with an empty volume initializes a new cluster.
     pub founds: bool,
 }
 
 /// A server to be started.
 #[derive(Debug, Clone, Copy)]
 pub struct Launch<'a> {
-    /// Its pod.
+    /// The pod's name.
     pub pod: &'a str,
-    /// Its pod's UID.
+    /// The pod's UID.
     pub uid: &'a str,
-    /// Its image.
+    /// The container image.
     pub image: &'a str,
-    /// Its settings.
+    /// How the server joins or creates a cluster.
     pub settings: Settings,
 }
 
 /// Starts, signals and watches processes, each by its pod's UID.
 pub trait Processes {
-    /// Starts a server. The volume is the pod name's: it outlives the pod.
+    /// Starts a server. Its volume is keyed by pod name, and outlives the pod.
     fn start(&mut self, launch: &Launch<'_>, now: SimTime);
 
-    /// The volume of a pod's name is gone with all its data.
+    /// Deletes the named pod's volume and all its data.
     fn wipe(&mut self, pod: &str, now: SimTime);
 
-    /// SIGTERM.
+    /// Sends SIGTERM to the pod's process.
     fn terminate(&mut self, uid: &str, now: SimTime);
 
-    /// SIGKILL.
+    /// Sends SIGKILL to the pod's process.
     fn kill(&mut self, uid: &str, now: SimTime);
 
-    /// The process; `None` when none was ever started.
+    /// The state of the pod's process, or `None` if it never started.
     fn process(&self, uid: &str) -> Option<Process>;
 
-    /// The last lines of its log.
+    /// The last lines of the process's log.
     fn log(&self, uid: &str) -> Vec<String>;
 }

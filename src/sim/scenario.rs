@@ -16,81 +16,83 @@ use super::{
 };
 use crate::model::{retention::ClaimRetention, version::Version, waiver::Waiver};
 
-/// A scenario.
+/// The cluster, upgrade and faults that a rehearsal simulates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "a file's own switches")]
 pub struct Scenario {
-    /// What happens, in a line.
+    /// A one-line description of the scenario.
     pub name: String,
     /// The cluster before the upgrade.
     #[serde(default)]
     pub cluster: Shape,
-    /// The version to reach.
+    /// The target version.
     pub to: Version,
-    /// Every pod is replaced on the version it runs; `to` is that version.
+    /// Restarts every pod without upgrading. `to` must be the current version.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restart: bool,
-    /// The run puts the image into the chart's template itself: nobody else has.
+    /// Whether baoctl, rather than Helm, sets the target image in the chart's pod template.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub set_image: bool,
-    /// The image to reach; derived from the present one without.
+    /// The target image. If omitted, it is derived from the current image.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// The order: `auto`, `reverse-ordinal` or `leader-last`.
+    /// The pod replacement order: `auto`, `reverse-ordinal` or `leader-last`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// Whoever runs baoctl again after a kill or a halt goes back to the version of before.
+    /// Whether the simulated user rolls back to the original version after baoctl is killed or
+    /// halts.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub back: bool,
-    /// Whoever goes on where it was to stop gives the rest to the operator.
+    /// Whether the simulated user hands the rest of the upgrade to the operator after the stop set
+    /// by `until`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hand_over: bool,
-    /// What the operator left stuck is finished with writes to the resource alone.
+    /// Whether baoctl finishes the operator's stuck upgrade by writing only to the OpenBaoCluster.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cr_only: bool,
-    /// What is waived, as `upgrade` is told it; a one-way door as well, where
-    /// nothing is said of it.
+    /// The waivers to pass to `upgrade`. By default, an irreversible upgrade is accepted as well.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waivers: Option<Vec<Waiver>>,
     /// Waive nothing but `waivers`, as a real upgrade would.
     #[serde(skip)]
     pub exact_waivers: bool,
-    /// Where to stop, until somebody goes on.
+    /// The stage at which the upgrade stops until the user continues it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Gate>,
-    /// Under blue/green: how long green is watched before blue goes.
+    /// For blue/green: how long green is monitored before blue is removed.
     #[serde(
         default,
         with = "duration_text::maybe",
         skip_serializing_if = "Option::is_none"
     )]
     pub soak: Option<Duration>,
-    /// A snapshot comes first, in this file; no scenario names a file of its own.
+    /// The file for a pre-upgrade snapshot. A scenario file cannot set this path.
     #[serde(skip)]
     pub snapshot: Option<PathBuf>,
-    /// What goes wrong.
+    /// The faults to inject.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Planned>,
-    /// How it is to end.
+    /// The expected outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect: Option<Expectation>,
 }
 
-/// A cluster.
+/// The initial configuration of the simulated cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "a file's own switches")]
 pub struct Shape {
-    /// Its name.
+    /// The cluster's name.
     pub name: String,
-    /// Its namespace.
+    /// The cluster's namespace.
     pub namespace: String,
-    /// How servers are replaced: by an operator, `rollingUpdate` or `blueGreen`; or by
-    /// nobody, as with the plain Helm `chart`, whose template has just changed.
+    /// How servers are replaced: `rollingUpdate` or `blueGreen` with an operator, or `chart` for a
+    /// plain Helm chart whose template has just changed and whose pods are not replaced
+    /// automatically.
     #[serde(skip_serializing_if = "Strategy::is_rolling")]
     pub strategy: Strategy,
-    /// What it runs.
+    /// The OpenBao version before the upgrade.
     pub version: Version,
     /// The image without its tag.
     pub repository: String,
@@ -98,15 +100,15 @@ pub struct Shape {
     pub replicas: u32,
     /// Ordinal of the leader.
     pub leader: u32,
-    /// Under blue/green: a hook has to succeed before green gets votes.
+    /// For blue/green: whether a hook must succeed before the green servers are promoted to voters.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub pre_promotion_hook: bool,
-    /// Permanent non-voters in a StatefulSet of their own.
+    /// The number of read replicas: permanent non-voters in a separate StatefulSet.
     pub read_replicas: u32,
-    /// Voters of the raft configuration that no pod is left of, by their ids.
+    /// The IDs of Raft voters that no longer have a pod.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub dead_voters: Vec<String>,
-    /// How the in-cluster operator is.
+    /// The version and state of the in-cluster operator.
     pub operator: OperatorState,
     /// Both API groups are served, and the migration between them is at this stage.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -117,7 +119,7 @@ pub struct Shape {
     /// `spec.probes.startup.failureThreshold`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub startup_failure_threshold: Option<u32>,
-    /// Grace period of the pods, in seconds; without it what their makers give them.
+    /// The pods' termination grace period, in seconds. Defaults to that of the operator or chart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_period: Option<u32>,
     /// `minReadySeconds` of the StatefulSet.
@@ -126,31 +128,31 @@ pub struct Shape {
     /// `persistentVolumeClaimRetentionPolicy` of the StatefulSets.
     #[serde(skip_serializing_if = "ClaimRetention::retains")]
     pub retention: ClaimRetention,
-    /// A disruption budget is there.
+    /// Whether a PodDisruptionBudget exists.
     pub budget: bool,
-    /// The role may read the raft configuration.
+    /// Whether baoctl's OpenBao role may read the Raft configuration.
     pub reads_configuration: bool,
-    /// The token of a login: `service`, `batch`, or `bare`.
+    /// The kind of token that a login returns: `service`, `batch` or `bare`.
     #[serde(skip_serializing_if = "TokenKind::is_service")]
     pub token: TokenKind,
-    /// People hold the keys of the seal, and come so long after a server has started;
-    /// without it servers unseal themselves.
+    /// How long after a server starts the key holders unseal it. If omitted, servers use
+    /// auto-unseal.
     #[serde(with = "duration_text::maybe", skip_serializing_if = "Option::is_none")]
     pub keys_after: Option<Duration>,
-    /// The operator's admission lock is installed: locked writes go as its
-    /// account.
+    /// The operator's admission lock, if installed. Writes to locked objects must use the
+    /// operator's ServiceAccount.
     #[serde(
         skip_serializing_if = "Lock::is_off",
         deserialize_with = "lock_or_null"
     )]
     pub lock: Lock,
-    /// The operator is paused already, and stays so afterwards.
+    /// Whether the operator is paused before the upgrade, and must remain paused afterwards.
     pub paused: bool,
-    /// A policy of the cluster's own adds the digest to images at admission:
-    /// in `templates` of StatefulSets, or in `pods` alone.
+    /// Where an admission policy adds digests to image references: in StatefulSet `templates`, or
+    /// only in `pods`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pins_images: Option<Pins>,
-    /// From baoctl to its API server and back, beside what both take anyway.
+    /// Additional round-trip latency between baoctl and the API server.
     #[serde(with = "duration_text::maybe", skip_serializing_if = "Option::is_none")]
     pub round_trip: Option<Duration>,
 }
@@ -166,8 +168,8 @@ const fn is_zero(number: &u32) -> bool {
 }
 
 impl Shape {
-    /// Ordinal of the leader at the beginning: where the operator is stuck, the
-    /// last pod it would replace leads.
+    /// The initial leader's ordinal. If the operator is stuck, the leader is the last pod that it
+    /// would replace.
     #[must_use]
     pub fn first_leader(&self) -> u32 {
         if self.operator == OperatorState::Stuck {
@@ -185,26 +187,26 @@ impl Shape {
     }
 }
 
-/// How the in-cluster operator is.
+/// The version and state of the in-cluster operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OperatorState {
-    /// It runs, in a release before 0.4.
+    /// An operator older than 0.4 is running.
     #[default]
     #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
-    /// It runs, in a release from 0.4 and before 0.6.
+    /// An operator of at least 0.4 and older than 0.6 is running.
     #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
-    /// It is gone.
+    /// No operator is running.
     Absent,
-    /// It runs, in a release before 0.4, and its rolling upgrade to the
-    /// scenario's version is stuck at the last pod, which leads.
+    /// An operator older than 0.4 is running. Its rolling upgrade to the target version is stuck at
+    /// the last pod, which is the leader.
     Stuck,
-    /// It runs, in release 0.6.3.
+    /// Operator 0.6.3 is running.
     #[serde(rename = "0.6")]
     V0_6,
-    /// It runs, in release 0.7.
+    /// Operator 0.7 is running.
     #[serde(rename = "0.7")]
     V0_7,
 }
@@ -241,37 +243,37 @@ impl Default for Shape {
     }
 }
 
-/// A fault with its moment.
+/// A fault and its trigger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Planned {
-    /// When.
+    /// When to inject the fault.
     pub when: When,
-    /// What.
+    /// The fault to inject.
     pub what: Fault,
 }
 
-/// When a fault strikes. Of time, event and write exactly one is given; `after`
-/// alone counts from the beginning.
+/// A fault's trigger: exactly one of a time, an event or a write. On its own, `after` counts from
+/// the start of the rehearsal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct When {
-    /// Baoctl tells of this event, by its name in the stream.
+    /// Triggers when baoctl emits the event with this name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<String>,
-    /// The pod the event is about.
+    /// Restricts `event` to events about this pod.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod: Option<String>,
-    /// Baoctl sends its k-th write, counted from 1.
+    /// Triggers when baoctl sends the write with this number, starting at 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write: Option<u64>,
-    /// So long after that.
+    /// The delay between the trigger and the fault.
     #[serde(with = "duration_text::maybe", skip_serializing_if = "Option::is_none")]
     pub after: Option<Duration>,
 }
 
 impl Scenario {
-    /// An undisturbed upgrade of the usual cluster.
+    /// A fault-free upgrade of the default cluster.
     #[must_use]
     pub fn undisturbed(to: Version) -> Self {
         Self {
@@ -295,22 +297,22 @@ impl Scenario {
         }
     }
 
-    /// Reads a scenario file.
+    /// Parses and validates a scenario file.
     ///
     /// # Errors
     ///
-    /// What is wrong with it, by line and field.
+    /// Returns the first error, with its line and field.
     pub fn parse(text: &str) -> Result<Self, ScenarioError> {
         let scenario = scenario_error::read(text)?;
         scenario.check().map_err(|error| error.found_in(text))?;
         Ok(scenario)
     }
 
-    /// Writes one.
+    /// Serializes the scenario as YAML.
     ///
     /// # Errors
     ///
-    /// None that is known of.
+    /// Fails if the serializer does, which no known scenario causes.
     pub fn to_yaml(&self) -> Result<String, ScenarioError> {
         serde_yaml::to_string(self).map_err(|error| ScenarioError::Syntax(error.to_string()))
     }
@@ -333,7 +335,7 @@ expect: { exit: 0 }
 ";
 
     #[test]
-    fn a_file_is_read_and_written_again_unchanged() {
+    fn a_scenario_round_trips_through_yaml() {
         let scenario = Scenario::parse(FILE).expect("a scenario");
         assert_eq!(scenario.cluster.replicas, 3);
         assert_eq!(
@@ -345,7 +347,7 @@ expect: { exit: 0 }
     }
 
     #[test]
-    fn what_is_wrong_is_named_with_its_line() {
+    fn a_parse_error_names_the_invalid_text_and_its_line() {
         for (from, to, field) in [
             ("leader: 1", "laeder: 1", "laeder"),
             ("killNode", "killPod", "killPod"),

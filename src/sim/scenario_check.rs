@@ -10,15 +10,15 @@ use super::{
 };
 use crate::model::{image::is_reference, version::Version, waiver::Waiver};
 
-/// The orders `--order` knows.
+/// The values that `--order` accepts.
 const ORDERS: [&str; 3] = ["auto", "reverse-ordinal", "leader-last"];
 
 impl Scenario {
-    /// Whether its values make sense together.
+    /// Checks that the scenario's values are valid and consistent.
     ///
     /// # Errors
     ///
-    /// The first that does not.
+    /// Reports the first invalid value.
     #[expect(clippy::too_many_lines, reason = "one check for each field")]
     pub fn check(&self) -> Result<(), ScenarioError> {
         let cluster = &self.cluster;
@@ -143,13 +143,13 @@ impl Scenario {
 }
 
 impl Scenario {
-    /// Whether it is rehearsed without a token.
+    /// Whether baoctl runs without an OpenBao token in this scenario.
     pub(crate) fn has_no_token(&self) -> bool {
         let mut waivers = self.waivers.iter().flatten();
         waivers.any(|waiver| *waiver == Waiver::NoToken)
     }
 
-    /// What there is only where the version changes.
+    /// Rejects settings that apply only to a version change.
     fn check_restart(&self) -> Result<(), ScenarioError> {
         if self.to != self.cluster.version {
             let why = format!(
@@ -180,7 +180,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// What there is only with an operator.
+    /// Rejects settings that require an operator.
     fn check_chart(&self) -> Result<(), ScenarioError> {
         let cluster = &self.cluster;
         let usual = Shape::default();
@@ -247,7 +247,7 @@ fn check_installation(cluster: &Shape) -> Result<(), ScenarioError> {
     Ok(())
 }
 
-/// What no cluster under this strategy has been seen with.
+/// Rejects operator states that have not been observed in a real blue/green cluster.
 fn check_blue_green(cluster: &Shape) -> Result<(), ScenarioError> {
     let only = |field: &str| {
         wrong(
@@ -321,7 +321,7 @@ fn check_planned(at: usize, planned: &Planned, cluster: &Shape) -> Result<(), Sc
 }
 
 fn check_pod(field: &str, pod: &str, cluster: &Shape) -> Result<(), ScenarioError> {
-    // Green pods are named by what the run aims at.
+    // Green pod names depend on the upgrade target, so check only the prefix.
     if cluster.is_blue_green() && pod.starts_with(&format!("{}-", cluster.name)) {
         return Ok(());
     }
@@ -333,7 +333,7 @@ fn check_pod(field: &str, pod: &str, cluster: &Shape) -> Result<(), ScenarioErro
     wrong(field, format!("{pod:?} is not a pod of this cluster"))
 }
 
-/// A DNS label, as the names of pods and services begin with it.
+/// Whether `name` is a DNS label that can prefix pod and Service names.
 fn is_label(name: &str) -> bool {
     let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     name.starts_with(|c: char| c.is_ascii_lowercase())
@@ -368,7 +368,7 @@ faults:
 ";
 
     #[test]
-    fn a_value_out_of_range_is_named_with_its_line() {
+    fn a_validation_error_names_the_line_and_field() {
         for (from, to, expected) in [
             ("leader: 1", "leader: 3", "line 5, cluster.leader: "),
             ("pod: prod-2", "pod: prod-3", "line 9, faults[1].when.pod: "),

@@ -4,25 +4,25 @@ use crate::model::yaml::{self, YamlError, place};
 
 use super::scenario::Scenario;
 
-/// Why a scenario file is of no use.
+/// Why a scenario file is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ScenarioError {
-    /// It is not a scenario; the text names line and field.
+    /// The file cannot be parsed as a scenario. The message names the line and field.
     #[error("{0}")]
     Syntax(String),
     /// A value is out of its range.
     #[error("{}{field}: {why}", place(*.line))]
     Value {
-        /// Its line in the file, from 1; zero where there is no file.
+        /// The line number, starting at 1, or zero if the scenario is not from a file.
         line: usize,
-        /// Which.
+        /// The path of the invalid field.
         field: String,
-        /// What is wrong with it.
+        /// Why the value is invalid.
         why: String,
     },
 }
 
-/// Reads one, unchecked.
+/// Parses a scenario without validating it.
 pub(super) fn read(text: &str) -> Result<Scenario, ScenarioError> {
     yaml::read(text).map_err(|error| match error {
         error if error.field.is_empty() => ScenarioError::Syntax(error.to_string()),
@@ -31,7 +31,7 @@ pub(super) fn read(text: &str) -> Result<Scenario, ScenarioError> {
 }
 
 impl ScenarioError {
-    /// The same, with its line in the file.
+    /// Adds the line number at which the invalid field appears in `text`.
     pub(super) fn found_in(self, text: &str) -> Self {
         match self {
             Self::Value { field, why, .. } => Self::Value {
@@ -44,8 +44,8 @@ impl ScenarioError {
     }
 }
 
-/// The line, from 1, of a field such as `faults[1].when.pod`: of its innermost
-/// part that can be found. A file that was read holds no surprises.
+/// Finds the line, starting at 1, of a field such as `faults[1].when.pod`, or of its nearest
+/// parent. A text search is enough, because the file has already been parsed.
 fn line_of(text: &str, field: &str) -> usize {
     let lines: Vec<&str> = text
         .lines()
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_says_where_what_stands_there_and_what_may() {
+    fn a_scenario_error_reports_the_location_the_bad_value_and_what_is_allowed() {
         let faults = |what: &str| {
             format!("name: x\nto: 2.7.2\nfaults:\n  - when: {{ after: 0s }}\n    what: {what}\n")
         };
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_yaml_is_said_to_be_none() {
+    fn invalid_yaml_is_rejected_with_a_line_number() {
         let text = error("name: [x\n");
         assert!(text.starts_with("line 1, "), "{text}");
     }

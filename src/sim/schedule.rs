@@ -6,16 +6,16 @@ use super::{
     sim_time::SimTime,
 };
 
-/// Faults that have not struck yet.
+/// The faults that have not been injected yet.
 #[derive(Debug, Clone, Default)]
 pub struct Schedule {
     waiting: Vec<Planned>,
-    /// Those whose moment is known, earliest first.
+    /// The faults whose injection time is known, earliest first.
     due: Vec<(SimTime, Fault)>,
 }
 
 impl Schedule {
-    /// The faults of a scenario; their time counts from now.
+    /// Schedules a scenario's faults, with delays counted from `now`.
     #[must_use]
     pub fn of(planned: &[Planned], now: SimTime) -> Self {
         let mut schedule = Self::default();
@@ -33,14 +33,14 @@ impl Schedule {
         schedule
     }
 
-    /// Lets a fault strike at a moment.
+    /// Schedules a fault for the given time.
     pub fn at(&mut self, moment: SimTime, fault: Fault) {
-        // After those of the same moment: in the order they were planned.
+        // Faults with the same time keep the order in which they were scheduled.
         let place = self.due.partition_point(|(at, _)| *at <= moment);
         self.due.insert(place, (moment, fault));
     }
 
-    /// Baoctl told of an event.
+    /// Schedules the faults that this baoctl event triggers.
     pub fn event(&mut self, kind: &str, pod: Option<&str>, now: SimTime) {
         self.moved(now, |when| {
             when.event.as_deref() == Some(kind)
@@ -48,12 +48,12 @@ impl Schedule {
         });
     }
 
-    /// Baoctl sends its k-th write.
+    /// Schedules the faults that baoctl's write with this number triggers.
     pub fn write(&mut self, number: u64, now: SimTime) {
         self.moved(now, |when| when.write == Some(number));
     }
 
-    /// Whether anything waits for an event.
+    /// Whether any fault is waiting for a baoctl event.
     #[must_use]
     pub fn listens(&self) -> bool {
         self.waiting
@@ -61,13 +61,13 @@ impl Schedule {
             .any(|planned| planned.when.event.is_some())
     }
 
-    /// When the next one strikes.
+    /// When the next fault is due.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
         self.due.first().map(|(at, _)| *at)
     }
 
-    /// The next one that strikes by now.
+    /// Removes and returns the next fault that is due by `now`.
     pub fn take(&mut self, now: SimTime) -> Option<Fault> {
         if self.due()? > now {
             return None;
@@ -76,12 +76,12 @@ impl Schedule {
         Some(fault)
     }
 
-    /// Those whose moment is known and has not come.
+    /// The faults scheduled for a future time.
     pub(super) fn due_later(&self) -> impl Iterator<Item = &(SimTime, Fault)> {
         self.due.iter()
     }
 
-    /// Those whose event or write has not come.
+    /// The faults still waiting for their triggering event or write.
     pub(super) fn waiting(&self) -> impl Iterator<Item = &Planned> {
         self.waiting.iter()
     }
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_strikes_once_and_so_long_after_its_event() {
+    fn an_event_triggers_its_fault_once_after_the_configured_delay() {
         let planned = Planned {
             when: When {
                 event: Some("podReplaced".to_owned()),

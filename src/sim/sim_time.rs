@@ -8,31 +8,31 @@ use std::{
 
 use jiff::Timestamp;
 
-/// The wall-clock time at which every world begins, in seconds since 1970:
-/// fixed, so that the same seed gives the same bytes.
+/// The start time of every simulation, in seconds since 1970. It is fixed so that the same seed
+/// gives identical output.
 const EPOCH_S: i64 = 1_795_000_000;
 
-/// Microseconds since the world began.
+/// Microseconds since the simulation started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct SimTime(u64);
 
 impl SimTime {
-    /// The beginning of the world.
+    /// The start of the simulation.
     pub const START: Self = Self(0);
 
-    /// Microseconds since the beginning.
+    /// Microseconds since the simulation started.
     #[must_use]
     pub const fn micros(self) -> u64 {
         self.0
     }
 
-    /// Time since the beginning.
+    /// The time since the simulation started.
     #[must_use]
     pub const fn elapsed(self) -> Duration {
         Duration::from_micros(self.0)
     }
 
-    /// Time since an earlier moment; zero if that is a later one.
+    /// The time since `earlier`, or zero if `earlier` is after `self`.
     #[must_use]
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))

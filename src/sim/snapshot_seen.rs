@@ -17,7 +17,7 @@ impl World {
         record.and_then(Result::ok).unwrap_or_default()
     }
 
-    /// Shows the invariant checker the snapshot in the record after a write.
+    /// Passes the snapshot in the run record to the invariant checker after a write.
     pub(super) fn judge_recorded_snapshot(&mut self) {
         let record = self.record_value();
         let Some(run) = record["id"].as_str() else {
@@ -34,7 +34,7 @@ impl World {
         self.oracle.recorded_snapshot(run, saved, now);
     }
 
-    /// Checks what a process leaves: the files of its snapshots and, on success, the version.
+    /// Checks the snapshot files after baoctl exits and, if it succeeded, the cluster's version.
     pub(crate) fn judge_exit(&mut self, is_success: bool) {
         let (view, now) = (self.view(), self.now());
         self.oracle.snapshot_files(digest_of_file, now);
@@ -52,7 +52,8 @@ impl World {
         }
     }
 
-    /// As it is stored, without the code that wrote it.
+    /// Reads the snapshot state from the raw run record, independently of the baoctl code that
+    /// wrote it.
     pub(super) fn snapshot_seen(&self) -> SnapshotSeen {
         let record = self.record_value();
         let asks = |pointer| {

@@ -55,7 +55,7 @@ impl World {
         self.oracle.expect_strategy(strategy);
     }
 
-    /// Makes the OpenBaoCluster name the target, although its image contains the old version.
+    /// Sets the target version in the OpenBaoCluster's spec and status, but keeps the old image.
     pub(crate) fn name_target_without_image(&mut self, scenario: &Scenario) {
         for patch in [
             json!({ "status": { "currentVersion": scenario.to } }),
@@ -65,7 +65,7 @@ impl World {
         }
     }
 
-    /// Creates claims with green's names, as an earlier upgrade that kept them would have.
+    /// Creates volume claims for the green pods, as if an earlier upgrade had left them behind.
     pub(crate) fn keep_earlier_claims(&mut self, replicas: u32) {
         let Some(green) = self.sets.get(1).cloned() else {
             return;

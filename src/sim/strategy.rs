@@ -17,19 +17,19 @@ pub enum Strategy {
     RollingUpdate,
     /// A StatefulSet for every revision (`docs/facts/operator.md` P31).
     BlueGreen,
-    /// No operator: the StatefulSet of the plain Helm chart, whose template `helm upgrade`
-    /// has changed, and whose pods nobody replaces.
+    /// A plain Helm chart without an operator. `helm upgrade` has changed the pod template, but no
+    /// controller replaces the pods.
     Chart,
 }
 
 impl Strategy {
-    /// Whether it is the usual one.
+    /// Whether this is the default strategy, `RollingUpdate`.
     #[must_use]
     pub fn is_rolling(&self) -> bool {
         *self == Self::RollingUpdate
     }
 
-    /// As the resource spells it.
+    /// The strategy's name as spelled in the OpenBaoCluster.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -40,7 +40,7 @@ impl Strategy {
     }
 }
 
-/// The revision of a version, an image and a number of replicas (P31).
+/// Computes the operator's revision hash from the version, image and replica count (P31).
 #[must_use]
 pub fn revision(version: &str, image: &str, replicas: u32) -> String {
     let text = format!("version={version}\nimage={image}\nreplicas={replicas}\n");
@@ -61,31 +61,31 @@ pub(super) fn sha256(text: &str) -> String {
 }
 
 impl Shape {
-    /// Whether every revision has a StatefulSet of its own.
+    /// Whether the cluster uses blue/green, with one StatefulSet per revision.
     #[must_use]
     pub fn is_blue_green(&self) -> bool {
         self.strategy == Strategy::BlueGreen
     }
 
-    /// Whether no operator looks after it.
+    /// Whether the cluster is a plain Helm chart installation, without an operator.
     #[must_use]
     pub fn is_chart(&self) -> bool {
         self.strategy == Strategy::Chart
     }
 
-    /// The image its servers run.
+    /// The servers' image before the upgrade.
     #[must_use]
     pub fn image(&self) -> String {
         format!("{}:{}", self.repository, self.version)
     }
 
-    /// The revision its servers are on.
+    /// The operator's revision hash before the upgrade.
     #[must_use]
     pub fn revision(&self) -> String {
         revision(&self.version.to_string(), &self.image(), self.replicas)
     }
 
-    /// The voters' StatefulSet, by which their pods are named.
+    /// The name of the voters' StatefulSet, which prefixes their pod names.
     #[must_use]
     pub fn voters(&self) -> String {
         if self.is_blue_green() {
@@ -96,20 +96,20 @@ impl Shape {
     }
 }
 
-/// Where an upgrade stops until somebody goes on with it.
+/// A stage at which an upgrade can stop until the user continues it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Gate {
-    /// Green is in step and has no votes.
+    /// The green servers are in sync, but are still non-voters.
     Ready,
-    /// Green serves, and blue has no votes.
+    /// The green servers handle traffic, and the blue servers are non-voters.
     Cutover,
-    /// Of a rolling upgrade: only the old version has led.
+    /// In a rolling upgrade, the last stage before a server on the new version becomes leader.
     PointOfNoReturn,
 }
 
 impl Gate {
-    /// As the command line has it.
+    /// The command-line flag that stops at this stage.
     #[must_use]
     pub const fn flag(self) -> &'static str {
         match self {
@@ -119,7 +119,7 @@ impl Gate {
         }
     }
 
-    /// Whether upgrades by this strategy have it.
+    /// Whether upgrades with `strategy` have this stage.
     #[must_use]
     pub fn is_of(self, strategy: Strategy) -> bool {
         (self == Self::PointOfNoReturn) == (strategy != Strategy::BlueGreen)
@@ -131,8 +131,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn revisions_are_those_that_were_seen() {
-        // The last is the one of a real StatefulSet (P31).
+    fn revision_hashes_match_those_of_the_real_operator() {
+        // The last expected value is the name of a real StatefulSet (P31).
         assert_eq!(revision("1.0.0", "openbao:1.0.0", 3), "9a193fe604dd8ef0");
         assert_eq!(revision("2.4.4", "", 3), "a099bb4176083674");
         let shape = Shape {

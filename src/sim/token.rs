@@ -2,22 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The kind of token that the role gives.
+/// The kind of token that the OpenBao role issues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum TokenKind {
-    /// The platform's usual token. It renews itself and wraps, unless a recent operator created
+    /// The default token. It can renew itself and wrap responses, unless a recent operator created
     /// the role.
     #[default]
     Service,
-    /// It cannot be renewed, and wraps.
+    /// A batch token, which can wrap responses but cannot be renewed.
     Batch,
-    /// It lacks the `default` policy, so it cannot look up, renew or revoke itself, or wrap.
+    /// A token without the `default` policy. It cannot look up, renew or revoke itself, or wrap
+    /// responses.
     Bare,
 }
 
 impl TokenKind {
-    /// Whether it is the usual one.
+    /// Whether this is the default kind, `Service`.
     #[must_use]
     pub fn is_service(&self) -> bool {
         *self == Self::Service

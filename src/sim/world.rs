@@ -14,22 +14,21 @@ use super::{
     sim_time::SimTime,
 };
 
-/// Until a change of the store has reached a watcher.
+/// The delay between a change to an object and its watch event.
 const WATCH_LAG: Duration = Duration::from_millis(3);
 
-/// Everything there is.
+/// The complete state of the simulation.
 pub struct World {
     /// The name of the cluster under upgrade.
     pub(super) cluster: String,
-    /// Its namespace.
+    /// The cluster's namespace.
     pub(super) namespace: String,
-    /// The voters' StatefulSets: the present one, and under blue/green the one
-    /// to come.
+    /// The voters' StatefulSets: the original one and, for blue/green, the future green one.
     pub(super) sets: Vec<String>,
     pub(super) keys: Keys,
-    /// The image to reach.
+    /// The target image of the upgrade.
     pub(super) target_image: String,
-    /// `spec.paused` at the beginning.
+    /// The initial value of `spec.paused`.
     pub(super) paused_before: Option<bool>,
     pub(super) now: SimTime,
     pub(super) rng: SimRng,
@@ -39,79 +38,77 @@ pub struct World {
     pub servers: Servers,
     /// The in-cluster operator.
     pub operator: Operator,
-    /// Where baoctl is to die.
+    /// Decides when baoctl crashes.
     pub crash: Crash,
-    /// The judge.
+    /// Checks the invariants in every simulated state.
     pub oracle: Oracle,
-    /// No process of baoctl runs.
+    /// True while no baoctl process is running.
     pub(crate) unattended: bool,
-    /// What is planned to go wrong.
+    /// The faults that have yet to be injected.
     pub schedule: Schedule,
     pub(super) strikes: InjectedFaults,
-    /// The way between baoctl and the world.
+    /// The network link between baoctl and the cluster.
     pub(super) link: Link,
     pub(super) fault_ends: BTreeMap<(SimTime, u64), FaultEnd>,
-    /// Servers that are stopped, by UID, and until when.
+    /// When each frozen server resumes, by pod UID.
     pub(super) frozen: BTreeMap<String, SimTime>,
     pub(super) look: Look,
     pub(super) network: Network,
     pub(super) alarms: BTreeMap<(SimTime, u64), Waker>,
     pub(super) next_alarm: u64,
-    /// Watches with nothing to read.
+    /// The wakers of watches that are waiting for events.
     pub(super) watchers: Vec<Waker>,
-    /// The revision watchers have been told of, and when they are told more.
+    /// The latest store revision delivered to watches. The next delivery is at `watches_go_on_at`.
     pub(super) told: u64,
     pub(super) watches_go_on_at: Option<SimTime>,
-    /// To be woken as soon as nobody holds the world.
+    /// The tasks to wake once the lock on the `World` is released.
     pub(super) woken: Vec<Waker>,
-    /// Who waits for the process's death.
+    /// The waker of the task that waits for baoctl to be killed or to hang.
     pub(super) process_waker: Option<Waker>,
-    /// No time passes after this.
+    /// The time limit of the simulation.
     pub(super) horizon: SimTime,
     pub(super) still: bool,
     #[cfg(test)]
     pub(crate) repair: super::repair::Environment,
 }
 
-/// Why a process ended that did not end by itself.
+/// Why a simulated process did not finish normally.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Death {
     /// Killed at the planned write.
     Killed,
-    /// It waits for what never comes, or longer than anybody would.
+    /// The process hung: it can make no progress, or exceeded the limit on time or writes.
     Standstill,
 }
 
-/// A run that takes longer than this hangs: each of its waits ends long before.
+/// A run that takes longer than this counts as hung, because all its timeouts are much shorter.
 const HORIZON: Duration = Duration::from_secs(4 * 3600);
 
-/// The world as its users hold it. All of them are on one thread; the lock
-/// is there because kube's client asks for services that could be sent to
-/// another.
+/// A shared handle to the simulation. Only one thread uses it, but kube's client requires `Send`
+/// services, so it needs a mutex.
 #[derive(Clone)]
 pub struct Shared(Arc<Mutex<World>>);
 
 impl Shared {
-    /// A world to be shared.
+    /// Wraps a simulation in a shared handle.
     #[must_use]
     pub fn new(world: World) -> Self {
         Self(Arc::new(Mutex::new(world)))
     }
 
-    /// The world, for a moment.
+    /// Locks the simulation. Hold the guard only briefly.
     pub fn lock(&self) -> MutexGuard<'_, World> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Wakes the process, for it to look about.
+    /// Wakes the baoctl process so that its futures are polled again.
     pub fn wake_process(&self) {
         let process = self.lock().process_waker.clone();
         process.into_iter().for_each(Waker::wake);
     }
 
-    /// Lets the world go on until somebody has a reason to act. False when
-    /// nothing will ever happen again. `by_one` goes no further than the next
-    /// thing that happens, whose time has been waited for.
+    /// Advances the simulation until a task can run. Returns false if no task will ever run again.
+    /// With `by_one`, stops after the next event, which the caller has waited for in real time.
     pub fn go_on(&self, by_one: bool) -> bool {
         let woken = {
             let mut world = self.lock();
@@ -121,7 +118,7 @@ impl Shared {
                     break;
                 }
             }
-            // Whoever is woken may be gone by now; the process itself never is.
+            // Always wake the main task too, because the other tasks may have been dropped.
             let process = world.process_waker.clone();
             world.woken.extend(process);
             std::mem::take(&mut world.woken)
@@ -132,15 +129,15 @@ impl Shared {
     }
 }
 
-/// What a world is made of.
+/// The components from which a simulation is built.
 pub struct Parts {
     /// Name and namespace of the cluster.
     pub cluster: (String, String),
-    /// The voters' StatefulSets, the first being there from the beginning.
+    /// The voters' StatefulSets. The first exists from the start.
     pub sets: Vec<String>,
-    /// The image to reach.
+    /// The target image of the upgrade.
     pub target_image: String,
-    /// `spec.paused` at the beginning.
+    /// The initial value of `spec.paused`.
     pub paused_before: Option<bool>,
     /// API server, controllers and kubelet.
     pub kubernetes: Kubernetes,
@@ -148,14 +145,14 @@ pub struct Parts {
     pub servers: Servers,
     /// The in-cluster operator.
     pub operator: Operator,
-    /// The judge.
+    /// Checks the invariants in every simulated state.
     pub oracle: Oracle,
-    /// Chance.
+    /// The seeded random number generator.
     pub rng: SimRng,
 }
 
 impl World {
-    /// A world of these parts, at its beginning.
+    /// Builds a simulation at time zero.
     #[must_use]
     pub fn new(parts: Parts) -> Self {
         let (cluster, namespace) = parts.cluster;
@@ -195,13 +192,13 @@ impl World {
         }
     }
 
-    /// Now.
+    /// The current virtual time.
     #[must_use]
     pub const fn now(&self) -> SimTime {
         self.now
     }
 
-    /// When something next happens.
+    /// When the next simulation event is due.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
         let alarm = self.alarms.first_key_value().map(|((at, _), _)| *at);
@@ -209,13 +206,13 @@ impl World {
             self.network.due(),
             self.kubernetes.due(),
             self.servers.due(),
-            // It has nothing to do without the API server.
+            // The operator cannot act while the API server is down.
             self.operator
                 .due()
                 .map(|at| at.max(self.link.api_down_until)),
             self.schedule.due(),
             self.fault_ends.first_key_value().map(|((at, _), _)| *at),
-            // A process that stands still does nothing before it goes on.
+            // The timers and watches of a suspended process wait until it resumes.
             alarm.map(|at| at.max(self.link.suspended_until)),
             self.watches_go_on_at
                 .map(|at| at.max(self.link.suspended_until)),
@@ -225,13 +222,13 @@ impl World {
         .min()
     }
 
-    /// Time until something next happens.
+    /// The time until the next simulation event.
     #[must_use]
     pub fn until_next(&self) -> Duration {
         self.due().map_or(Duration::ZERO, |due| due.since(self.now))
     }
 
-    /// Goes on to the next thing that happens, and through all of that moment.
+    /// Advances to the next event, and processes everything that is due at that time.
     fn step(&mut self) {
         let Some(due) = self.due().filter(|due| *due <= self.horizon) else {
             self.still = true;
@@ -260,7 +257,7 @@ impl World {
         }
     }
 
-    /// Goes on without a process until a moment.
+    /// Advances the simulation to `until` with no baoctl process running.
     pub fn go_on_alone(&mut self, until: SimTime) {
         self.operator.notice(self.now, &self.kubernetes);
         while let Some(due) = self.due().filter(|due| *due <= until) {
@@ -273,12 +270,12 @@ impl World {
         self.now = until;
     }
 
-    /// Plans faults; their time counts from now.
+    /// Replaces the fault schedule. Delays count from now.
     pub(super) fn plan(&mut self, faults: &[Planned]) {
         self.schedule = Schedule::of(faults, self.now);
     }
 
-    /// Everything but what is between it and baoctl.
+    /// Advances every component except the network between baoctl and the cluster.
     fn world_goes_on(&mut self) {
         let now = self.now;
         self.servers.advance(now);
@@ -289,7 +286,7 @@ impl World {
             let effects = self
                 .operator
                 .advance(now, &mut self.kubernetes, &mut self.servers);
-            // What it does to servers and pods is none of baoctl's doing.
+            // Record the operator's actions as faults, so that they are not attributed to baoctl.
             for effect in effects {
                 self.oracle.fault(now, &effect);
             }
@@ -313,7 +310,7 @@ impl World {
         self.judge();
     }
 
-    /// The client goes where the public Service leads, where there is one.
+    /// Routes simulated client traffic to the public Service's endpoints in a blue/green cluster.
     fn lead_clients(&mut self) {
         if self.sets.len() > 1 {
             let pods = self.kubernetes.endpoints(&self.keys.service);
@@ -321,7 +318,7 @@ impl World {
         }
     }
 
-    /// Watchers hear of a change a little later, and then of all there is.
+    /// Delivers all pending watch events, a short delay after the first change.
     fn tell_watchers(&mut self) {
         if self.watches_go_on_at.is_some_and(|at| at <= self.now) {
             self.watches_go_on_at = None;

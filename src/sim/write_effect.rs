@@ -11,7 +11,7 @@ use super::{
     world::World,
 };
 
-/// Whether a request changes something that lasts: reviews, tokens and dry runs
+/// Whether a request changes stored state. Access and identity reviews, token requests and dry runs
 /// do not.
 pub(super) fn is_write(request: &Request<Bytes>) -> bool {
     let path = request.uri().path();
@@ -30,12 +30,12 @@ pub(super) fn is_write(request: &Request<Bytes>) -> bool {
         && !path.ends_with("/token")
 }
 
-/// Whether a request to a node is a step-down.
+/// Whether an OpenBao request is a step-down.
 pub(super) fn is_step_down(request: &Request<Bytes>) -> bool {
     request.uri().path() == "/v1/sys/step-down"
 }
 
-/// What a request to a node changes about the members.
+/// The Raft membership change that an OpenBao request asks for, if any.
 pub(super) fn membership(request: &Request<Bytes>) -> Option<WriteEffect> {
     let what = request.uri().path().strip_prefix("/v1/sys/storage/raft/")?;
     let body: Value = serde_json::from_slice(request.body()).ok()?;
@@ -48,15 +48,15 @@ pub(super) fn membership(request: &Request<Bytes>) -> Option<WriteEffect> {
     }
 }
 
-/// What a write is compared with.
+/// The state before a write, used to determine what the write changed.
 pub(super) struct Before {
     current: String,
     done: Vec<u32>,
-    /// A run was recorded.
+    /// Whether a run record existed.
     recorded: bool,
-    /// The object it names was not there.
+    /// Whether the ConfigMap or StatefulSet being written did not exist yet.
     missing: bool,
-    /// What the colours' StatefulSets were to be like.
+    /// The specs of the blue and green StatefulSets.
     specs: Vec<Option<Value>>,
 }
 
@@ -71,7 +71,8 @@ impl World {
         }
     }
 
-    /// The StatefulSets of the colours without their size and claim retention policy.
+    /// The specs of the blue and green StatefulSets, without the replica count and claim retention
+    /// policy.
     fn specs_of_colours(&self) -> Vec<Option<Value>> {
         let coloured = self.sets.len() > 1;
         let sets = self.sets.iter().filter(|_| coloured);
@@ -95,8 +96,7 @@ impl World {
         restored == *new && self.oracle.rolls_back_to(&tag)
     }
 
-    /// A StatefulSet of a colour that is there and was changed otherwise than
-    /// in its size.
+    /// Detects a spec change, other than scaling, to an existing blue or green StatefulSet.
     fn reshaped(&self, before: &Before) -> Option<WriteEffect> {
         let after = self.specs_of_colours();
         let changed = |(old, new): (&Option<Value>, &Option<Value>)| {
@@ -108,7 +108,7 @@ impl World {
         Some(WriteEffect::Reshaped { set })
     }
 
-    /// Whether a path names a part of a colour that does not exist.
+    /// Whether `path` refers to a ConfigMap or StatefulSet that does not exist.
     fn is_missing(&self, path: &str) -> bool {
         let mut parts = path.rsplit('/');
         let (Some(name), Some(plural)) = (parts.next(), parts.next()) else {
@@ -123,16 +123,17 @@ impl World {
         self.kubernetes.object(&key).is_none()
     }
 
-    /// Has the oracle judge a write that was done.
+    /// Reports a successful write to the invariant checker.
     pub(super) fn judge_write(&mut self, request: &Request<Bytes>, view: &View, before: &Before) {
         let path = request.uri().path().to_owned();
         self.judge_recorded_snapshot();
-        // The lease is what the others are judged by.
+        // Lease writes are handled separately, because other writes are checked against the Lease
+        // holder.
         if path.contains("/leases") {
             let (holder, now) = (self.lease_seen(), self.now());
             let holder = holder.as_ref().map(|(holder, _)| holder.as_str());
             self.oracle.leased(holder, view, now);
-            // Where no resource says that all is done, the end of the record does.
+            // Without an OpenBaoCluster status, removing the run record is what marks success.
             if self.resource().is_none() && before.recorded && self.recorded().is_none() {
                 let version = self.declared();
                 let effect = WriteEffect::Success { version };
@@ -141,7 +142,8 @@ impl World {
             }
             return;
         }
-        // `pause` and `resume` change a chart cluster's hold without the Lease, so they may release no pod.
+        // `pause` and `resume` change a chart cluster's partition without holding the Lease. This
+        // is allowed only if it causes no pod to be replaced.
         let is_pause = self.resource().is_none()
             && !before.recorded
             && path.contains("/statefulsets/")
@@ -240,7 +242,7 @@ impl World {
             .collect()
     }
 
-    /// What only blue/green does.
+    /// Classifies the writes that only a blue/green upgrade makes.
     fn coloured_effect(&self, method: &Method, path: &str, view: &View) -> Option<WriteEffect> {
         let mut parts = path.rsplit('/');
         let name = parts.next()?;
@@ -251,7 +253,7 @@ impl World {
             }
             let what = path.to_owned();
             return match path {
-                // Orphans are as they were.
+                // Deleting a StatefulSet with the orphan policy leaves its pods running.
                 _ if path.contains("/statefulsets/") => {
                     let key = Key::new(Kind::StatefulSet, &self.namespace, name);
                     let gone = self.kubernetes.object(&key).is_none();
@@ -353,12 +355,12 @@ fn set_effects(
     effects
 }
 
-/// Whether a write makes a part of a colour by a server-side apply, which is
-/// how its fields become the operator's (`docs/facts/operator.md` P17). No
-/// condition says "only where there is none": one on a resourceVersion or a UID
-/// asks for an object. Over one that is there it is a write like any other.
+/// Whether a write creates a blue/green object, and therefore needs no precondition. baoctl uses
+/// server-side apply so that the operator owns the fields (`docs/facts/operator.md` P17). An apply
+/// cannot require that the object is absent: resourceVersion and UID preconditions need an existing
+/// object. An apply to an existing object is an ordinary write.
 fn makes(request: &Request<Bytes>, before: &Before) -> bool {
-    // A creation of a name is refused where there is one.
+    // A POST needs no precondition, because it fails if the name is taken.
     if request.method() == Method::POST && request.uri().path().ends_with("/jobs") {
         return true;
     }
@@ -366,8 +368,7 @@ fn makes(request: &Request<Bytes>, before: &Before) -> bool {
     before.missing && kind.is_some_and(|kind| kind == "application/apply-patch+yaml")
 }
 
-/// Whether a write names what it was decided on: a resourceVersion, a UID, or
-/// the test of a JSON patch.
+/// Whether a write has a precondition: a resourceVersion, a UID or a JSON Patch `test`.
 fn is_conditional(request: &Request<Bytes>) -> bool {
     let Ok(body) = serde_json::from_slice::<Value>(request.body()) else {
         return false;
@@ -389,7 +390,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_makes_an_object_needs_no_condition() {
+    fn a_patch_counts_as_a_creation_only_if_it_is_an_apply_to_a_missing_object() {
         let apply = |kind: &str| {
             let body = json!({ "metadata": { "name": "prod-config-b" } }).to_string();
             Request::patch("/api/v1/namespaces/vault/configmaps/prod-config-b")

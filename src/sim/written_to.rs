@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What is written to.
+/// The subresource that a write targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum WrittenTo {
-    /// Evictions.
+    /// The `eviction` subresource of a pod.
     Eviction,
     /// The status of any object.
     Status,
