@@ -9,25 +9,26 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// The teardown of an active node that lost leadership; 0.50 s of it is a
-/// fixed wait (`docs/facts/openbao.md` O8).
+/// How long an active server takes to tear down after losing leadership, including a fixed wait of
+/// 0.50 s (`docs/facts/openbao.md` O8).
 const TEARDOWN_MS: (u64, u64) = (500, 506);
 
 impl Servers {
-    /// The raft leader of a term tries to become active.
+    /// Tries to make the Raft leader of `term` the active server.
     pub(super) fn activate(&mut self, node: usize, term: u64, at: SimTime) {
         let one = &self.nodes[node];
         if !one.leads() || self.volume(node).term != term || one.active.is_some() || one.ending {
             return;
         }
         if one.rests_until > at {
-            // It leads the raft and nobody is active until its pause is over (O6).
+            // The Raft leader is still in its pause after a step-down, so no server is active until
+            // the pause ends (O6).
             let end = one.rests_until;
             self.within(end, (1, 60), Event::Activate(node, term));
             return;
         }
         if one.readers > 0 {
-            // A slow download holds it back (O10).
+            // A slow snapshot download holds the state lock, which delays activation (O10).
             self.nodes[node].held_back = true;
             return;
         }
@@ -44,7 +45,8 @@ impl Servers {
                 "core: post-unseal setup failed: error=\"failed to load response wrapping \
                  policy: check-and-set parameter did not match the current version\"",
             );
-            // 459 failed promotions in 5 min (O1).
+            // The delay is based on a real cluster, which failed to activate 459 times in 5 min
+            // (O1).
             self.within(at, (150, 500), Event::GiveUp(node, term));
             return;
         }
@@ -69,18 +71,17 @@ impl Servers {
         for standby in 0..self.nodes.len() {
             let own = self.volume(standby).cluster == self.volume(node).cluster;
             if standby != node && own && self.nodes[standby].takes_part() {
-                // Standbys look every 2.5 s; a client of one was without
-                // writes for 1.72 s at most (O8).
+                // Standbys poll for the active server every 2.5 s. The longest write outage
+                // observed through a standby was 1.72 s (O8).
                 self.within(at, (20, 1100), Event::Connect(standby));
             }
         }
         self.look(node, term, at);
     }
 
-    /// Standbys apply the record of who is active an entry later, and mostly
-    /// together: in 6 of 11 step-downs of real servers they still named the one
-    /// before, or nobody, for 14 to 370 ms, and in the others for less than was
-    /// seen.
+    /// Delays when standbys report the new active server. They apply its record one entry later,
+    /// mostly at the same time. In 6 of 11 real step-downs, they reported the previous leader or
+    /// none for 14 to 370 ms. In the others, the delay was too short to observe.
     fn others_hear_late(&mut self, node: usize, at: SimTime) {
         let together = match self.rng.below(11) {
             0..6 => 14 + self.rng.below(327),
@@ -97,8 +98,8 @@ impl Servers {
         }
     }
 
-    /// The policies come before the audit sinks: the door is shut by the time the
-    /// setup fails (O2).
+    /// Simulates a failed audit setup. Policies are set up before audit sinks, so the irreversible
+    /// storage change is already committed when activation fails (O2).
     fn fail_to_activate(&mut self, node: usize, term: u64, at: SimTime) {
         let shut = self.volume(node).log.door_is_shut(u64::MAX);
         if self.nodes[node].release.shuts_the_door() && !shut {
@@ -112,7 +113,7 @@ impl Servers {
         self.within(at, (150, 500), Event::GiveUp(node, term));
     }
 
-    /// One that cannot become active hands its raft leadership on.
+    /// Transfers Raft leadership away from a server that cannot become active.
     pub(super) fn give_up(&mut self, node: usize, term: u64, at: SimTime) {
         if !self.nodes[node].leads() || self.volume(node).term != term {
             return;
@@ -126,7 +127,7 @@ impl Servers {
         }
     }
 
-    /// A node is no longer active, because it lost leadership.
+    /// Deactivates a server that has lost leadership.
     pub(super) fn cease(&mut self, node: usize, at: SimTime) {
         let one = &mut self.nodes[node];
         if one.active.take().is_some() {
@@ -136,14 +137,14 @@ impl Servers {
         self.look_for_active(node, at);
     }
 
-    /// The teardown is done.
+    /// Releases the server's state lock after its teardown.
     pub(super) fn unlock(&mut self, node: usize) {
         if self.nodes[node].writer == Writer::Holding {
             self.nodes[node].writer = Writer::None;
         }
     }
 
-    /// The state lock has one reader less.
+    /// Releases one read lock on the server's state, and resumes any work that it blocked.
     pub(super) fn read_unlock(&mut self, node: usize, at: SimTime) {
         let one = &mut self.nodes[node];
         one.readers = one.readers.saturating_sub(1);

@@ -10,19 +10,19 @@ use serde_json::{Value, json};
 
 use super::Servers;
 
-/// As many headers as most answers have.
+/// The initial header capacity, enough for most responses.
 const HEADERS: usize = 6;
 
-/// As many bytes as most bodies have at most.
+/// The initial body capacity in bytes, enough for most responses.
 const BODY: usize = 1024;
 
-/// What becomes of a request for now.
+/// The result of one attempt to handle a request.
 pub(super) enum Outcome {
-    /// An answer, after so many milliseconds.
+    /// A response, sent after a delay in this range of milliseconds.
     Answer(Response<Bytes>, (u64, u64)),
-    /// It hangs.
+    /// The request blocks.
     Wait,
-    /// It hangs until this entry of this node is committed.
+    /// The request blocks until server `on` commits this Raft entry.
     Commit {
         on: usize,
         term: u64,
@@ -33,14 +33,13 @@ pub(super) enum Outcome {
 }
 
 impl Outcome {
-    /// An answer that is given at once.
+    /// A response that is sent almost immediately.
     pub(super) const fn quick(answer: Response<Bytes>) -> Self {
         Self::Answer(answer, (0, 2))
     }
 }
 
-/// The envelope. Its fields, as those of all answers, are in the order of their
-/// names.
+/// OpenBao's JSON response envelope. As in all responses, its fields are in alphabetical order.
 #[derive(Serialize)]
 struct Envelope<T> {
     auth: Value,
@@ -54,7 +53,7 @@ struct Envelope<T> {
 }
 
 impl Servers {
-    /// An empty answer of a node.
+    /// Builds a response with the standard headers and no body.
     pub(super) fn bare(&self, node: usize, status: u16) -> Response<Bytes> {
         let mut answer = Response::new(Bytes::new());
         *answer.status_mut() = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
@@ -69,7 +68,7 @@ impl Servers {
         answer
     }
 
-    /// An answer with a JSON body as it stands, newline-terminated.
+    /// Builds a response with a newline-terminated JSON body and no envelope.
     pub(super) fn native(
         &self,
         node: usize,
@@ -77,7 +76,7 @@ impl Servers {
         body: &impl Serialize,
     ) -> Response<Bytes> {
         let mut answer = self.bare(node, status);
-        // What is answered always serialises.
+        // Serializing a response body cannot fail.
         let mut text = Vec::with_capacity(BODY);
         let _ = serde_json::to_writer(&mut text, body);
         text.push(b'\n');
@@ -88,13 +87,13 @@ impl Servers {
         answer
     }
 
-    /// An error.
+    /// Builds an error response.
     pub(super) fn refuse(&self, node: usize, status: u16, text: &str) -> Response<Bytes> {
         let errors: &[&str] = if text.is_empty() { &[] } else { &[text] };
         self.native(node, status, &json!({ "errors": errors }))
     }
 
-    /// 403 of a valid token that lacks the capability.
+    /// Builds the 403 response for a valid token that lacks the required capability.
     pub(super) fn lacks(&self, node: usize) -> Response<Bytes> {
         self.refuse(
             node,
@@ -103,7 +102,8 @@ impl Servers {
         )
     }
 
-    /// The envelope of logical paths, all keys always there.
+    /// Wraps `data` in the envelope of OpenBao's logical endpoints, which always includes every
+    /// key.
     pub(super) fn logical(
         &mut self,
         node: usize,
@@ -123,7 +123,7 @@ impl Servers {
         self.enveloped(node, &body)
     }
 
-    /// The same with keys beside the envelope's.
+    /// Like `logical`, with the additional top-level keys in `body`.
     pub(super) fn logical_with(
         &mut self,
         node: usize,
@@ -157,7 +157,7 @@ impl Servers {
         answer
     }
 
-    /// 307 to the active node's API address.
+    /// Builds a 307 redirect to the active server's API address.
     pub(super) fn redirect(&self, node: usize, pod: &str, path: &str) -> Response<Bytes> {
         let mut answer = self.bare(node, 307);
         set(

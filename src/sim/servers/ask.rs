@@ -13,16 +13,16 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// What becomes of a request in the end.
+/// The final result of a request to a server.
 #[derive(Debug, Clone)]
 pub enum Reply {
-    /// An answer.
+    /// A complete HTTP response.
     Whole(Response<Bytes>),
-    /// The connection was refused, or lost before an answer came.
+    /// The connection was refused, or was lost before the response.
     Broken,
 }
 
-/// What a request is to a path.
+/// The OpenBao operation that an HTTP method maps to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verb {
     Read,
@@ -40,11 +40,11 @@ impl Verb {
     }
 }
 
-/// A request whose node is to find out what to do.
+/// A parsed request that a server is about to route.
 #[derive(Clone, Copy)]
 pub(super) struct Asked<'a> {
     pub(super) request: &'a Request<Bytes>,
-    /// Without `/v1/`.
+    /// The request path without the `/v1/` prefix.
     pub(super) path: &'a str,
     pub(super) verb: Verb,
     pub(super) ticket: u64,
@@ -57,7 +57,7 @@ impl Asked<'_> {
         (!value.is_empty()).then_some(value)
     }
 
-    /// Whether it asks for a wrapped response.
+    /// Whether the request asks for a wrapped response.
     pub(super) fn is_wrapped(&self) -> bool {
         self.header("x-vault-wrap-ttl").is_some()
     }
@@ -66,7 +66,7 @@ impl Asked<'_> {
         self.request.uri().query() == Some("help=1")
     }
 
-    /// The token it carries.
+    /// The request's token, from the `x-vault-token` or `authorization` header.
     pub(super) fn token(&self) -> Option<&str> {
         let bearer = self.header("authorization");
         let bearer = bearer.and_then(|value| value.strip_prefix("Bearer "));
@@ -76,7 +76,7 @@ impl Asked<'_> {
 
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-/// Paths a standby of 2.5 and later answers by itself.
+/// The paths that a standby on 2.5 or later serves locally, without forwarding.
 const LOCAL: [&str; 5] = [
     "sys/storage/raft/configuration",
     SNAPSHOT,
@@ -85,7 +85,7 @@ const LOCAL: [&str; 5] = [
     MOUNTS,
 ];
 
-/// Anybody may read which mounts are shown to all (O2).
+/// The path that lists publicly visible mounts. It needs no token (O2).
 pub(super) const MOUNTS: &str = "sys/internal/ui/mounts";
 
 /// Paths that refuse the namespace header.
@@ -97,7 +97,7 @@ fn refuses_namespaces(path: &str) -> bool {
 }
 
 impl Servers {
-    /// What becomes of a request at a node now.
+    /// Routes a request according to the server's current state.
     pub(super) fn answer(
         &mut self,
         node: usize,
@@ -128,7 +128,7 @@ impl Servers {
             "sys/storage/raft/join" => {
                 Outcome::quick(self.native(node, 200, &json!({ "joined": true })))
             }
-            // Its state lock is taken (O10, O11).
+            // All other paths block while the server's state lock is held (O10, O11).
             _ if blocked => Outcome::Wait,
             "sys/leader" => Outcome::quick(self.leader_answer(node, &asked)),
             "sys/seal-status" => Outcome::quick(self.seal_status(node, &asked)),
@@ -144,7 +144,8 @@ impl Servers {
         let one = &self.nodes[node];
         let release = one.release;
         if asked.path == "sys/step-down" && release.from(5) && release < super::Release::two(5, 4) {
-            // It checks nothing and does nothing (O9).
+            // A standby on these versions returns 204 without checking the token or stepping down
+            // (O9).
             return Outcome::quick(self.bare(node, 204));
         }
         let local = release.from(5)

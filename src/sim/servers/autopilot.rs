@@ -7,16 +7,16 @@ use serde::Serialize;
 use super::{Event, Servers, configuration::Configuration, log::Entry};
 use crate::sim::sim_time::SimTime;
 
-/// How often the state is worked out (`docs/facts/openbao.md` O29).
+/// How often autopilot recomputes its state (`docs/facts/openbao.md` O29).
 const LOOKS: Duration = Duration::from_secs(2);
-/// Every so many looks are a round that changes votes: 10 s.
+/// The number of state updates per round of promotions and demotions, which gives 10 s.
 const ROUND: u64 = 5;
-/// `last_contact_threshold` and `server_stabilization_time`.
+/// The value of autopilot's `last_contact_threshold` and `server_stabilization_time`.
 const TEN: Duration = Duration::from_secs(10);
-/// `max_trailing_logs`.
+/// Autopilot's `max_trailing_logs`: how many entries a healthy server may lag behind.
 const TRAILING: u64 = 1000;
 
-/// What autopilot thinks of the cluster, as of its last look.
+/// Autopilot's view of the cluster at its last update.
 #[derive(Debug, Clone, Default)]
 pub(super) struct State {
     healthy: bool,
@@ -43,7 +43,7 @@ struct Server {
     version: String,
 }
 
-/// The answer, in the order of its names.
+/// The response body for the autopilot state, with fields in alphabetical order.
 #[derive(Serialize)]
 pub(super) struct Body {
     failure_tolerance: usize,
@@ -72,7 +72,7 @@ struct ServerBody {
 }
 
 impl Servers {
-    /// Looks at the servers, and now and then changes who votes.
+    /// Updates autopilot's state and, once per round, promotes or demotes servers.
     pub(super) fn look(&mut self, node: usize, term: u64, at: SimTime) {
         if !self.nodes[node].leads() || self.volume(node).term != term {
             return;
@@ -142,7 +142,7 @@ impl Servers {
                 && echo.term == volume.term
                 && echo.index + TRAILING >= volume.committed;
         } else {
-            // Before the first echo (O18).
+            // A standby counts as unhealthy until its first heartbeat (O18).
             server.contact = at.since(active.since);
             server.alive = server.contact <= TEN;
             server.term = 0;
@@ -153,8 +153,8 @@ impl Servers {
         Some(server)
     }
 
-    /// Promotes what is healthy and stable, or else demotes what is on the
-    /// list of permanent non-voters; never both in one round, never the leader (O23).
+    /// Promotes healthy, stable servers or, if there are none to promote, demotes voters that are
+    /// listed as permanent non-voters. A round never does both, and never demotes the leader (O23).
     fn change_votes(&mut self, node: usize, list: &Configuration, at: SimTime) {
         let Some(active) = &self.nodes[node].active else {
             return;
@@ -182,7 +182,7 @@ impl Servers {
         }
     }
 
-    /// `sys/storage/raft/autopilot/state`.
+    /// Builds the response body for `sys/storage/raft/autopilot/state`.
     pub(super) fn autopilot_state(&self, node: usize) -> Option<Body> {
         let state = &self.nodes[node].active.as_ref()?.state;
         let mut voters = vec![state.leader.clone()];
@@ -227,7 +227,7 @@ impl Servers {
     }
 }
 
-/// A duration as Go prints it, below a minute.
+/// Formats a duration of less than an hour as Go does.
 fn go(span: Duration) -> String {
     let micros = span.as_micros();
     let (unit, digits, name) = match micros {

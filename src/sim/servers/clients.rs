@@ -7,28 +7,28 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// How a client reaches the servers, and how it fared.
+/// The simulated client's routing state and failure counts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Way {
-    /// The endpoints' pods; `None` where it goes to the active node by itself.
+    /// The pods behind the Service, or `None` if the client connects directly to the active server.
     endpoints: Option<Vec<String>>,
     turn: u64,
     attempts: Attempts,
 }
 
-/// What became of attempts by the Service.
+/// Counts of the client's failed and misrouted requests through the Service.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Attempts {
-    /// Writes at endpoints that could not have them done.
+    /// Writes sent to an endpoint that could neither handle nor forward them.
     pub failed_writes: u64,
-    /// Reads at endpoints that could not answer, one beside each write.
+    /// Reads sent to an endpoint that could not serve them. The client sends one read per write.
     pub failed_reads: u64,
-    /// Attempts that a server outside of the cluster answered: of a cluster of
-    /// its own, or one that was removed.
+    /// Requests served by a non-member: a server that was removed, or that formed a separate
+    /// cluster.
     pub misled: u64,
 }
 
-/// What an endpoint makes of an attempt.
+/// How a Service endpoint handles client requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Endpoint {
     writes: bool,
@@ -37,7 +37,7 @@ struct Endpoint {
 }
 
 impl Servers {
-    /// From here on the client goes to these pods, one after the other.
+    /// Routes the client's future requests to `pods`, round-robin.
     pub fn lead_clients_to(&mut self, pods: &[String], now: SimTime) {
         if self.way.endpoints.as_deref() == Some(pods) {
             return;
@@ -48,14 +48,14 @@ impl Servers {
         self.quiet_until = now;
     }
 
-    /// What became of the client's attempts by the Service so far.
+    /// The client's failed and misrouted requests through the Service so far.
     pub fn attempts(&mut self) -> Attempts {
         self.settle(self.now);
         self.way.attempts
     }
 
-    /// How many of so many writes come through, nothing changing meanwhile. What
-    /// fails is counted and tried again at the next turn.
+    /// Returns how many of `count` writes succeed, assuming no state change in between. Failed
+    /// writes are counted, and retried at the next interval.
     pub(super) fn come_through(&mut self, count: u64) -> u64 {
         let Some(pods) = &self.way.endpoints else {
             return count;
@@ -70,7 +70,7 @@ impl Servers {
         }
         let mut through = 0;
         for (place, endpoint) in (0..).zip(endpoints) {
-            // How often it is this one's turn.
+            // Compute this endpoint's round-robin share of the requests.
             let first = (place + number - way.turn % number) % number;
             let turns = (count + number - 1 - first) / number;
             if endpoint.writes {
@@ -89,7 +89,7 @@ impl Servers {
         through
     }
 
-    /// What a pod's server makes of an attempt now.
+    /// Determines how a pod's server currently handles client requests.
     fn endpoint(&self, pod: &str) -> Endpoint {
         let nothing = Endpoint {
             writes: false,
@@ -121,7 +121,7 @@ impl Servers {
     }
 }
 
-/// A standby of 2.5 and later answers reads by itself, unless its setup failed
+/// A standby on 2.5 or later serves reads locally, unless its post-unseal setup failed
 /// (`docs/facts/openbao.md` O2).
 fn is_able_to_read(node: &Node) -> bool {
     node.release.from(5) && !node.forwarding_only

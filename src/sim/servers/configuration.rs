@@ -1,23 +1,23 @@
 //! The Raft configuration: the members that one log entry lists.
 
-/// A member.
+/// A member of the Raft configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Its node id: on this operator's clusters the pod's name.
+    /// The Raft node ID, which is the pod name in the operator's clusters.
     pub id: String,
-    /// Whether it has a vote.
+    /// Whether the member is a voter.
     pub voter: bool,
 }
 
-/// The members, in the order they joined.
+/// A Raft configuration, which lists the voters and non-voters.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Configuration {
-    /// The members.
+    /// The members, in the order in which they joined.
     pub members: Vec<Member>,
 }
 
 impl Configuration {
-    /// Whether this id is a voter; `None` when it is no member.
+    /// Whether `id` is a voter, or `None` if it is not a member.
     #[must_use]
     pub fn voter(&self, id: &str) -> Option<bool> {
         let mut members = self.members.iter();
@@ -38,7 +38,7 @@ impl Configuration {
         self.voters().count() / 2 + 1
     }
 
-    /// The same with this member's vote given, taken, or with it joining.
+    /// Returns a copy in which `id` has the given voter status, adding the member if needed.
     pub(super) fn with(&self, id: &str, voter: bool) -> Self {
         let mut changed = self.clone();
         let found = changed.members.iter_mut().find(|member| member.id == id);
@@ -52,8 +52,8 @@ impl Configuration {
         changed
     }
 
-    /// What made this list of the one before, by raft's name for it, and whom it
-    /// was about; `None` where they are the same.
+    /// The Raft command and member ID that turned `before` into this configuration, or `None` if
+    /// they are equal.
     pub(super) fn change_from(&self, before: &Self) -> Option<(&'static str, String)> {
         let changed = self.members.iter().find_map(|member| {
             let command = match (before.voter(&member.id), member.voter) {
@@ -71,7 +71,7 @@ impl Configuration {
         })
     }
 
-    /// The same without this member.
+    /// Returns a copy without the member `id`.
     pub(super) fn without(&self, id: &str) -> Self {
         let members = self.members.iter().filter(|member| member.id != id);
         Self {

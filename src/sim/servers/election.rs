@@ -3,22 +3,22 @@
 use super::{Event, Servers, node::Role};
 use crate::sim::sim_time::SimTime;
 
-/// From losing the leader to standing. A follower looks at its heartbeat
-/// timer only when it runs out, every 5-10 s, and the others grant nothing
-/// before they have missed the leader themselves: SIGKILL of a leader to a new
-/// active node took 8.2-15.2 s (`docs/facts/openbao.md` O8).
+/// The delay from losing the leader to starting an election. A follower checks for heartbeats only
+/// every 5-10 s, and its peers refuse to vote until they have also lost the leader. On real
+/// servers, a new server was active 8.2-15.2 s after the leader's SIGKILL (`docs/facts/openbao.md`
+/// O8).
 const NOTICES_MS: (u64, u64) = (7600, 14_400);
-/// The next try of a candidate: 1-2 election time-outs of 5 s (O29).
+/// The delay before a candidate retries: 1-2 election timeouts of 5 s (O29).
 const AGAIN_MS: (u64, u64) = (5000, 10_000);
 
 impl Servers {
-    /// A follower that lost its leader starts its timer.
+    /// Starts the election timer of a follower that has lost its leader.
     pub(super) fn expect_leader(&mut self, node: usize, at: SimTime) {
         let timer = self.nodes[node].timer;
         self.within(at, NOTICES_MS, Event::Election(node, timer));
     }
 
-    /// An election timer runs out.
+    /// Handles an expired election timer by starting an election, if the server is a voter.
     pub(super) fn stand(&mut self, node: usize, timer: u64, at: SimTime) {
         let one = &self.nodes[node];
         if one.timer != timer || !one.takes_part() || one.contact || one.role == Role::Leader {
@@ -26,7 +26,7 @@ impl Servers {
         }
         self.nodes[node].knows_leader = false;
         if !self.volume(node).is_voter() {
-            // "not part of a stable configuration": it disturbs nobody.
+            // A non-voter or removed server only logs a warning, and does not start an election.
             self.nodes[node].say(
                 at,
                 "WARN",
@@ -40,9 +40,8 @@ impl Servers {
         self.within(at, AGAIN_MS, Event::Election(node, timer));
     }
 
-    /// Holds a vote; whether the candidate has won it, and with it a new term.
-    /// After a transfer those who know a leader grant it too, and there is no
-    /// pre-vote.
+    /// Runs an election, and returns whether the candidate wins a new term. A leadership transfer
+    /// skips the pre-vote, and peers vote even if they still have a leader.
     pub(super) fn win(&mut self, candidate: usize, transferred: bool) -> bool {
         let Some(list) = self.volume(candidate).log.configuration().cloned() else {
             return false;
@@ -77,15 +76,14 @@ impl Servers {
         own + granted.len() >= list.quorum()
     }
 
-    /// The winner leads, and tries to become active after so many
-    /// milliseconds.
+    /// Makes the election winner leader, and schedules its activation after `active_ms`.
     pub(super) fn lead(&mut self, node: usize, active_ms: (u64, u64), at: SimTime) {
         let term = self.volume(node).term;
         for peer in 0..self.nodes.len() {
             if self.nodes[peer].role == Role::Leader && self.linked(node, peer) {
                 self.lose(peer, at);
             }
-            // A new leader looks addresses up afresh.
+            // A new leader resolves its peers' addresses again.
             let own = self.volume(peer).cluster == self.volume(node).cluster;
             self.nodes[peer].reachable |= own && self.nodes[peer].takes_part();
         }
@@ -108,7 +106,7 @@ impl Servers {
         self.within(at, active_ms, Event::Activate(node, term));
     }
 
-    /// A leader's lease runs out.
+    /// Makes a leader step down if it still has no quorum when its Raft lease expires.
     pub(super) fn lease_ends(&mut self, node: usize, lease: u64, at: SimTime) {
         let leader = &self.nodes[node];
         if leader.lease == lease && !leader.quorum && leader.leads() {
@@ -116,7 +114,7 @@ impl Servers {
         }
     }
 
-    /// A leader of an earlier term gives way.
+    /// Makes a leader step down if a reachable peer has a higher term.
     pub(super) fn yield_now(&mut self, node: usize, at: SimTime) {
         self.nodes[node].yields = false;
         let term = self.volume(node).term;
@@ -127,7 +125,7 @@ impl Servers {
         }
     }
 
-    /// A node stops being the raft leader, and with that active.
+    /// Turns a Raft leader into a follower, and deactivates it.
     pub(super) fn lose(&mut self, node: usize, at: SimTime) {
         let one = &mut self.nodes[node];
         one.role = Role::Follower;

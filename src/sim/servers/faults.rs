@@ -13,17 +13,17 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// The faults in force.
+/// The server faults that are currently in effect.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Faults {
     cut: BTreeSet<(String, String)>,
     slow: BTreeMap<String, Duration>,
     sealed: BTreeSet<String>,
-    /// Releases whose servers cannot set themselves up.
+    /// The releases whose servers fail their post-unseal setup.
     unfit: BTreeSet<Release>,
     refused: u32,
     terminated: BTreeSet<usize>,
-    /// What stopped processes would have done meanwhile.
+    /// The events of frozen processes, deferred until they resume.
     postponed: Vec<(usize, Event)>,
     held: BTreeMap<String, usize>,
 }
@@ -49,7 +49,7 @@ impl Faults {
         self.unfit.contains(&release)
     }
 
-    /// Whether this transfer fails.
+    /// Consumes one planned leadership transfer failure, and returns whether there was one.
     pub(super) const fn refuses_transfer(&mut self) -> bool {
         let refuses = self.refused > 0;
         self.refused = self.refused.saturating_sub(1);
@@ -75,7 +75,7 @@ fn ordered(one: &str, other: &str) -> (String, String) {
 }
 
 impl Servers {
-    /// Does something at a moment.
+    /// Advances to `now`, applies `act`, and re-evaluates the servers' state.
     fn at(&mut self, now: SimTime, act: impl FnOnce(&mut Self)) {
         self.advance(now);
         self.settle(now);
@@ -83,7 +83,7 @@ impl Servers {
         self.disturbed(now);
     }
 
-    /// SIGSTOP: a process that hangs.
+    /// Freezes a server process, as SIGSTOP does.
     pub fn pause(&mut self, uid: &str, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.of_uid(uid) {
@@ -92,7 +92,7 @@ impl Servers {
         });
     }
 
-    /// SIGCONT.
+    /// Resumes a frozen server process, as SIGCONT does.
     pub fn resume(&mut self, uid: &str, now: SimTime) {
         self.at(now, |servers| {
             let Some(node) = servers.of_uid(uid) else {
@@ -114,7 +114,7 @@ impl Servers {
                     servers.faults.postpone(process, event);
                 }
             }
-            // Whoever became active meanwhile told those that could hear it.
+            // Reconnect, because another server may have become active while this one was frozen.
             servers.look_for_active(node, now);
             if servers.faults.terminated.remove(&node) {
                 servers.end(node, now);
@@ -122,21 +122,22 @@ impl Servers {
         });
     }
 
-    /// Cuts the network between the raft nodes of two pods.
+    /// Partitions the network between two pods.
     pub fn cut(&mut self, one: &str, other: &str, now: SimTime) {
         self.at(now, |servers| {
             servers.faults.cut.insert(ordered(one, other));
         });
     }
 
-    /// Mends it.
+    /// Ends the network partition between two pods.
     pub fn mend(&mut self, one: &str, other: &str, now: SimTime) {
         self.at(now, |servers| {
             servers.faults.cut.remove(&ordered(one, other));
         });
     }
 
-    /// Lets entries reach a pod's node only every so often; `None` ends that.
+    /// Delivers Raft entries to a pod only at the interval `every`. `None` restores normal
+    /// replication.
     pub fn slow(&mut self, pod: &str, every: Option<Duration>, now: SimTime) {
         self.at(now, |servers| {
             let before = match every {
@@ -151,8 +152,8 @@ impl Servers {
         });
     }
 
-    /// Makes the setup of every server fail that an image's release unseals from
-    /// now on.
+    /// Makes post-unseal setup fail on every server of this image's release that unseals from now
+    /// on.
     pub fn fail_setups(&mut self, image: &str, now: SimTime) {
         self.at(now, |servers| {
             servers.faults.unfit.extend(Release::of_image(image));
@@ -174,8 +175,8 @@ impl Servers {
         });
     }
 
-    /// Makes a pod's node stay sealed when it starts; ending that opens its
-    /// seal if it is running.
+    /// Sets whether a pod's server stays sealed at startup. Clearing the fault unseals a running
+    /// server.
     pub fn keep_sealed(&mut self, pod: &str, sealed: bool, now: SimTime) {
         self.at(now, |servers| {
             if sealed {
@@ -189,7 +190,7 @@ impl Servers {
         });
     }
 
-    /// Takes the data from a pod's volume; its process must not run.
+    /// Erases a pod's volume, unless its server is running.
     pub fn wipe(&mut self, pod: &str, now: SimTime) {
         self.at(now, |servers| {
             if servers.running(pod).is_none() {
@@ -202,8 +203,8 @@ impl Servers {
         });
     }
 
-    /// Somebody begins a snapshot download from a pod's node and does not get
-    /// on with it (`docs/facts/openbao.md` O10).
+    /// Starts a stalled snapshot download by another client, which holds the server's state lock
+    /// (`docs/facts/openbao.md` O10).
     pub fn hold_download(&mut self, pod: &str, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.running(pod)
@@ -214,7 +215,7 @@ impl Servers {
         });
     }
 
-    /// That download ends.
+    /// Ends the stalled download that `hold_download` started.
     pub fn release_download(&mut self, pod: &str, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.faults.held.remove(pod)
@@ -225,13 +226,13 @@ impl Servers {
         });
     }
 
-    /// The pod whose node is active and serves.
+    /// The pod of the active server, if it is accepting writes.
     #[must_use]
     pub fn active_pod(&self) -> Option<&str> {
         self.serving().map(|node| self.nodes[node].pod.as_str())
     }
 
-    /// Somebody revokes every token there is.
+    /// Another client revokes all tokens.
     pub fn revoke_tokens(&mut self, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.serving() {
@@ -240,7 +241,7 @@ impl Servers {
         });
     }
 
-    /// Somebody adds a voter that nobody will ever answer for.
+    /// Another client adds a voter that has no server and never responds.
     pub fn add_voter(&mut self, id: &str, now: SimTime) {
         self.at(now, |servers| {
             let Some(node) = servers.serving() else {
@@ -253,7 +254,7 @@ impl Servers {
         });
     }
 
-    /// Somebody makes a node a permanent non-voter; one that is already stays.
+    /// Another client makes a server a permanent non-voter, unless it already is one.
     pub fn take_vote(&mut self, id: &str, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.serving() {
@@ -280,7 +281,7 @@ impl Servers {
         });
     }
 
-    /// Somebody else steps the active node down.
+    /// Another client makes the active server step down.
     pub fn step_down(&mut self, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.serving() {

@@ -11,7 +11,7 @@ use super::{
 use crate::sim::sim_time::SimTime;
 
 impl Servers {
-    /// Puts the shape's running servers there.
+    /// Creates the servers that are already running when the simulation starts.
     pub(super) fn form(&mut self) {
         let Some(formed) = self.shape.formed.clone() else {
             return;
@@ -95,9 +95,8 @@ impl Servers {
         self.look(leader, term, at);
     }
 
-    /// The first server of a cluster that does not exist yet founds it; a
-    /// freshly initialized node is active after 5.9-10 s
-    /// (`docs/facts/openbao.md` O30).
+    /// Initializes a new cluster on its first server. A real server is active 5.9-10 s after
+    /// initialization (`docs/facts/openbao.md` O30).
     pub(super) fn found(&mut self, node: usize) {
         let pod = self.nodes[node].pod.clone();
         let members = vec![Member {
@@ -114,8 +113,7 @@ impl Servers {
         volume.committed = 1;
     }
 
-    /// A server that initializes itself beside a cluster that is there already
-    /// founds one of its own (O25).
+    /// Self-initializes a server. If a cluster already exists, this creates a separate one (O25).
     pub(super) fn found_another(&mut self, node: usize) {
         let id = self.identity();
         let number = self.rng.below(u64::from(u32::MAX));

@@ -1,4 +1,4 @@
-//! `sys/health` (`docs/facts/openbao.md` O13).
+//! Implements the `sys/health` endpoint (`docs/facts/openbao.md` O13).
 
 use http::{Method, Response};
 use hyper::body::Bytes;
@@ -10,7 +10,7 @@ use super::{
     node::{Node, Phase, Writer},
 };
 
-/// The body, in the order of its names.
+/// The `sys/health` response body, with fields in alphabetical order.
 #[derive(Serialize)]
 struct Body<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -28,8 +28,8 @@ struct Body<'a> {
     version: String,
 }
 
-/// The status a query asks for, or the usual one; `None` for one that cannot be
-/// read.
+/// The status code from the query parameter `name`, or `usual` if it is absent. Returns `None` if
+/// the value is invalid.
 fn code(query: &str, name: &str, usual: u16) -> Option<u16> {
     let mut pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let asked = pairs.find(|(key, _)| *key == name);
@@ -37,14 +37,14 @@ fn code(query: &str, name: &str, usual: u16) -> Option<u16> {
 }
 
 impl Servers {
-    /// Before 2.7 it hangs for a whole teardown, and for as long as a
-    /// step-down waits for a download (O10, O13).
+    /// Whether `sys/health` blocks. Before 2.7, it does so throughout a teardown, and while a
+    /// step-down waits for a snapshot download (O10, O13).
     #[expect(clippy::unused_self, reason = "reads as a question to the servers")]
     pub(super) fn health_hangs(&self, node: &Node) -> bool {
         !node.release.from(7) && (node.wedged || node.writer != Writer::None)
     }
 
-    /// The answer.
+    /// Builds the `sys/health` response.
     pub(super) fn health(&self, node: usize, asked: &Asked<'_>) -> Response<Bytes> {
         let one = &self.nodes[node];
         let method = asked.request.method();
@@ -53,7 +53,8 @@ impl Servers {
         }
         let initialized = self.volume(node).initialized;
         let sealed = one.phase != Phase::Unsealed;
-        // A wedged 2.7 calls itself active for ever (O11).
+        // A 2.7 leader that deadlocked after removing itself keeps reporting that it is active
+        // (O11).
         let standby = one.active.is_none() && !one.wedged;
         let query = asked.request.uri().query().unwrap_or("");
         let ok = query
@@ -68,7 +69,7 @@ impl Servers {
         let Some(status) = status else {
             return self.refuse(node, 400, "");
         };
-        // What the active node's last echo said.
+        // A standby learns the replication modes from the active server's heartbeat replies.
         let told = !standby || one.forwards_to.is_some();
         let modes = if sealed || !told {
             ["unknown", "unknown"]

@@ -4,21 +4,22 @@
 use super::{Event, Servers, node::Echo, release::Release};
 use crate::sim::sim_time::SimTime;
 
-/// One at once, then every 5 s (`docs/facts/openbao.md` O29).
+/// The standby's heartbeat interval: one on connecting, then one every 5 s (`docs/facts/openbao.md`
+/// O29).
 pub(super) const ECHO_MS: u64 = 5000;
-/// A standby looks for the active node (O29).
+/// How often a standby polls for the active server (O29).
 const LOOKS_MS: u64 = 2500;
 
 impl Servers {
-    /// A standby looks for an active node to connect to.
+    /// Schedules a standby's connection to the active server, if there is one.
     pub(super) fn look_for_active(&mut self, node: usize, at: SimTime) {
         if self.active_beside(node).is_some() {
             self.within(at, (50, 300), Event::Connect(node));
         }
     }
 
-    /// The active node of a standby's cluster: the newest, where one that hangs has
-    /// not heard yet that it is none any more.
+    /// The active server of a standby's cluster. The highest term wins, because a frozen former
+    /// leader may still consider itself active.
     fn active_beside(&self, node: usize) -> Option<usize> {
         let own = |one: &usize| self.volume(*one).cluster == self.volume(node).cluster;
         let active = (0..self.nodes.len())
@@ -28,8 +29,8 @@ impl Servers {
         active.filter(|active| *active != node)
     }
 
-    /// The connection stands, with an echo at once. Where nobody is active, the next
-    /// activation has everybody look again.
+    /// Connects a standby to the active server, and sends the first heartbeat. If no server is
+    /// active, the next activation makes all standbys retry.
     pub(super) fn connect(&mut self, node: usize, at: SimTime) {
         let Some(active) = self.active_beside(node).filter(|_| self.nodes[node].runs()) else {
             return;
@@ -45,13 +46,15 @@ impl Servers {
         }
     }
 
-    /// The active node hears from a standby. A removed one goes on with it (O17).
+    /// Sends a standby's heartbeat to the active server. A standby keeps sending them after its
+    /// removal from Raft (O17).
     pub(super) fn echo(&mut self, node: usize, active: usize, at: SimTime) {
         if !self.nodes[node].runs() || self.nodes[node].forwards_to != Some(active) {
             return;
         }
         if self.nodes[active].active.is_none() {
-            // The same node may be active again one day: then it is another connection.
+            // Drop the connection, so that the standby reconnects if that server becomes active
+            // again.
             self.nodes[node].forwards_to = None;
             return;
         }
@@ -73,7 +76,7 @@ impl Servers {
     }
 }
 
-/// A standby of 2.6.0 to 2.6.2 cannot speak to an active node of 2.5 or older (O3).
+/// A standby on 2.6.0 to 2.6.2 cannot connect to an active server on 2.5 or older (O3).
 fn understand(standby: Release, active: Release) -> bool {
     !(standby >= Release::two(6, 0) && standby <= Release::two(6, 2) && !active.from(6))
 }

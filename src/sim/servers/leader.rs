@@ -16,7 +16,7 @@ use super::{
 /// Go's zero time, which 2.4 and 2.5 write on standbys.
 const ZERO_TIME: &str = "0001-01-01T00:00:00Z";
 
-/// The body of `sys/leader`, in the order of its names.
+/// The `sys/leader` response body, with fields in alphabetical order.
 #[derive(Serialize)]
 struct Body {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,7 +35,8 @@ struct Body {
 }
 
 impl Servers {
-    /// `sys/leader`: only `is_self` is more than a hint.
+    /// Builds the `sys/leader` response. Only `is_self` is authoritative; the other fields can be
+    /// stale.
     pub(super) fn leader_answer(&self, node: usize, asked: &Asked<'_>) -> Response<Bytes> {
         if asked.verb != Verb::Read {
             return self.refuse(node, 405, "");
@@ -66,7 +67,7 @@ impl Servers {
             None => (None, None),
         };
         let index = Some(self.volume(node).committed).filter(|index| *index > 0);
-        // Left out when false by 2.6 alone.
+        // Only 2.6 omits `is_self` when it is false.
         let says = since.is_some() || explicit || one.release.from(7);
         let body = Body {
             active_time,
@@ -90,7 +91,7 @@ impl Servers {
         self.native(node, 200, &body)
     }
 
-    /// `sys/seal-status`.
+    /// Builds the `sys/seal-status` response.
     pub(super) fn seal_status(&self, node: usize, asked: &Asked<'_>) -> Response<Bytes> {
         if asked.request.method() != http::Method::GET {
             return self.refuse(node, 405, "");
@@ -99,7 +100,7 @@ impl Servers {
         let initialized = self.volume(node).initialized;
         let sealed = one.phase != Phase::Unsealed;
         let by_people = self.shape.keys_after.is_some();
-        // Of five shares three, as `operator init` makes them.
+        // A Shamir seal needs three of five key shares, the default of `operator init`.
         let (needed, shares) = match (initialized, by_people) {
             (false, _) => (0, 0),
             (true, true) => (3, 5),

@@ -14,24 +14,25 @@ use crate::sim::{
     sim_time::SimTime,
 };
 
-/// From start to listening, idle (`docs/facts/openbao.md` O30).
+/// The time from process start to listening, on an idle machine (`docs/facts/openbao.md` O30).
 const LISTENS_MS: (u64, u64) = (130, 350);
-/// From listening to unsealed.
+/// The time from listening to being unsealed.
 const UNSEALS_MS: (u64, u64) = (10, 50);
-/// From unsealed until the leader, which goes on dialling the address of the
-/// pod that was replaced, sees the new one (measured on a real Kubernetes).
+/// The time from unsealing until the leader reaches the new pod. Until then, the leader keeps
+/// dialing the old pod's address (measured on a real Kubernetes cluster).
 const REACHED_MS: (u64, u64) = (100, 6000);
-/// An empty server is taken in so long after it listens: of 68 on real servers
-/// half within 0.15 s of their start, the last after 1.2 s.
+/// The time from listening until an empty server joins. Of 68 real servers, half joined within 0.15
+/// s of starting, and the slowest after 1.2 s.
 const JOINS_MS: (u64, u64) = (20, 300);
-/// One in so many is refused once and tries again: `retry_join`'s 2 s (O29).
+/// One in this many joins fails at first, and is retried after the `retry_join` interval of 2 s
+/// (O29).
 const JOINS_LATE: u64 = 16;
 const JOINS_LATE_MS: (u64, u64) = (2000, 2300);
-/// How often a server that holds no key yet tries to open its seal, counted from
-/// its start: 5.00 to 5.10 s of nine in ten of those 68.
+/// How often a joining server without a key retries unsealing, counted from its start. Nine in ten
+/// of 68 real servers unsealed after 5.00 to 5.10 s.
 const OPENS_EVERY: Duration = Duration::from_secs(5);
-/// The first election timer of a process, three times as long as the others:
-/// a dead cluster had a leader 9.5-18.9 s after its second voter's start (O30).
+/// The first election timeout after startup, which is three times the normal one. After a full
+/// outage, a real cluster had a leader 9.5-18.9 s after its second voter started (O30).
 const FIRST_TIMER_MS: (u64, u64) = (8900, 18_500);
 
 impl Processes for Servers {
@@ -58,7 +59,8 @@ impl Processes for Servers {
             self.open_files(place, now);
         }
         if release.is_none() {
-            // An image that is no server: its entry point fails.
+            // An image without a version tag is treated as not being OpenBao, so its entry point
+            // fails.
             self.exit(place, 1, now);
         } else {
             self.within(now, LISTENS_MS, Event::Listen(place));
@@ -131,13 +133,13 @@ impl Servers {
         }
     }
 
-    /// Whether a server that initializes itself is done before it has joined
-    /// anybody: three of four were (O25).
+    /// Decides at random whether self-initialization finishes before the server joins a cluster, as
+    /// it did on three of four real servers (O25).
     fn wins_against_joining(&mut self) -> bool {
         self.rng.below(4) > 0
     }
 
-    /// It listens, and opens its seal or looks for a cluster to join.
+    /// Starts the server's listener. The server then unseals, joins a cluster or initializes one.
     pub(super) fn listen(&mut self, node: usize, at: SimTime) {
         if self.nodes[node].phase != Phase::Starting || self.nodes[node].ending {
             return;
@@ -150,7 +152,7 @@ impl Servers {
         }
         if self.volume(node).initialized {
             if !self.faults.stays_sealed(&self.nodes[node].pod) {
-                // Whoever has the keys gives one after the other.
+                // With a Shamir seal, wait for the key holders to enter their shares.
                 let given = self.shape.keys_after.map_or(at, |after| at + after);
                 self.within(given, UNSEALS_MS, Event::Unseal(node));
             }
@@ -167,7 +169,7 @@ impl Servers {
         }
     }
 
-    /// It opens its seal and starts its raft.
+    /// Unseals the server and starts Raft.
     pub(super) fn unseal(&mut self, node: usize, at: SimTime) {
         if self.nodes[node].phase != Phase::Sealed || self.nodes[node].ending {
             return;
@@ -203,7 +205,7 @@ impl Servers {
         } else if !process.forwarding_only {
             process.say(at, "INFO", "core: post-unseal setup starting");
         }
-        // A single voter waits for nobody.
+        // A sole voter elects itself sooner, because it has no peers to wait for.
         let alone = self.volume(node).log.configuration();
         let first = match alone.map(|list| list.voters().count()) {
             Some(1) => (2000, 4000),
@@ -216,7 +218,7 @@ impl Servers {
         self.look_for_active(node, at);
     }
 
-    /// An empty server asks the active one to be taken in.
+    /// Joins an empty server to the cluster through the active server.
     pub(super) fn join(&mut self, node: usize, at: SimTime) {
         if self.nodes[node].phase != Phase::Sealed || self.nodes[node].ending {
             return;
@@ -238,7 +240,7 @@ impl Servers {
         let voter = list.voter(&pod).unwrap_or(false);
         self.commit(active, Entry::Configuration(list.with(&pod, voter)), at);
         self.volume_mut(node).initialized = true;
-        // The leader dials an address it was given just now.
+        // The leader reaches the server immediately, because the join supplied its current address.
         self.nodes[node].reachable = true;
         if !self.faults.stays_sealed(&pod) {
             let mut opens = self.nodes[node].started + OPENS_EVERY;

@@ -10,52 +10,52 @@ use crate::sim::sim_time::SimTime;
 /// Consecutive entries of one term.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Segment {
-    /// Their term.
+    /// The Raft term of the entries.
     pub term: u64,
-    /// The index of the first.
+    /// The Raft index of the first entry.
     pub first: u64,
-    /// The index of the last.
+    /// The Raft index of the last entry.
     pub last: u64,
 }
 
-/// An entry whose content matters.
+/// A Raft entry whose content the simulation tracks.
 #[derive(Debug, Clone)]
 pub(super) enum Entry {
-    /// A change of members; in force from the moment it is in a log.
+    /// A membership change. It takes effect when appended, without waiting for the commit.
     Configuration(Configuration),
-    /// The record of who is active, by pod; `None` when it was deleted.
+    /// The storage record that names the active server's pod, or `None` if the record was deleted.
     Leader(Option<String>),
-    /// 2.7's version of the policy `response-wrapping`.
+    /// The irreversible change: 2.7 rewrites the `response-wrapping` policy, which older servers
+    /// then fail to load.
     Door,
     /// The first activation of a release.
     Installed(Release),
     /// An id put on, or taken off, the list of permanent non-voters.
     NonVoter { id: String, listed: bool },
-    /// A login.
+    /// A newly issued token.
     Token(Token),
-    /// A longer life for a token.
+    /// A token renewal.
     Renewed { id: String, expires: SimTime },
-    /// Part of what a wrapping token stores.
+    /// One of the entries written for a response-wrapping token.
     Wrapped,
-    /// A token's end.
+    /// A token revocation.
     Revoked { id: String },
     /// The cluster's data after a change.
     #[cfg(test)]
     Data(std::sync::Arc<super::recovery::Data>),
 }
 
-/// A log.
+/// One server's Raft log.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Log {
     segments: Vec<Segment>,
     entries: Vec<(u64, Entry)>,
-    /// Where among the entries the newest list of members is: it is asked for
-    /// all the time.
+    /// The position of the latest configuration in `entries`, cached because it is read often.
     listed: Option<usize>,
 }
 
 impl Log {
-    /// One run.
+    /// Creates a log of `last` entries, all in `term`.
     pub(super) fn of(term: u64, last: u64) -> Self {
         let first = 1;
         Self {
@@ -64,7 +64,7 @@ impl Log {
         }
     }
 
-    /// Index and term of the last entry, term first: what votes compare.
+    /// The term and index of the last entry, in the order in which elections compare them.
     pub(super) fn end(&self) -> (u64, u64) {
         self.segments
             .last()
@@ -76,12 +76,12 @@ impl Log {
         self.end().1
     }
 
-    /// The runs.
+    /// The log's ranges of entries, one per term.
     pub(super) fn segments(&self) -> &[Segment] {
         &self.segments
     }
 
-    /// Whether this very entry is in it.
+    /// Whether the log has an entry with this term and index.
     pub(super) fn has(&self, term: u64, index: u64) -> bool {
         self.term_at(index) == Some(term)
     }
@@ -95,7 +95,7 @@ impl Log {
             .map(|run| run.term)
     }
 
-    /// Appends so many entries; gives the last one's index.
+    /// Appends `count` entries without content, and returns the last index.
     pub(super) fn append(&mut self, term: u64, count: u64) -> u64 {
         let end = self.last();
         match self.segments.last_mut() {
@@ -109,7 +109,7 @@ impl Log {
         end + count
     }
 
-    /// Appends an entry whose content matters; gives its index.
+    /// Appends an entry with content, and returns its index.
     pub(super) fn put(&mut self, term: u64, entry: Entry) -> u64 {
         let index = self.append(term, 1);
         self.entries.push((index, entry));
@@ -117,7 +117,7 @@ impl Log {
         index
     }
 
-    /// Says what an entry that is there already contains.
+    /// Sets the content of an existing entry.
     pub(super) fn set(&mut self, index: u64, entry: Entry) {
         self.entries.push((index, entry));
         self.entries.sort_by_key(|(index, _)| *index);
@@ -144,7 +144,7 @@ impl Log {
         shared
     }
 
-    /// Becomes the same as a leader's.
+    /// Makes this log match the leader's, discarding any conflicting entries.
     pub(super) fn follow(&mut self, leader: &Self) {
         if self.end() == leader.end() {
             return;
@@ -162,14 +162,13 @@ impl Log {
         }
     }
 
-    /// What matters up to an index, newest first.
+    /// The entries with content up to the given index, newest first.
     pub(super) fn newest(&self, up_to: u64) -> impl Iterator<Item = &(u64, Entry)> {
         let end = self.entries.partition_point(|(at, _)| *at <= up_to);
         self.entries[..end].iter().rev()
     }
 
-    /// The members: a raft node acts on the newest list it has, committed or
-    /// not.
+    /// The latest Raft configuration, which a server uses even before it is committed.
     pub(super) fn configuration(&self) -> Option<&Configuration> {
         match &self.entries.get(self.listed?)?.1 {
             Entry::Configuration(list) => Some(list),
@@ -177,7 +176,7 @@ impl Log {
         }
     }
 
-    /// The members as of an index, and the entry that says so.
+    /// The Raft configuration in effect at `index`, and the index of its entry.
     pub(super) fn configuration_up_to(&self, index: u64) -> Option<(u64, &Configuration)> {
         self.newest(index).find_map(|(at, entry)| match entry {
             Entry::Configuration(list) => Some((*at, list)),
@@ -196,7 +195,7 @@ impl Log {
             .flatten()
     }
 
-    /// Whether a 2.7 has been active as of an index.
+    /// Whether the log contains 2.7's irreversible storage change at or before `up_to`.
     pub(super) fn door_is_shut(&self, up_to: u64) -> bool {
         self.newest(up_to)
             .any(|(_, entry)| matches!(entry, Entry::Door))
@@ -225,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_follower_gives_up_what_its_leader_does_not_have() {
+    fn a_follower_discards_entries_that_conflict_with_the_leaders_log() {
         let mut leader = Log::of(1, 10);
         let mut follower = leader.clone();
         follower.put(1, Entry::Door);
@@ -239,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_matters_is_known_as_of_an_index() {
+    fn reading_the_leader_record_at_an_index_ignores_later_entries() {
         let mut log = Log::of(1, 3);
         log.put(1, Entry::Leader(Some("a".to_owned())));
         log.put(1, Entry::Leader(None));

@@ -3,21 +3,21 @@
 use super::{Servers, log::Entry, node::Role};
 use crate::sim::sim_time::SimTime;
 
-/// What becomes of a change asked for.
+/// The result of a membership change request.
 pub(super) enum Change {
-    /// 204, with the entry it waits for.
+    /// The server responds with 204 once the entry with this term and index is committed.
     Stored(u64, u64),
-    /// 204, and nothing is done.
+    /// The server responds with 204 and changes nothing.
     Nothing,
-    /// 500 with this text.
+    /// The server responds with 500 and this error message.
     Refused(String),
-    /// No answer, ever.
+    /// The server never responds.
     Hangs,
 }
 
 impl Servers {
-    /// A leader writes the members into its log at each change, and every server as
-    /// it starts: the lines of 2.6.2 and 2.7.2.
+    /// Logs the Raft members in the format of 2.6.2 and 2.7.2. Every server does this at startup,
+    /// and the leader after each membership change.
     pub(super) fn say_members(&mut self, node: usize, what: &str, at: SimTime) {
         let Some(list) = self.volume(node).log.configuration() else {
             return;
@@ -32,8 +32,8 @@ impl Servers {
         self.nodes[node].say(at, "INFO", &line);
     }
 
-    /// `promote`: takes an id off the list of permanent non-voters; the vote
-    /// comes with a later round (`docs/facts/openbao.md` O23).
+    /// Handles `promote` by removing `id` from the permanent non-voters. A later autopilot round
+    /// makes it a voter (`docs/facts/openbao.md` O23).
     pub(super) fn promote(&mut self, node: usize, id: &str, at: SimTime) -> Change {
         let volume = self.volume(node);
         let known = volume
@@ -51,8 +51,8 @@ impl Servers {
         Change::Stored(term, index)
     }
 
-    /// `demote`: puts it on that list, whoever it is; 2.7 looks whether it
-    /// exists.
+    /// Handles `demote` by adding `id` to the permanent non-voters, even if it is the leader. From
+    /// 2.7, an unknown ID is rejected.
     pub(super) fn demote(&mut self, node: usize, id: &str, at: SimTime) -> Change {
         let volume = self.volume(node);
         let known = volume
@@ -70,8 +70,8 @@ impl Servers {
         Change::Stored(term, index)
     }
 
-    /// `remove-peer`: not even a leader is refused, which wedges it
-    /// (O11). The list of permanent non-voters keeps the id.
+    /// Handles `remove-peer`. The leader can remove itself, and then deadlocks (O11). A removed ID
+    /// stays on the list of permanent non-voters.
     pub(super) fn remove_peer(&mut self, node: usize, id: &str, at: SimTime) -> Change {
         let Some(list) = self.volume(node).log.configuration().cloned() else {
             return Change::Nothing;

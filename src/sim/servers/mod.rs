@@ -68,50 +68,50 @@ use self::{
 };
 use crate::sim::{rng::SimRng, sim_time::SimTime};
 
-/// What happens by itself. Nodes are given by their place in the list.
+/// A scheduled server event. Servers are identified by their index in `Servers::nodes`.
 #[derive(Debug, Clone, Copy)]
 enum Event {
-    /// It begins to answer.
+    /// The server starts listening.
     Listen(usize),
-    /// It opens its seal.
+    /// The server unseals.
     Unseal(usize),
-    /// An empty one asks to be taken in.
+    /// An empty server asks to join the cluster.
     Join(usize),
-    /// The leader finds its new address.
+    /// The leader resolves the server's new address.
     Reach(usize),
-    /// Its election timer; the number tells an old one.
+    /// The server's election timer expires. The sequence number identifies stale timers.
     Election(usize, u64),
     /// The end of a leader's lease.
     Lease(usize, u64),
-    /// A leader that saw a later term gives way.
+    /// A leader that has seen a higher term steps down.
     Yield(usize),
     /// The winner of this term tries to become active.
     Activate(usize, u64),
-    /// One that could not become active lets go (`docs/facts/openbao.md` O1).
+    /// A leader that failed to become active transfers leadership (`docs/facts/openbao.md` O1).
     GiveUp(usize, u64),
-    /// A queued step-down is taken up.
+    /// The server starts processing a queued step-down.
     StepDown(usize),
-    /// The teardown before a transfer is done.
+    /// The active server finishes the teardown that precedes a leadership transfer.
     TornDown(usize),
-    /// A transfer reaches its target.
+    /// A leadership transfer reaches the successor.
     Transferred {
         from: usize,
         to: usize,
         why: Handover,
     },
-    /// A teardown without transfer is done.
+    /// A teardown without a leadership transfer finishes, and releases the state lock.
     Unlock(usize),
-    /// A process ends.
+    /// The server process exits.
     Exit(usize),
-    /// A standby's forwarding connection to the active node stands.
+    /// A standby opens its forwarding connection to the active server.
     Connect(usize),
-    /// A standby's echo to this active node.
+    /// A standby (first index) sends a heartbeat to the active server (second index).
     Echo(usize, usize),
-    /// Autopilot looks, in this term.
+    /// Autopilot updates its state on the leader of this term.
     Look(usize, u64),
-    /// A slow follower gets its next batch.
+    /// A slow follower receives its next batch of Raft entries.
     Batch(usize),
-    /// A download ends.
+    /// The snapshot download with this request ID finishes.
     Downloaded(u64),
     #[cfg(test)]
     Recovery(usize, recovery::Task),
@@ -143,7 +143,7 @@ pub struct Servers {
     /// The mounts as `(listing path, mount path, type)`, if tokens may list them.
     mounts: Option<Vec<(&'static str, String, String)>>,
     identities: u64,
-    /// Until when there is nothing to settle.
+    /// No client write or replication is due before this time, so `settle` can skip its work.
     quiet_until: SimTime,
     generation: u64,
     #[cfg(test)]
@@ -153,9 +153,9 @@ pub struct Servers {
 }
 
 impl Event {
-    /// The process without which it cannot happen: a stopped one does it when
-    /// it goes on. Timers of raft are not among them; a process that finds
-    /// its time over looks about first.
+    /// The process that must be running for this event. If it is frozen, the event is deferred
+    /// until it resumes. Raft timers are not deferred, because a resumed server first re-evaluates
+    /// its peers.
     const fn process(self) -> Option<usize> {
         match self {
             Self::Listen(node)
@@ -184,7 +184,7 @@ impl Event {
 }
 
 impl Servers {
-    /// The servers of a shape; where it is formed, they run from the start.
+    /// Creates the servers. Those listed in `shape.formed` are running from the start.
     #[must_use]
     pub fn new(shape: ServersShape, rng: SimRng) -> Self {
         let mut servers = Self {
@@ -214,9 +214,8 @@ impl Servers {
         servers
     }
 
-    /// When next something happens that could be noticed from outside.
-    /// Echoes, autopilot's rounds and the client's writes are not among it:
-    /// they are made up for when somebody asks.
+    /// When the next externally visible event is due. Heartbeats, autopilot updates and client
+    /// writes are excluded, because they are computed on demand.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
         let quiet =
@@ -229,16 +228,15 @@ impl Servers {
         event.into_iter().chain(leaving).min()
     }
 
-    /// A number that grows with everything that happened but the client's
-    /// writes and their replication: whoever judges the truth need not look
-    /// again while it stays.
+    /// A counter that increases with every change except client writes and their replication. The
+    /// invariant checker can skip a check while it is unchanged.
     #[must_use]
     pub const fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// Makes everything due up to `now` happen, in order. The client's writes
-    /// wait until somebody looks.
+    /// Processes all events due by `now`, in order. Client writes are computed lazily, when the
+    /// state is read.
     pub fn advance(&mut self, now: SimTime) {
         while let Some(entry) = self.queue.first_entry()
             && entry.key().0 <= now
@@ -255,7 +253,7 @@ impl Servers {
         self.now = self.now.max(now);
     }
 
-    /// After something was done to the servers from outside.
+    /// Re-evaluates Raft connectivity and retries blocked requests after an external change.
     fn disturbed(&mut self, now: SimTime) {
         self.reassess(now);
         self.retry(now);
@@ -292,13 +290,13 @@ impl Servers {
         self.queue.insert((at, self.sequence), event);
     }
 
-    /// Schedules within a range of milliseconds from a moment.
+    /// Schedules an event after `from`, with a random delay in the millisecond range `ms`.
     fn within(&mut self, from: SimTime, ms: (u64, u64), event: Event) {
         let at = from + self.span(ms);
         self.schedule(at, event);
     }
 
-    /// A time of so many milliseconds.
+    /// Returns a random duration in a range of milliseconds.
     fn span(&mut self, (least, most): (u64, u64)) -> Duration {
         let (least, most) = (Duration::from_millis(least), Duration::from_millis(most));
         self.rng.between(least, most)
@@ -332,8 +330,7 @@ impl Servers {
         nodes.rposition(|node| node.pod == pod && node.runs())
     }
 
-    /// The latest process of a pod: a container that is started again is
-    /// another one.
+    /// The pod's most recent process. Each container restart creates a new one.
     fn of_uid(&self, uid: &str) -> Option<usize> {
         self.nodes.iter().rposition(|node| node.uid == uid)
     }

@@ -5,55 +5,55 @@ use std::collections::BTreeMap;
 use super::{autopilot::State, release::Release};
 use crate::sim::{processes::Settings, sim_time::SimTime};
 
-/// How many lines of a log are kept.
+/// The number of log lines kept per server.
 const LINES: usize = 40;
 
-/// How far a process has come.
+/// The lifecycle phase of a server process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// Nothing listens yet.
+    /// The server is not listening yet.
     Starting,
-    /// It answers, sealed or not initialized.
+    /// The server is listening, but is sealed or uninitialized.
     Sealed,
-    /// Its raft runs.
+    /// The server is unsealed and running Raft.
     Unsealed,
-    /// It has ended.
+    /// The process has exited with this code.
     Exited(i32),
 }
 
-/// Who wants the core's state lock for itself.
+/// The write side of the state lock, a read-write lock in OpenBao's core.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writer {
-    /// Nobody.
+    /// No writer holds or awaits the lock.
     None,
-    /// A step-down that waits for the readers.
+    /// A step-down is waiting for readers to release the lock.
     Waiting,
-    /// A teardown under way.
+    /// A teardown holds the lock.
     Holding,
 }
 
-/// What becomes of a step-down that it accepts.
+/// What a server does with a step-down request that it has accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum StepDowns {
-    /// It is carried out.
+    /// The server steps down.
     TakenUp,
-    /// It is queued for ever (`docs/facts/openbao.md` O31).
+    /// The request stays queued forever (`docs/facts/openbao.md` O31).
     LeftQueued {
-        /// One is queued already: the next is logged.
+        /// Whether a step-down is already queued, so that the next one logs a warning.
         full: bool,
     },
 }
 
-/// What a raft node is.
+/// The server's Raft role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// It follows, or waits for a leader.
+    /// The server follows a leader, or is waiting for one.
     Follower,
-    /// It leads.
+    /// The server is the Raft leader.
     Leader,
 }
 
-/// What the active node has heard from a standby.
+/// A standby's heartbeat, as the active server received it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Echo {
     pub(super) at: SimTime,
@@ -62,17 +62,17 @@ pub(super) struct Echo {
     pub(super) term: u64,
 }
 
-/// The life of a node as the active one.
+/// The state that a server keeps only while it is active.
 #[derive(Debug, Clone)]
 pub(super) struct Active {
     pub(super) since: SimTime,
-    /// By pod.
+    /// The latest heartbeat from each standby, by pod name.
     pub(super) echoes: BTreeMap<String, Echo>,
     /// Since when autopilot has called a server healthy, by pod.
     pub(super) stable: BTreeMap<String, SimTime>,
-    /// What autopilot last made of it.
+    /// Autopilot's latest view of the cluster.
     pub(super) state: State,
-    /// Rounds of autopilot so far.
+    /// The number of autopilot state updates so far.
     pub(super) rounds: u64,
 }
 
@@ -88,64 +88,64 @@ impl Active {
     }
 }
 
-/// A process.
+/// One OpenBao server process.
 #[derive(Debug, Clone)]
 #[expect(clippy::struct_excessive_bools, reason = "facts, each by itself")]
 pub(super) struct Node {
     pub(super) pod: String,
     pub(super) uid: String,
     pub(super) release: Release,
-    /// What it was started with.
+    /// The join and initialization settings that the process started with.
     pub(super) settings: Settings,
-    /// When.
+    /// When the process started.
     pub(super) started: SimTime,
-    /// Whom it names until it hears of the node that is active now, and until
-    /// when.
+    /// Until the given time, this server still reports the given previous leader in `sys/leader`.
     pub(super) still_names: Option<(SimTime, Option<String>)>,
-    /// Which volume it runs on.
+    /// The index of the server's volume in `Servers::volumes`.
     pub(super) volume: usize,
     pub(super) phase: Phase,
-    /// When it ended.
+    /// When the process exited.
     pub(super) ended: Option<SimTime>,
-    /// Stopped by SIGSTOP.
+    /// Whether the process is frozen by SIGSTOP.
     pub(super) paused: bool,
-    /// Told to end: nothing listens any more.
+    /// Whether the process has received SIGTERM and closed its listeners.
     pub(super) ending: bool,
-    /// A leader that was removed while it led: its state lock is held for
-    /// ever and its raft is shut down (`docs/facts/openbao.md` O11).
+    /// Whether the server was removed from Raft while it was leader. It then shuts Raft down and
+    /// never releases its state lock (`docs/facts/openbao.md` O11).
     pub(super) wedged: bool,
-    /// A standby whose own setup failed: a 2.6 that was started after a 2.7 had
-    /// been active, or one that is unfit (O2).
+    /// Whether this standby can only forward requests, because its post-unseal setup failed. This
+    /// affects `unfit` servers, and 2.6 servers started after a 2.7 server was active (O2).
     pub(super) forwarding_only: bool,
-    /// It cannot set itself up, neither to read nor to lead (O2).
+    /// Whether an injected setup failure prevents the server from serving reads or becoming active
+    /// (O2).
     pub(super) unfit: bool,
-    /// Downloads under way, each of which holds the state lock.
+    /// The number of snapshot downloads in progress. Each holds the state lock for reading.
     pub(super) readers: u32,
     pub(super) writer: Writer,
     pub(super) step_downs: StepDowns,
     pub(super) role: Role,
-    /// Whether a leader reaches it now.
+    /// Whether a leader is currently in contact with this server.
     pub(super) contact: bool,
-    /// Whether it still believes in a leader.
+    /// Whether the server still assumes that there is a leader.
     pub(super) knows_leader: bool,
-    /// Whether the leader has found its address.
+    /// Whether the leader has resolved this server's address.
     pub(super) reachable: bool,
-    /// Counts its election timers, so that an old one is known.
+    /// The sequence number of the current election timer, used to ignore stale timers.
     pub(super) timer: u64,
-    /// As leader: whether a majority of the voters follows.
+    /// Whether this leader is in contact with a quorum of voters.
     pub(super) quorum: bool,
-    /// As leader: counts the ends of its lease.
+    /// The sequence number of this leader's lease timer, used to ignore stale timers.
     pub(super) lease: u64,
-    /// As leader: it has seen a later term and is about to yield.
+    /// Whether this leader has seen a higher term and is about to step down.
     pub(super) yields: bool,
     pub(super) active: Option<Active>,
-    /// An activation that waits for a download to end.
+    /// Whether activation is waiting for a snapshot download to finish.
     pub(super) held_back: bool,
-    /// The end of the pause after a step-down.
+    /// The earliest time at which the server can become active again after a step-down.
     pub(super) rests_until: SimTime,
-    /// The active node its forwarding connection leads to.
+    /// The active server that this standby forwards requests to.
     pub(super) forwards_to: Option<usize>,
-    /// As leader: when it last appended.
+    /// When this leader last appended a Raft entry.
     pub(super) appended: SimTime,
     pub(super) lines: Vec<String>,
     #[cfg(test)]
@@ -191,32 +191,32 @@ impl Node {
         }
     }
 
-    /// Whether the process is there.
+    /// Whether the process is still running.
     pub(super) const fn runs(&self) -> bool {
         !matches!(self.phase, Phase::Exited(_))
     }
 
-    /// Whether its raft takes part in anything now.
+    /// Whether the server currently participates in Raft.
     pub(super) const fn takes_part(&self) -> bool {
         matches!(self.phase, Phase::Unsealed) && !self.paused && !self.wedged
     }
 
-    /// Whether it leads by its raft and takes part.
+    /// Whether the server is the Raft leader, and is not sealed, frozen or deadlocked.
     pub(super) fn leads(&self) -> bool {
         self.takes_part() && self.role == Role::Leader
     }
 
-    /// Whether a connection to it is accepted.
+    /// Whether the server accepts connections.
     pub(super) const fn listens(&self) -> bool {
         matches!(self.phase, Phase::Sealed | Phase::Unsealed) && !self.ending
     }
 
-    /// Whether it would take a write from a client.
+    /// Whether the server accepts client writes.
     pub(super) fn serves(&self) -> bool {
         self.leads() && self.active.is_some() && self.writer == Writer::None && !self.ending
     }
 
-    /// Writes a line to its log.
+    /// Appends a line to the server's log output.
     pub(super) fn say(&mut self, at: SimTime, level: &str, what: &str) {
         if self.lines.len() == LINES {
             self.lines.remove(0);

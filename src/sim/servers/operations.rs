@@ -14,9 +14,9 @@ use super::{
     refusal,
 };
 
-/// From a step-down's request to its 204 (O9).
+/// The time from a step-down request to its 204 response (O9).
 const QUEUED_MS: (u64, u64) = (2, 27);
-/// From a step-down's request until the leader lets go (O9).
+/// The time from a step-down request until the leader starts stepping down (O9).
 const TAKEN_UP_MS: (u64, u64) = (10, 30);
 
 #[derive(Deserialize)]
@@ -26,7 +26,7 @@ struct ServerId {
 }
 
 impl Servers {
-    /// Answers a logical path at the node that is to act.
+    /// Handles a logical API request on the server that it was routed to.
     pub(super) fn operate(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
         #[cfg(test)]
         if let Some(outcome) = self.scripted_failure(node, asked) {
@@ -101,7 +101,7 @@ impl Servers {
         Outcome::quick(self.logical(node, data, Value::Null))
     }
 
-    /// `sys/storage/raft/configuration`: the node's own view.
+    /// Builds the `sys/storage/raft/configuration` data from this server's own log.
     fn raft_configuration(&self, node: usize) -> Value {
         let leader = if self.nodes[node].leads() {
             Some(self.nodes[node].pod.as_str())
@@ -166,7 +166,7 @@ impl Servers {
         set(&mut answer, "content-type", "application/gzip");
         set(&mut answer, "content-disposition", "attachment");
         *answer.body_mut() = archive;
-        // 59 MB took 0.24-0.63 s (O27).
+        // The download time is based on a real 59 MB snapshot, which took 0.24-0.63 s (O27).
         let ms = 20 + length / 100_000;
         let until = asked.at + Duration::from_millis(ms);
         self.download(asked.ticket, node, until);

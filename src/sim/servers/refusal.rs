@@ -1,17 +1,17 @@
 //! OpenBao's error messages (`docs/facts/openbao.md` O20, O21).
 
-/// 503.
+/// The 503 error from a sealed server.
 pub(super) const SEALED: &str = "Vault is sealed";
-/// 500: a standby that knows no leader.
+/// The 500 error from a standby that knows of no leader.
 pub(super) const NO_LEADER: &str = "local node not active but active cluster node not found";
-/// 500: a write whose leader was lost before it was committed.
+/// The 500 error for a write whose server lost leadership before the commit.
 pub(super) const LOST: &str = "leadership lost while committing log";
-/// 403 for no token, and for one that is unknown.
+/// The 403 error for a missing or unknown token.
 pub(super) const DENIED: &str = "permission denied";
-/// 400 for the namespace header.
+/// The 400 error for a namespace header on a path that does not allow one.
 pub(super) const NAMESPACED: &str = "operation unavailable in namespaces";
 
-/// A text that went through go-multierror.
+/// Formats an error message as the go-multierror library does.
 pub(super) fn multierror(text: &str) -> String {
     format!("1 error occurred:\n\t* {text}\n\n")
 }

@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-/// Major, minor, patch.
+/// An OpenBao version number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Release {
-    /// 2.
+    /// The major version, normally 2.
     pub major: u16,
-    /// 4 to 7.
+    /// The minor version. The simulator models 4 to 7.
     pub minor: u16,
-    /// The patch.
+    /// The patch version.
     pub patch: u16,
 }
 
@@ -24,8 +24,8 @@ impl Release {
         }
     }
 
-    /// That of an image, `repository:2.6.2`, with or without suffix or digest;
-    /// `None` when its tag is no version.
+    /// Parses the release from an image such as `repository:2.6.2`, ignoring any suffix or digest.
+    /// Returns `None` if the tag is not a version.
     #[must_use]
     pub fn of_image(image: &str) -> Option<Self> {
         let name = image.split_once('@').map_or(image, |(name, _)| name);
@@ -33,7 +33,7 @@ impl Release {
         Self::parse(tag)
     }
 
-    /// Reads `2.6.2`, `v2.6.2`, `2.6.2+hsm`.
+    /// Parses a version such as `2.6.2`, `v2.6.2` or `2.6.2+hsm`.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.strip_prefix('v').unwrap_or(text);
@@ -48,18 +48,18 @@ impl Release {
         parts.next().is_none().then_some(release)
     }
 
-    /// Whether it is of this minor of major version 2, or a later one.
+    /// Whether this release is `2.<minor>` or later.
     pub(super) const fn from(self, minor: u16) -> bool {
         self.major > 2 || (self.major == 2 && self.minor >= minor)
     }
 
-    /// Whether its first activation changes the policy that no 2.6 can live
-    /// with (`docs/facts/openbao.md` O1).
+    /// Whether this release's first activation irreversibly rewrites a policy, so that no 2.6
+    /// server can become active again (`docs/facts/openbao.md` O1).
     pub(super) const fn shuts_the_door(self) -> bool {
         self.from(7)
     }
 
-    /// When it was built, as `seal-status` says.
+    /// The build date that `sys/seal-status` reports for this release.
     pub(super) const fn built(self) -> &'static str {
         match (self.minor, self.patch) {
             (6, _) => "2026-08-18T15:48:19Z",
@@ -69,8 +69,8 @@ impl Release {
     }
 }
 
-/// Whether a cluster that has been led by the one can never be led by the other
-/// again.
+/// Whether the upgrade is irreversible: once a `to` server has been active, no `from` server can
+/// be.
 pub(in crate::sim) fn is_one_way(from: &str, to: &str) -> bool {
     let shuts = |text| Release::parse(text).is_some_and(Release::shuts_the_door);
     shuts(to) && !shuts(from)
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_images_tag_is_the_release() {
+    fn the_release_is_parsed_from_an_image_only_if_its_tag_is_a_version() {
         let of = |image| Release::of_image(image).map(|release| release.to_string());
         let found = Some("2.6.2".to_owned());
         assert_eq!(of("docker.io/openbao/openbao:2.6.2"), found);

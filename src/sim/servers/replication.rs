@@ -9,12 +9,11 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// A follower hears of a commit with the next entry, or after this long.
+/// A follower learns of a commit with the next entry, or after this timeout.
 const COMMIT_TIMEOUT: Duration = Duration::from_millis(50);
 
 impl Servers {
-    /// Makes the client's writes and the replication catch up with a moment,
-    /// nothing else having changed meanwhile.
+    /// Computes the client writes and replication up to `at`, assuming no other change in between.
     pub(super) fn settle(&mut self, at: SimTime) {
         self.now = self.now.max(at);
         if at < self.quiet_until {
@@ -30,8 +29,8 @@ impl Servers {
         self.be_quiet(at);
     }
 
-    /// Nothing is to be settled before the next write or the next word about a
-    /// commit, unless something else happens.
+    /// Lets `settle` skip its work until the next client write or commit notification. Any other
+    /// event resets this.
     fn be_quiet(&mut self, at: SimTime) {
         let leaders = self.nodes.iter().filter(|node| node.leads());
         let told = leaders
@@ -42,7 +41,7 @@ impl Servers {
         self.quiet_until = quiet.unwrap_or(at + COMMIT_TIMEOUT);
     }
 
-    /// Whether packets pass between two nodes whose raft takes part.
+    /// Whether two servers can exchange Raft messages.
     pub(super) fn linked(&self, one: usize, other: usize) -> bool {
         #[cfg(test)]
         if self.nodes[one].loaded.tls_key != self.nodes[other].loaded.tls_key {
@@ -55,7 +54,7 @@ impl Servers {
             && self.volume(one).cluster == self.volume(other).cluster
     }
 
-    /// Whether the network between two nodes is whole.
+    /// Whether no network partition separates two servers.
     pub(super) fn linked_pods(&self, one: usize, other: usize) -> bool {
         !self
             .faults
@@ -67,7 +66,7 @@ impl Servers {
         self.follower_votes(leader, node).is_some()
     }
 
-    /// Whether a follower of this leader has a vote; `None` for a node that is none.
+    /// Whether `node` is a voter, or `None` if it does not follow this leader.
     fn follower_votes(&self, leader: usize, node: usize) -> Option<bool> {
         let reached = self.nodes[node].reachable
             && self.nodes[node].role != Role::Leader
@@ -81,8 +80,8 @@ impl Servers {
         list.voter(&self.nodes[node].pod)
     }
 
-    /// How many voters, itself among them, acknowledge at once; and how many
-    /// it takes.
+    /// Returns the number of responding voters, including the leader, and the quorum size. Slow
+    /// followers count only if `slow_count` is set.
     fn votes(&self, leader: usize, slow_count: bool) -> (usize, usize) {
         let Some(list) = self.volume(leader).log.configuration() else {
             return (0, 1);
@@ -95,19 +94,19 @@ impl Servers {
         (own + others.count(), list.quorum())
     }
 
-    /// Whether what it appends is committed at once.
+    /// Whether the leader can commit immediately, without waiting for a slow or unreachable voter.
     pub(super) fn commits_at_once(&self, leader: usize) -> bool {
         let (votes, quorum) = self.votes(leader, false);
         votes >= quorum
     }
 
-    /// Whether a majority of the voters hears it.
+    /// Whether the leader reaches a quorum of voters, including slow ones.
     pub(super) fn has_quorum(&self, leader: usize) -> bool {
         let (votes, quorum) = self.votes(leader, true);
         votes >= quorum
     }
 
-    /// Spreads a leader's log and commits what a majority has.
+    /// Replicates the leader's log, and commits the entries that a quorum has.
     pub(super) fn replicate(&mut self, leader: usize, at: SimTime) {
         let followers: Vec<(usize, bool)> = (0..self.nodes.len())
             .filter_map(|node| Some((node, self.follower_votes(leader, node)?)))
@@ -135,7 +134,7 @@ impl Servers {
         }
     }
 
-    /// Gives a follower all its leader has.
+    /// Copies the leader's whole log to a follower.
     pub(super) fn copy(&mut self, leader: usize, node: usize) {
         let (from, to) = (self.nodes[leader].volume, self.nodes[node].volume);
         let Ok([from, to]) = self.volumes.get_disjoint_mut([from, to]) else {
@@ -145,7 +144,7 @@ impl Servers {
         to.log.follow(&from.log);
     }
 
-    /// Commits what a majority has, of the leader and the voters that follow it.
+    /// Advances the leader's commit index to the last entry that a quorum of voters has.
     fn advance_commit(&mut self, leader: usize, voters: impl Iterator<Item = usize>) {
         let volume = self.volume(leader);
         let Some(list) = volume.log.configuration() else {
@@ -157,7 +156,7 @@ impl Servers {
         }
         matches.extend(voters.map(|node| self.volume(node).log.shared(&volume.log)));
         matches.sort_unstable_by(|one, other| other.cmp(one));
-        // Only entries of its own term are counted (raft 5.4.2).
+        // A leader counts replicas only for entries of its own term (Raft paper, section 5.4.2).
         if let Some(index) = matches.get(list.quorum() - 1)
             && volume.log.term_at(*index) == Some(volume.term)
         {
@@ -167,9 +166,8 @@ impl Servers {
         }
     }
 
-    /// The member that a change leaves out still gets that entry, and nothing
-    /// after it: it lists the members without itself
-    /// (`docs/facts/openbao.md` O17).
+    /// Sends a removed member the entry that removes it, which is the last one it receives. Its own
+    /// configuration then no longer lists it (`docs/facts/openbao.md` O17).
     pub(super) fn tell_removed(&mut self, leader: usize, before: &Configuration) {
         let now = self.volume(leader).log.configuration().cloned();
         let gone = before.members.iter().filter(|member| {
@@ -188,7 +186,7 @@ impl Servers {
         }
     }
 
-    /// A slow follower gets all there is, and waits for its next turn.
+    /// Sends a slow follower all pending entries, and schedules the next batch.
     pub(super) fn batch(&mut self, volume: usize, at: SimTime) {
         let pod = self.volumes[volume].pod.clone();
         let Some(every) = self.faults.slowness(&pod) else {
@@ -203,7 +201,7 @@ impl Servers {
         self.schedule(at + every, Event::Batch(volume));
     }
 
-    /// Sees who hears a leader now, and which leader hears enough voters.
+    /// Recomputes which followers are in contact with a leader, and which leaders have a quorum.
     pub(super) fn reassess(&mut self, at: SimTime) {
         self.quiet_until = at;
         self.generation += 1;
@@ -228,7 +226,8 @@ impl Servers {
         let beaten = (0..self.nodes.len())
             .any(|peer| self.linked(node, peer) && self.volume(peer).term > term);
         if beaten && !self.nodes[node].yields {
-            // A leader that was hung yields within 0.5 s (O8).
+            // A leader that resumes after a freeze and sees a higher term steps down within 0.5 s
+            // (O8).
             self.nodes[node].yields = true;
             self.within(at, (50, 500), Event::Yield(node));
         }

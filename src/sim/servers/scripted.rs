@@ -5,7 +5,7 @@ use super::{Release, Servers, answer::Outcome, ask::Asked};
 /// Makes matching requests fail with status 500, or hang if there is no error.
 pub(crate) struct Scripted {
     pub(crate) since: Release,
-    /// Receives the path, and whether the response is to be wrapped.
+    /// Selects the requests that fail, by their path and whether they ask for a wrapped response.
     pub(crate) matches: fn(&str, bool) -> bool,
     pub(crate) error: Option<&'static str>,
 }

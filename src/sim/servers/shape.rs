@@ -4,28 +4,28 @@ use std::time::Duration;
 
 use super::release::Release;
 
-/// A cluster of servers.
+/// The configuration of a simulated OpenBao cluster.
 #[derive(Debug, Clone)]
 pub struct ServersShape {
     /// The cluster's name, as in its addresses
     /// `https://prod-0.prod.vault.svc:8200`.
     pub cluster: String,
-    /// Its Kubernetes namespace.
+    /// The cluster's Kubernetes namespace.
     pub namespace: String,
     /// OpenBao's cluster id, a UUID.
     pub cluster_id: String,
     /// OpenBao's own name for the cluster, `vault-cluster-92134195`.
     pub cluster_name: String,
-    /// The type of the seal: `static`, or `shamir` where people hold the keys.
+    /// The seal type: `static` for auto-unseal, or `shamir` for manual unseal.
     pub seal: String,
-    /// These come so long after a server has started to listen; without it servers
-    /// unseal themselves.
+    /// How long after a server starts listening the key holders unseal it. `None` means
+    /// auto-unseal.
     pub keys_after: Option<Duration>,
     /// The mount of the JWT method: `jwt-operator`.
     pub mount: String,
-    /// The role that may log in there.
+    /// The JWT role that baoctl logs in with.
     pub role: String,
-    /// What its policy grants.
+    /// The permissions that the role's policy grants.
     pub rights: Rights,
     /// Pods whose names begin with one of these join as permanent non-voters.
     pub non_voting: Vec<String>,
@@ -33,28 +33,26 @@ pub struct ServersShape {
     pub writes_every: Option<Duration>,
     /// The length of a snapshot's state, in bytes.
     pub snapshot_bytes: usize,
-    /// Servers that run already; nothing when the cluster is to found itself.
+    /// The servers that are already running, or `None` if the cluster has yet to initialize.
     pub formed: Option<Formed>,
 }
 
-/// What the upgrade role's policy grants beside step-down and the state of
-/// autopilot.
+/// The optional permissions of the upgrade role. It can always read the autopilot state.
 #[derive(Debug, Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "each is one stanza")]
 pub struct Rights {
-    /// Reading `sys/storage/raft/configuration`; the role for rolling
-    /// upgrades may not (`docs/facts/operator.md` P8).
+    /// Allows reading `sys/storage/raft/configuration`. The role for rolling upgrades lacks this
+    /// (`docs/facts/operator.md` P8).
     pub reads_configuration: bool,
-    /// Reading `sys/storage/raft/snapshot`.
+    /// Allows reading `sys/storage/raft/snapshot`.
     pub takes_snapshots: bool,
-    /// `promote`, `demote` and `remove-peer`.
+    /// Allows the Raft operations `promote`, `demote` and `remove-peer`.
     pub changes_members: bool,
-    /// `sys/step-down`, with `update` and `sudo`.
+    /// Grants `update` and `sudo` on `sys/step-down`.
     pub steps_down: bool,
-    /// `auth/token/renew-self`, as the policy `default` does; without it, as with
-    /// a batch token.
+    /// Allows `auth/token/renew-self`, as the `default` policy does. False simulates a batch token.
     pub renews: bool,
-    /// `sys/wrapping/wrap`, as the policy `default` does.
+    /// Allows `sys/wrapping/wrap`, as the `default` policy does.
     pub wraps: bool,
 }
 
@@ -66,12 +64,12 @@ impl Rights {
     }
 }
 
-/// A cluster at rest: everybody unsealed and caught up.
+/// An initial cluster whose servers are all unsealed and caught up.
 #[derive(Debug, Clone)]
 pub struct Formed {
     /// The servers, voters in the order they joined.
     pub servers: Vec<FormedServer>,
-    /// Ids of voters that no server is left of.
+    /// The IDs of voters that no longer have a server.
     pub dead: Vec<String>,
     /// The pod of the leader.
     pub leader: String,
@@ -81,21 +79,21 @@ pub struct Formed {
     pub last_index: u64,
 }
 
-/// One server of a cluster at rest.
+/// A server that is running when the simulation starts.
 #[derive(Debug, Clone)]
 pub struct FormedServer {
-    /// Its pod.
+    /// The name of the server's pod.
     pub pod: String,
-    /// Its pod's UID.
+    /// The UID of the server's pod.
     pub uid: String,
-    /// Its release.
+    /// The server's OpenBao version.
     pub release: Release,
-    /// Whether it votes; others are permanent non-voters.
+    /// Whether the server is a voter. Otherwise it is a permanent non-voter.
     pub voter: bool,
 }
 
 impl ServersShape {
-    /// The API's address at a pod.
+    /// The API address of a pod's server.
     pub(super) fn api(&self, pod: &str) -> String {
         format!("https://{pod}.{}.{}.svc:8200", self.cluster, self.namespace)
     }

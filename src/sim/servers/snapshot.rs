@@ -11,11 +11,11 @@ use tar::{Builder, Header};
 use super::Servers;
 use crate::sim::sim_time::SimTime;
 
-/// The length of the sealed digests.
+/// The size of `SHA256SUMS.sealed`, in bytes.
 const SEALED_SUMS: usize = 191;
 
 impl Servers {
-    /// A snapshot of what a node has applied.
+    /// Builds a snapshot archive of the state that a server has applied.
     pub(super) fn snapshot(&mut self, node: usize, at: SimTime) -> Bytes {
         let size = self.shape.snapshot_bytes;
         let state: Vec<u8> = (0..size.div_ceil(8))
@@ -56,7 +56,7 @@ impl Servers {
             hex(&Sha256::digest(&state))
         );
         let sealed = vec![0xa5; SEALED_SUMS];
-        // Not compressed since 2.6.
+        // From 2.6, the archive uses the gzip format without compression.
         let level = if self.nodes[node].release.from(6) {
             Compression::none()
         } else {
@@ -68,7 +68,7 @@ impl Servers {
             ("SHA256SUMS", sums.as_bytes()),
             ("SHA256SUMS.sealed", &sealed),
         ];
-        // Written to memory: there is nothing that could fail.
+        // Writing the archive to memory cannot fail.
         archive(&members, level, at).map_or_else(|_| Bytes::new(), Bytes::from)
     }
 }

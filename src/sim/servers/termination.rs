@@ -9,22 +9,21 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-// From SIGTERM to the exit (`docs/facts/openbao.md` O30).
+// The time from SIGTERM to exit, by server state (`docs/facts/openbao.md` O30).
 const SEALED_MS: (u64, u64) = (5, 15);
 const STANDBY_MS: (u64, u64) = (30, 220);
 const LEADER_MS: (u64, u64) = (570, 670);
 const LEADER_OF_2_7_MS: (u64, u64) = (1000, 2000);
 const LONE_LEADER_MS: (u64, u64) = (2900, 3100);
-/// After the pause of a step-down.
+/// The time to exit once the pause that follows a step-down has ended.
 const RESTED_MS: (u64, u64) = (20, 160);
-/// How long raft's transport dials. A leader dials the address of a follower
-/// whose pod was replaced until then, nothing answers there, and its raft does
-/// not shut down before: deleted 3.2 s after such a follower had ended it took
-/// 6.1-6.7 s to end, not 0.6 (three times, real servers, 2.6.2).
+/// The dial timeout of Raft's transport. A leader cannot shut down while it dials the old address
+/// of a replaced follower. In three runs on real 2.6.2 servers, a leader deleted 3.2 s after such a
+/// follower exited took 6.1-6.7 s to exit instead of 0.6 s.
 const DIALS: Duration = Duration::from_secs(10);
 
 impl Servers {
-    /// SIGTERM: nothing listens from this moment, open connections are cut.
+    /// Handles SIGTERM: closes the listeners and open connections immediately, then shuts down.
     pub(super) fn end(&mut self, node: usize, at: SimTime) {
         if !self.nodes[node].runs() || self.nodes[node].ending {
             return;
@@ -39,12 +38,13 @@ impl Servers {
         self.nodes[node].readers = 0;
         let one = &self.nodes[node];
         if one.wedged {
-            return; // For ever (`docs/facts/openbao.md` O11).
+            return; // A deadlocked server never exits (`docs/facts/openbao.md` O11).
         }
         match one.phase {
             Phase::Starting | Phase::Sealed => self.within(at, SEALED_MS, Event::Exit(node)),
             Phase::Exited(_) => {}
-            // A teardown under way ends first, then its pause.
+            // A leader that is stepping down exits only after its teardown and the pause that
+            // follows.
             Phase::Unsealed if one.writer == Writer::Holding && one.role == Role::Leader => {}
             Phase::Unsealed if one.rests_until > at => {
                 let end = one.rests_until;
@@ -55,7 +55,7 @@ impl Servers {
         }
     }
 
-    /// A leader told to end hands over first.
+    /// Shuts a leader down, transferring leadership first.
     fn abdicate(&mut self, node: usize, at: SimTime) {
         let dials_until = self.dials_until(node);
         self.nodes[node].active = None;
@@ -76,8 +76,8 @@ impl Servers {
         self.schedule(end.max(dials_until), Event::Exit(node));
     }
 
-    /// Until when a leader dials followers whose address went with their pod.
-    /// One that was killed in its pod is refused there at once.
+    /// When a leader stops dialing the old addresses of replaced followers. A follower that was
+    /// killed but kept its pod causes no delay, because the connection is refused immediately.
     fn dials_until(&self, leader: usize) -> SimTime {
         let Some(active) = &self.nodes[leader].active else {
             return SimTime::START;
@@ -96,7 +96,7 @@ impl Servers {
             .map_or(SimTime::START, |ended| ended + DIALS)
     }
 
-    /// It is gone.
+    /// Marks a process as exited with `code`, and closes its connections.
     pub(super) fn exit(&mut self, node: usize, code: i32, at: SimTime) {
         if !self.nodes[node].runs() {
             return;

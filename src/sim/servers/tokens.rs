@@ -21,14 +21,14 @@ use crate::sim::sim_time::SimTime;
 
 /// The lifetime that the operator's roles give a token (`docs/facts/operator.md` P8).
 const TTL: Duration = Duration::from_secs(3600);
-/// One that an administrator has made, for clusters whose role nobody logs in to.
+/// A token created by an administrator, for clusters that baoctl does not log in to with a role.
 pub const GIVEN: &str = "s.given00000000000000000000";
-/// Its life: the longest that OpenBao allows by default.
+/// The TTL of the administrator's token, which is OpenBao's default maximum.
 const GIVEN_TTL: Duration = Duration::from_secs(768 * 3600);
-/// What a JWT of the simulated Kubernetes begins with.
+/// The prefix of the JWTs that the simulated Kubernetes issues.
 const JWT: &str = "sim-jwt.";
 
-/// A token.
+/// An OpenBao token, as stored in the Raft log.
 #[derive(Debug, Clone)]
 pub(super) struct Token {
     id: String,
@@ -53,7 +53,7 @@ struct Paths {
 }
 
 impl Servers {
-    /// The token and its end, if it is valid as far as a node knows.
+    /// Returns a token and its expiry, if it is valid according to this server's committed log.
     pub(super) fn token(&self, node: usize, of: &str, at: SimTime) -> Option<(Token, SimTime)> {
         let volume = self.volume(node);
         let mut expires = None;
@@ -73,7 +73,7 @@ impl Servers {
         None
     }
 
-    /// Has an administrator make [`GIVEN`].
+    /// Creates the administrator's token, [`GIVEN`].
     pub fn give_token(&mut self, at: SimTime) {
         if let Some(node) = self.serving() {
             self.give_token_on(node, at);
@@ -91,8 +91,8 @@ impl Servers {
         self.commit(node, Entry::Token(token), at);
     }
 
-    /// The tokens that logins were given, as far as the active node knows, each
-    /// with whether it is still valid.
+    /// Lists the tokens issued by logins, and whether each is still valid, according to the active
+    /// server.
     #[must_use]
     pub fn tokens(&self, at: SimTime) -> Vec<(String, bool)> {
         let Some(node) = self.serving() else {
@@ -136,8 +136,8 @@ impl Servers {
         &mut self.shape
     }
 
-    /// Whether a node knows a token; one it does not know it asks the active
-    /// node about.
+    /// Whether a token is valid in this server's log. A standby forwards requests with an unknown
+    /// token to the active server.
     pub(super) fn knows_token(&self, node: usize, token: &str, at: SimTime) -> bool {
         self.token(node, token, at).is_some()
     }
@@ -166,7 +166,7 @@ impl Servers {
         })
     }
 
-    /// `auth/<mount>/login`.
+    /// Handles `auth/<mount>/login`.
     pub(super) fn log_in(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
         let Ok(login) = serde_json::from_slice::<Login>(asked.request.body()) else {
             return Outcome::quick(self.refuse(node, 400, "failed to parse JSON input"));
@@ -211,7 +211,7 @@ impl Servers {
         }
     }
 
-    /// `auth/token/lookup-self`.
+    /// Builds the response data for `auth/token/lookup-self`.
     pub(super) fn look_up(&self, token: &Token, end: SimTime, at: SimTime) -> Value {
         let subject = format!(
             "{}-system:serviceaccount:{}:{}-upgrade-serviceaccount",
@@ -238,7 +238,7 @@ impl Servers {
         })
     }
 
-    /// `auth/token/renew-self`: one entry.
+    /// Handles `auth/token/renew-self`, which commits one Raft entry.
     pub(super) fn renew(&mut self, node: usize, token: &Token, at: SimTime) -> Outcome {
         let (id, expires) = (token.id.clone(), at + token.ttl);
         let (term, index) = self.commit(node, Entry::Renewed { id, expires }, at);
@@ -268,7 +268,7 @@ impl Servers {
         }
     }
 
-    /// `auth/token/revoke-self`.
+    /// Handles `auth/token/revoke-self`.
     pub(super) fn revoke(&mut self, node: usize, token: &Token, at: SimTime) -> Outcome {
         let id = token.id.clone();
         let (term, index) = self.commit(node, Entry::Revoked { id }, at);
@@ -281,7 +281,7 @@ impl Servers {
         }
     }
 
-    /// Revokes every token the active node knows, by somebody with the right to.
+    /// Revokes every token in the active server's log, as an administrator could.
     pub(super) fn revoke_all(&mut self, node: usize, at: SimTime) {
         let volume = self.volume(node);
         let ids: Vec<String> = volume
@@ -297,7 +297,7 @@ impl Servers {
         }
     }
 
-    /// What the role may do to a path.
+    /// The upgrade role's capabilities on a path.
     pub(super) fn capabilities(&self, path: &str) -> &'static [&'static str] {
         let rights = self.shape.rights;
         match path {
@@ -329,8 +329,8 @@ impl Servers {
         }
     }
 
-    /// `sys/capabilities-self`: every path both beside the envelope and in its
-    /// data.
+    /// Handles `sys/capabilities-self`. The response lists each path both at the top level and
+    /// under `data`.
     pub(super) fn capabilities_self(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
         let asked: Result<Paths, _> = serde_json::from_slice(asked.request.body());
         let paths = asked.map(|asked| asked.paths).unwrap_or_default();

@@ -8,22 +8,22 @@ use crate::sim::sim_time::SimTime;
 /// Consecutive writes acknowledged to the client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Acknowledged {
-    /// The term of their entries.
+    /// The Raft term of the entries.
     pub term: u64,
-    /// The index of the first.
+    /// The Raft index of the first entry.
     pub first: u64,
-    /// The index of the last.
+    /// The Raft index of the last entry.
     pub last: u64,
-    /// When the last was acknowledged.
+    /// When the last of these writes was acknowledged.
     pub at: SimTime,
 }
 
-/// The client.
+/// The state of the simulated client, which writes at a fixed interval.
 #[derive(Debug, Clone)]
 pub(super) struct Traffic {
     every: Option<Duration>,
     next: SimTime,
-    /// The one it waits for: leader, term and index.
+    /// The leader, term and index of the write that awaits its commit.
     in_flight: Option<(usize, u64, u64)>,
     pub(super) acknowledged: Vec<Acknowledged>,
     pub(super) last_acknowledged: SimTime,
@@ -42,12 +42,12 @@ impl Traffic {
         }
     }
 
-    /// When it writes next.
+    /// When the client's next write is due.
     pub(super) fn next_write(&self) -> Option<SimTime> {
         self.every.map(|_| self.next)
     }
 
-    /// How many writes are due; moves on past them.
+    /// Returns the number of writes due by `at`, and advances the schedule past them.
     fn take_due(&mut self, at: SimTime) -> u64 {
         let Some(every) = self.every else { return 0 };
         if self.next > at {
@@ -59,7 +59,7 @@ impl Traffic {
         count
     }
 
-    /// When the last one taken was due.
+    /// When the last write counted by `take_due` was due.
     fn last_due(&self) -> SimTime {
         let before = self
             .next
@@ -68,7 +68,7 @@ impl Traffic {
         SimTime::START + before
     }
 
-    /// The longest time without an acknowledged write by a moment.
+    /// The longest time without an acknowledged write, including a gap that is still open at `now`.
     pub(super) fn longest_gap_by(&self, now: SimTime) -> Duration {
         let open = match self.every {
             Some(_) => now.since(self.last_acknowledged),
@@ -96,7 +96,7 @@ impl Traffic {
 }
 
 impl Servers {
-    /// Makes the cluster idle.
+    /// Stops the simulated client's writes.
     #[cfg(test)]
     pub(crate) const fn stop_writes(&mut self) {
         self.traffic.every = None;
@@ -110,8 +110,7 @@ impl Servers {
         serving.max_by_key(|node| self.volume(*node).term)
     }
 
-    /// Lets the client write up to a moment, nothing else having changed
-    /// meanwhile.
+    /// Performs the client writes due by `at`, assuming no other change in between.
     pub(super) fn write(&mut self, at: SimTime) {
         if self.traffic.every.is_none() {
             return;
@@ -119,7 +118,8 @@ impl Servers {
         self.finish_write(at);
         let began = self.traffic.next;
         let Some(leader) = self.serving() else {
-            // Refused; it tries again at its next turn.
+            // Without an active server the writes fail, and the client retries at its next
+            // interval.
             let refused = self.traffic.take_due(at);
             self.come_through(refused);
             return;
@@ -146,7 +146,8 @@ impl Servers {
         }
     }
 
-    /// Sees to the write the client waits for.
+    /// Acknowledges the pending write if it is committed, or drops it if its server has lost
+    /// leadership.
     pub(super) fn finish_write(&mut self, at: SimTime) {
         let Some((leader, term, index)) = self.traffic.in_flight else {
             return;
@@ -161,8 +162,7 @@ impl Servers {
         self.traffic.in_flight = None;
     }
 
-    /// Appends an entry whose content matters and spreads it; gives its term
-    /// and index.
+    /// Appends an entry to the leader's log and replicates it. Returns the entry's term and index.
     pub(super) fn commit(&mut self, leader: usize, entry: Entry, at: SimTime) -> (u64, u64) {
         self.settle(at);
         self.quiet_until = at;

@@ -12,16 +12,17 @@ use crate::sim::sim_time::SimTime;
 
 /// The fixed wait of a leader that steps down (`docs/facts/openbao.md` O8).
 const TEARDOWN_MS: (u64, u64) = (500, 506);
-/// The raft transfer itself.
+/// The duration of the Raft leadership transfer.
 const TRANSFER_MS: (u64, u64) = (12, 18);
-/// At one in so many transfers any of those that look equal is ahead.
+/// In one of this many transfers, the successor is a random up-to-date voter, as if it were
+/// slightly ahead of the others.
 const AHEAD: u64 = 16;
-/// How long it does not try to become active again.
+/// How long a server waits after a step-down before it tries to become active again.
 const PAUSE: Duration = Duration::from_secs(10);
 
 impl Servers {
-    /// A queued step-down is taken up; it waits for the downloads to end, and
-    /// nearly everything on that node waits with it (O10).
+    /// Starts a queued step-down. It waits for snapshot downloads to finish, which blocks nearly
+    /// all requests to the server (O10).
     pub(super) fn take_up_step_down(&mut self, node: usize, at: SimTime) {
         let one = &mut self.nodes[node];
         if let StepDowns::LeftQueued { full } = &mut one.step_downs {
@@ -44,7 +45,7 @@ impl Servers {
         }
     }
 
-    /// It has the lock: it is a standby from here on.
+    /// Takes the state lock and turns the active server into a standby.
     pub(super) fn tear_down(&mut self, node: usize, at: SimTime) {
         let one = &mut self.nodes[node];
         one.writer = Writer::Holding;
@@ -57,7 +58,7 @@ impl Servers {
         self.within(at, TEARDOWN_MS, Event::TornDown(node));
     }
 
-    /// Its record is deleted and the transfer begins.
+    /// Deletes the leader record after the teardown, and starts the leadership transfer.
     pub(super) fn torn_down(&mut self, node: usize, at: SimTime) {
         if !self.nodes[node].runs() {
             return;
@@ -74,7 +75,8 @@ impl Servers {
         }
     }
 
-    /// The transfer failed: it leads on, and is active again after its pause.
+    /// Handles a failed transfer: the server remains Raft leader, and becomes active again after
+    /// `PAUSE`.
     fn keep(&mut self, node: usize, at: SimTime) {
         self.nodes[node].say(
             at,
@@ -87,7 +89,8 @@ impl Servers {
         self.rest(node, at);
     }
 
-    /// The pause begins. A process that was told to end does so only after it (O6).
+    /// Starts the pause that follows a step-down. A server that has received SIGTERM exits only
+    /// after this pause (O6).
     fn rest(&mut self, node: usize, at: SimTime) {
         self.nodes[node].writer = Writer::None;
         if self.nodes[node].ending {
@@ -98,10 +101,10 @@ impl Servers {
         }
     }
 
-    /// The voter raft hands over to: the one it has sent the most entries to, and
-    /// of equals the first of its list. Real servers did so at 43 of 45
-    /// step-downs under a writer; at the others one was an entry ahead. Nobody can
-    /// choose it, one that is pausing may be it (O6, O7).
+    /// Selects the voter that Raft transfers leadership to: the one with the most entries, or on a
+    /// tie the first in the configuration. Real servers picked the first in 43 of 45 step-downs
+    /// under write load; in the others, another voter was one entry ahead. Clients cannot choose
+    /// the successor, which may still be in the pause after its own step-down (O6, O7).
     pub(super) fn successor(&mut self, leader: usize) -> Option<usize> {
         if self.faults.refuses_transfer() {
             return None;
@@ -136,7 +139,7 @@ impl Servers {
         best.get(usize::try_from(pick).unwrap_or(0)).copied()
     }
 
-    /// Sends a successor on its way.
+    /// Schedules a leadership transfer to the server `to`.
     pub(super) fn hand_over(
         &mut self,
         from: usize,
@@ -148,7 +151,8 @@ impl Servers {
         self.within(at, ms, Event::Transferred { from, to, why });
     }
 
-    /// The successor stands at once, and wins unless it is gone or behind.
+    /// Completes a transfer. The successor starts an election immediately, and wins unless it is
+    /// unreachable or its log is behind.
     pub(super) fn transferred(&mut self, from: usize, to: usize, why: Handover, at: SimTime) {
         if !self.nodes[from].runs() {
             return;
@@ -157,8 +161,8 @@ impl Servers {
         let won = led && self.linked(from, to) && self.win(to, true);
         if won {
             let newer = self.nodes[to].release.from(7);
-            // The successor of a step-down is active 0.55-0.74 s after it, of
-            // a SIGTERM after 0.06 s (2.7) or 0.52-0.59 s (O8).
+            // On real servers, the successor is active 0.55-0.74 s after a step-down. After a
+            // SIGTERM, it takes 0.06 s on 2.7 and 0.52-0.59 s on older versions (O8).
             let delay = match why {
                 Handover::StepDown => (30, 180),
                 Handover::Shutdown if newer => (20, 60),

@@ -6,89 +6,90 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// One process.
+/// The actual state of one server process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "facts, each by itself")]
 pub struct NodeTruth {
-    /// Its pod.
+    /// The name of the server's pod.
     pub pod: String,
-    /// Its pod's UID.
+    /// The UID of the server's pod.
     pub uid: String,
-    /// Its release.
+    /// The server's OpenBao version.
     pub release: Release,
-    /// Whether the process is there.
+    /// Whether the process is still running.
     pub running: bool,
-    /// Whether it was told to end, or hangs.
+    /// Whether the process has received SIGTERM, even if its shutdown hangs.
     pub ending: bool,
-    /// Stopped by SIGSTOP.
+    /// Whether the process is frozen by SIGSTOP.
     pub paused: bool,
-    /// Whether its seal is closed.
+    /// Whether the server is sealed.
     pub sealed: bool,
-    /// Its raft role.
+    /// The server's Raft role.
     pub role: Role,
-    /// Its raft term.
+    /// The server's Raft term.
     pub term: u64,
-    /// Its log's last entry.
+    /// The index of the last entry in the server's Raft log.
     pub last_index: u64,
-    /// The last entry it knows to be committed, and has applied.
+    /// The index of the last committed entry that the server has applied.
     pub applied: u64,
-    /// Whether it is the active node, and serves.
+    /// Whether the server considers itself active.
     pub active: bool,
-    /// Since when.
+    /// When the server became active.
     pub active_since: Option<SimTime>,
-    /// Whether its leader reaches it, or it leads.
+    /// Whether the server is the leader, or is in contact with it.
     pub in_touch: bool,
-    /// Whether a leader has found it since its process began, or it leads.
+    /// Whether the server is the leader, or a leader has reached it since it started.
     pub reached: bool,
-    /// A removed leader that hangs.
+    /// Whether the server deadlocked because it was removed from Raft while it was leader.
     pub wedged: bool,
-    /// A 2.6 that can only forward.
+    /// Whether the server can only forward requests, like a 2.6 server restarted after an
+    /// irreversible upgrade.
     pub forwarding_only: bool,
-    /// One that cannot set itself up to lead.
+    /// Whether an injected setup failure prevents the server from becoming active.
     pub unfit: bool,
-    /// It belongs to a cluster that a server has founded beside this one.
+    /// Whether the server belongs to a separately initialized cluster.
     pub foreign: bool,
-    /// The members by its own log.
+    /// The Raft configuration according to this server's log.
     pub members: Configuration,
 }
 
-/// The whole cluster.
+/// The actual state of the whole OpenBao cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Truth {
-    /// Every process that runs, and the last one of every pod.
+    /// All running server processes, and the most recent process of every pod.
     pub nodes: Vec<NodeTruth>,
     /// The pod that is active and has a majority.
     pub active: Option<String>,
-    /// The log of the newest raft leader, or of whoever has the newest log.
+    /// The authoritative Raft log: that of the leader with the highest term or, without a leader,
+    /// the most up-to-date one.
     pub log: Vec<Segment>,
-    /// How much of it is committed.
+    /// The commit index of the authoritative Raft log.
     pub committed: u64,
-    /// The members by that log.
+    /// The members according to the authoritative Raft log.
     pub members: Configuration,
-    /// Whether a 2.7 has been active, so that no 2.6 can be.
+    /// Whether a 2.7 server has made its irreversible storage change, so that no 2.6 server can
+    /// become active.
     pub door_is_shut: bool,
     /// Writes acknowledged to the client.
     pub acknowledged: u64,
-    /// Of these, writes that are not in the log above.
+    /// The number of acknowledged writes that are missing from `log`.
     pub lost: u64,
-    /// Of these, writes that are not on the volumes of a majority of the
-    /// voters.
+    /// The number of acknowledged writes that are not on the volumes of a quorum of voters.
     pub not_on_a_majority: u64,
     /// When the client's last write was acknowledged.
     pub last_acknowledged: SimTime,
-    /// The longest time without an acknowledged write so far; one that goes on
-    /// counts.
+    /// The longest time without an acknowledged write, including an ongoing gap.
     pub longest_gap: std::time::Duration,
 }
 
 impl Servers {
-    /// What is the case at the moment that was last advanced to.
+    /// The cluster's actual state at the current virtual time.
     pub fn truth(&mut self) -> Truth {
         self.settle(self.now);
         self.as_settled()
     }
 
-    /// The same as far as it was settled.
+    /// Like `truth`, without first computing pending client writes and replication.
     pub(super) fn as_settled(&self) -> Truth {
         let shown = (0..self.nodes.len()).filter(|place| {
             let later = &self.nodes[place + 1..];
@@ -142,13 +143,14 @@ impl Servers {
         }
     }
 
-    /// The runs of writes acknowledged to the client.
+    /// The ranges of writes acknowledged to the client.
     pub fn acknowledged(&mut self) -> &[Acknowledged] {
         self.settle(self.now);
         &self.traffic.acknowledged
     }
 
-    /// The volume whose log counts: the newest leader's, else the newest log.
+    /// The volume with the authoritative log: that of the leader with the highest term or, without
+    /// a leader, the most up-to-date one.
     pub(super) fn newest(&self) -> Option<usize> {
         let own = |node: &usize| self.volume(*node).cluster.is_none();
         let nodes = (0..self.nodes.len()).filter(own);

@@ -6,39 +6,40 @@ use super::{
     node::{Phase, Writer},
 };
 
-/// The members and how far their log is.
+/// The Raft members and their replication progress.
 pub(in crate::sim) struct TruthView<'a> {
     servers: &'a Servers,
     log: Option<&'a Log>,
-    /// How much of the log is committed.
+    /// The commit index of the authoritative Raft log.
     pub(in crate::sim) committed: u64,
-    /// Whether a 2.7 has been active, so that no 2.6 can be.
+    /// Whether a 2.7 server has made its irreversible storage change, so that no 2.6 server can
+    /// become active.
     pub(in crate::sim) door_is_shut: bool,
 }
 
-/// As much of a process as there is to judge at every look.
+/// The parts of a server's state that the invariant checker reads.
 #[expect(clippy::struct_excessive_bools, reason = "facts, each by itself")]
 pub(in crate::sim) struct Process {
-    /// It runs, is unsealed, and nothing keeps it from its work.
+    /// Whether the server is running and unsealed, and neither frozen nor shutting down.
     pub(in crate::sim) serving: bool,
-    /// A leader has found it since it began, or it leads.
+    /// Whether the server is the leader, or a leader has reached it since it started.
     pub(in crate::sim) reached: bool,
-    /// Its leader reaches it, or it leads.
+    /// Whether the server is the leader, or is in contact with it.
     pub(in crate::sim) in_touch: bool,
-    /// It runs and is the active node.
+    /// Whether the server is running and active.
     pub(in crate::sim) active: bool,
-    /// It runs, and could not become active.
+    /// Whether the server is running but unable to become active.
     pub(in crate::sim) cannot_lead: bool,
-    /// It runs, but is frozen or its step-down is blocked.
+    /// Whether the server is running but frozen, or blocked in a step-down.
     pub(in crate::sim) hangs: bool,
-    /// The last entry it has applied.
+    /// The index of the last committed entry that the server has applied.
     pub(in crate::sim) applied: u64,
-    /// Its release.
+    /// The server's OpenBao version.
     pub(in crate::sim) release: Release,
 }
 
 impl TruthView<'_> {
-    /// The members by the log that counts.
+    /// The members according to the authoritative Raft log.
     pub(in crate::sim) fn members(&self) -> &[Member] {
         let list = self.log.and_then(|log| log.configuration());
         list.map_or(&[], |list| &list.members)
@@ -64,7 +65,7 @@ impl TruthView<'_> {
 }
 
 impl Servers {
-    /// What there is to judge at the moment that was last advanced to.
+    /// Returns the invariant checker's view of the servers at the current virtual time.
     pub(in crate::sim) fn truth_view(&mut self) -> TruthView<'_> {
         self.settle(self.now);
         let volume = self.newest().map(|place| &self.volumes[place]);

@@ -2,39 +2,39 @@
 
 use super::log::Log;
 
-/// A cluster beside the shape's own.
+/// The identity of a cluster that was initialized separately from the original one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Foreign {
-    /// Its id, a UUID.
+    /// The cluster ID, a UUID.
     pub(super) id: String,
-    /// OpenBao's own name for it.
+    /// The cluster name that OpenBao generated.
     pub(super) name: String,
 }
 
 /// The data of one pod's volume.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Volume {
-    /// The pod.
+    /// The name of the pod that uses the volume.
     pub(super) pod: String,
-    /// Whether it belongs to an initialized cluster.
+    /// Whether the volume belongs to an initialized cluster.
     pub(super) initialized: bool,
-    /// The cluster it belongs to: the shape's own, unless a server founded
-    /// another.
+    /// The separately initialized cluster that the volume belongs to, or `None` for the original
+    /// cluster.
     pub(super) cluster: Option<Foreign>,
     /// The raft term.
     pub(super) term: u64,
-    /// Whom it voted for in that term.
+    /// The candidate that the server voted for in `term`.
     pub(super) voted_for: Option<String>,
-    /// The log.
+    /// The server's Raft log.
     pub(super) log: Log,
-    /// The last entry known to be committed; applied at once.
+    /// The commit index. Committed entries are applied immediately.
     pub(super) committed: u64,
     #[cfg(test)]
     pub(super) condition: super::recovery::Condition,
 }
 
 impl Volume {
-    /// An empty one.
+    /// Creates an empty volume for a pod.
     pub(super) fn empty(pod: &str) -> Self {
         Self {
             pod: pod.to_owned(),
@@ -42,7 +42,7 @@ impl Volume {
         }
     }
 
-    /// Enters a later term, with its vote to give.
+    /// Advances to `term` if it is higher, and clears the recorded vote.
     pub(super) fn enter(&mut self, term: u64) {
         if term > self.term {
             self.term = term;
@@ -50,13 +50,13 @@ impl Volume {
         }
     }
 
-    /// Whether it is a voter by its own list.
+    /// Whether the server is a voter according to its own Raft configuration.
     pub(super) fn is_voter(&self) -> bool {
         let list = self.log.configuration();
         list.and_then(|list| list.voter(&self.pod)) == Some(true)
     }
 
-    /// The pod whose leader record it has.
+    /// The pod that this volume's committed leader record names.
     pub(super) fn leader(&self) -> Option<&str> {
         self.log.leader(self.committed)
     }

@@ -6,18 +6,18 @@ use hyper::body::Bytes;
 use super::{Event, Reply, Servers, answer::Outcome, refusal};
 use crate::sim::sim_time::SimTime;
 
-/// A request that hangs.
+/// A blocked request.
 pub(super) struct Waiting {
     ticket: u64,
     node: usize,
     what: For,
 }
 
-/// What it hangs for.
+/// What a blocked request is waiting for.
 enum For {
-    /// The node, or the lock it needs.
+    /// The request waits for a frozen server or for its state lock.
     Node(Request<Bytes>),
-    /// An entry to be committed.
+    /// The request waits for a Raft entry to be committed.
     Entry {
         on: usize,
         term: u64,
@@ -27,7 +27,7 @@ enum For {
     },
 }
 
-/// An answer on its way.
+/// A reply that is scheduled to be sent.
 pub(super) struct Leaving {
     ticket: u64,
     node: Option<usize>,
@@ -35,7 +35,7 @@ pub(super) struct Leaving {
 }
 
 impl Servers {
-    /// A request arrives at that incarnation of a pod.
+    /// Delivers a request to the server in the pod with this name and UID.
     pub fn ask(
         &mut self,
         pod: &str,
@@ -60,7 +60,7 @@ impl Servers {
         }
     }
 
-    /// The answers that left since the last call, each with its moment.
+    /// Returns the replies sent since the last call, each with its request ID and send time.
     pub fn answers(&mut self) -> Vec<(u64, SimTime, Reply)> {
         let mut answers = Vec::new();
         while let Some(entry) = self.leaving.first_entry()
@@ -72,8 +72,7 @@ impl Servers {
         answers
     }
 
-    /// Nobody waits for this any more; a download among them lets go of the
-    /// state lock.
+    /// Cancels a request. A cancelled snapshot download releases the state lock.
     pub fn abandon(&mut self, ticket: u64, now: SimTime) {
         self.advance(now);
         self.settle(now);
@@ -83,14 +82,14 @@ impl Servers {
         self.disturbed(now);
     }
 
-    /// A download has begun: it holds the state lock for a while.
+    /// Starts a snapshot download, which holds the state lock until the given time.
     pub(super) fn download(&mut self, ticket: u64, node: usize, until: SimTime) {
         self.nodes[node].readers += 1;
         self.downloads.insert(ticket, node);
         self.schedule(until, Event::Downloaded(ticket));
     }
 
-    /// A download ends.
+    /// Finishes a snapshot download and releases its hold on the state lock.
     pub(super) fn downloaded(&mut self, ticket: u64, at: SimTime) {
         if let Some(node) = self.downloads.remove(&ticket)
             && self.nodes[node].readers > 0
@@ -173,7 +172,7 @@ impl Servers {
         Outcome::quick(self.refuse(on, 500, &refusal::multierror(refusal::LOST)))
     }
 
-    /// Looks at everything that hangs again.
+    /// Retries all blocked requests.
     pub(super) fn retry(&mut self, at: SimTime) {
         if !self.waiting.is_empty() {
             for waiting in std::mem::take(&mut self.waiting) {
@@ -182,7 +181,7 @@ impl Servers {
         }
     }
 
-    /// A node's connections are gone.
+    /// Closes a server's connections, which fails its pending requests.
     pub(super) fn break_off(&mut self, node: usize, at: SimTime) {
         let (broken, rest) = std::mem::take(&mut self.waiting)
             .into_iter()

@@ -13,7 +13,8 @@ const RETRY_MS: u64 = 2000;
 const HAS_STATE: &str = "failed to bootstrap cluster: cluster already has state";
 
 impl Servers {
-    /// Starts an initialization, and returns the number of its keys and root token.
+    /// Starts initializing a server, and returns the serial number that identifies its keys and
+    /// root token.
     pub(super) fn initialize(
         &mut self,
         node: usize,
@@ -154,7 +155,8 @@ impl Servers {
             .volume(leader)
             .applied_data()
             .map_or((0, 0), |it| it.shares);
-        // With a Shamir seal, the server needs the cluster's unseal keys to answer.
+        // With a Shamir seal, the server needs the cluster's unseal keys to answer the join
+        // challenge.
         if self.nodes[leader].loaded.seal_key == 0 {
             let answers = at + self.shape.keys_after.unwrap_or_default();
             self.after(answers, 50, node, Task::Answer { leader, is_voter });
@@ -186,7 +188,8 @@ impl Servers {
             self.commit(leader, Entry::NonVoter { id, listed: true }, at);
         }
         self.commit(leader, Entry::Configuration(list), at);
-        // The answer contains the stored TLS key, which the leader itself may not be using.
+        // The leader's join response contains the stored TLS key, which the leader itself may not
+        // be using.
         self.nodes[node].loaded.tls_key = self
             .volume(leader)
             .applied_data()

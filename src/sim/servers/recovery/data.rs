@@ -18,7 +18,7 @@ pub(crate) struct Data {
     pub(crate) writes: BTreeSet<u32>,
     /// The restore that this data descends from, or 0.
     pub(crate) restore: u32,
-    /// Identifies the seal key. The users have key 0.
+    /// Identifies the seal key. Key 0 is the original cluster's key, which the users hold.
     pub(crate) seal_key: u32,
     pub(crate) tls_key: u32,
     /// The number of key shares, and the threshold.

@@ -51,7 +51,8 @@ impl Servers {
         self.recovery.disks.get(pod).cloned().unwrap_or_default()
     }
 
-    /// Stores the files that a command has left. A copied database becomes an independent one.
+    /// Stores a pod's files after a shell command has run. A copied database becomes independent of
+    /// its original.
     pub(in crate::sim) fn set_files(&mut self, pod: &str, files: &Files) {
         let (before, mut after) = (self.files(pod), files.clone());
         let mut copies = BTreeMap::new();

@@ -182,7 +182,8 @@ impl Servers {
             })
     }
 
-    /// Whether the cluster lacks a quorum only because voters with intact data are blocked.
+    /// Whether the cluster lacks a quorum only because voters with intact data are blocked from
+    /// starting.
     pub(in crate::sim) fn needs_blocked_voters(&self) -> bool {
         let usable = self
             .recovery

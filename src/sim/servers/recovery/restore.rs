@@ -102,7 +102,8 @@ impl Servers {
         };
         data.restore = self.serial();
         self.recovery.history.push(Incident::Restored);
-        // Only the administrator's token is older than the snapshot.
+        // A restore invalidates tokens issued after the snapshot, which leaves only the
+        // administrator's token.
         self.revoke_all(node, at);
         self.give_token_on(node, at);
         self.store(node, data, at);

@@ -1,4 +1,4 @@
-//! A cluster on the bench: asked, waited on, and disturbed.
+//! A test harness for the simulated servers, which sends requests, advances time and restarts pods.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::sim::{
 pub(super) const OLD: Release = Release::two(6, 2);
 pub(super) const NEW: Release = Release::two(7, 2);
 
-/// A whole answer.
+/// A complete HTTP response, with its body parsed as JSON.
 pub(super) struct Answer {
     pub(super) status: u16,
     pub(super) headers: http::HeaderMap,
@@ -72,7 +72,7 @@ pub(super) fn shape(releases: &[Release], leader: usize) -> ServersShape {
     }
 }
 
-/// Three servers of a release, `prod-0` leading, ten seconds in.
+/// A three-server cluster on `release` that has run for ten seconds, with `prod-0` as leader.
 pub(super) fn three(release: Release, seed: u64) -> Bench {
     Bench::of(shape(&[release; 3], 0), seed)
 }
@@ -110,7 +110,8 @@ impl Bench {
         self.servers.as_settled().active
     }
 
-    /// Milliseconds until something is the case, looked at every millisecond.
+    /// Polls a condition every millisecond. Returns the milliseconds until it holds, or `None` on
+    /// timeout.
     pub(super) fn until(&mut self, most_ms: u64, is: impl Fn(&Self) -> bool) -> Option<u64> {
         (0..=most_ms).find(|_| {
             let yes = is(self);
@@ -129,7 +130,7 @@ impl Bench {
         })
     }
 
-    /// Sends a request and gives its ticket.
+    /// Sends a request and returns its ID.
     pub(super) fn send(&mut self, pod: &str, method: &str, path: &str, body: &str) -> u64 {
         self.send_with(pod, method, path, body, &[])
     }
@@ -158,7 +159,7 @@ impl Bench {
         self.tickets
     }
 
-    /// The answer to a ticket, if it comes within some time.
+    /// Waits up to `most_ms` for the reply to a request.
     pub(super) fn answer(&mut self, ticket: u64, most_ms: u64) -> Option<Reply> {
         for _ in 0..=most_ms {
             let answers = self.servers.answers();
@@ -170,7 +171,7 @@ impl Bench {
         None
     }
 
-    /// A whole answer within 100 ms; `None` when it hangs or breaks.
+    /// Sends a request and waits up to 100 ms. Returns `None` on a timeout or a broken connection.
     pub(super) fn ask(
         &mut self,
         pod: &str,
@@ -182,7 +183,7 @@ impl Bench {
         self.whole(ticket)
     }
 
-    /// The same, not to be forwarded.
+    /// Like `ask`, with request forwarding disabled.
     pub(super) fn ask_itself(&mut self, pod: &str, method: &str, path: &str) -> Option<Answer> {
         let header = [("x-vault-no-request-forwarding", "1")];
         let ticket = self.send_with(pod, method, path, "", &header);
@@ -225,7 +226,7 @@ impl Bench {
         self.token = token.expect("a token").to_owned();
     }
 
-    /// Starts a pod anew with another release.
+    /// Starts a new pod on `release`, and returns its UID.
     pub(super) fn start(&mut self, pod: &str, release: Release) -> String {
         self.restarts += 1;
         let uid = format!("{pod}-{}", self.restarts);
@@ -261,7 +262,7 @@ impl Bench {
 }
 
 impl Bench {
-    /// The status of a question without a body.
+    /// Sends a GET request and returns the HTTP status.
     pub(super) fn health_at(&mut self, pod: &str, path: &str) -> u16 {
         self.get(pod, path).expect("an answer").status
     }

@@ -1,10 +1,10 @@
-//! Processes that are told to end.
+//! Tests of server shutdown and restart.
 
 use super::bench::{NEW, OLD, three};
 use crate::sim::processes::{Probed, Process, Processes, Settings};
 
 #[test]
-fn a_leader_told_to_end_hands_over() {
+fn a_leader_transfers_leadership_and_exits_on_sigterm() {
     for (release, gap, exit) in [(OLD, 490..=600, 570..=671), (NEW, 30..=110, 1000..=2001)] {
         for seed in 0..10 {
             let mut bench = three(release, seed);
@@ -15,7 +15,8 @@ fn a_leader_told_to_end_hands_over() {
             bench
                 .until(2000, |bench| bench.active().is_some())
                 .expect("a new one");
-            // The question above took no time: it was refused at once.
+            // The health request was refused immediately, so `began` is still the time of the
+            // SIGTERM.
             let took = bench.now.since(began).as_millis();
             assert!(gap.contains(&took), "{release}: {took}");
             bench.exits(&uid, 3000).expect("an exit");
@@ -30,7 +31,7 @@ fn a_leader_told_to_end_hands_over() {
 }
 
 #[test]
-fn a_leader_that_stepped_down_does_not_end_before_its_pause_has() {
+fn sigterm_after_a_step_down_waits_for_the_ten_second_pause_to_end() {
     for (after, least, most) in [(700, 9750, 10_100), (3000, 7450, 7800), (11_500, 20, 230)] {
         let mut bench = three(NEW, 5);
         let uid = bench.uid("prod-0");
@@ -44,7 +45,7 @@ fn a_leader_that_stepped_down_does_not_end_before_its_pause_has() {
 }
 
 #[test]
-fn a_leader_does_not_end_while_it_dials_a_pod_that_is_gone() {
+fn leader_shutdown_is_delayed_while_it_dials_a_replaced_pod() {
     for (after, least, most) in [(3000, 6900, 7010), (9800, 570, 680)] {
         let mut bench = three(OLD, 1);
         let uid = bench.uid("prod-2");
@@ -60,7 +61,7 @@ fn a_leader_does_not_end_while_it_dials_a_pod_that_is_gone() {
 }
 
 #[test]
-fn a_leader_is_not_kept_by_a_process_that_was_killed_in_its_pod() {
+fn leader_shutdown_is_not_delayed_by_a_killed_follower_whose_pod_remains() {
     let mut bench = three(OLD, 1);
     let uid = bench.uid("prod-2");
     bench.servers.kill(&uid, bench.now);
@@ -72,7 +73,7 @@ fn a_leader_is_not_kept_by_a_process_that_was_killed_in_its_pod() {
 }
 
 #[test]
-fn a_leader_alone_takes_three_seconds() {
+fn a_leader_without_followers_takes_three_seconds_to_shut_down() {
     let mut bench = three(OLD, 1);
     for pod in ["prod-1", "prod-2"] {
         let uid = bench.uid(pod);
@@ -114,7 +115,7 @@ fn a_restarted_standby_is_ready_before_it_is_caught_up() {
 }
 
 #[test]
-fn requests_under_way_break_with_their_process() {
+fn killing_a_server_breaks_its_in_flight_requests() {
     let mut bench = three(OLD, 9);
     bench.servers.hold_download("prod-0", bench.now);
     bench.servers.step_down(bench.now);
@@ -132,7 +133,7 @@ fn requests_under_way_break_with_their_process() {
 }
 
 #[test]
-fn an_image_that_is_no_server_ends_with_an_error() {
+fn a_container_with_a_non_openbao_image_exits_with_code_1() {
     let mut bench = three(OLD, 1);
     let uid = bench.uid("prod-2");
     bench.servers.kill(&uid, bench.now);

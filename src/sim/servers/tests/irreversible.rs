@@ -1,9 +1,9 @@
-//! The one-way door from 2.6 to 2.7.
+//! Tests of the irreversible upgrade from 2.6 to 2.7.
 
 use super::bench::{Bench, NEW, OLD, shape, three};
 use crate::sim::processes::Processes;
 
-/// Two running 2.6 standbys under an active 2.7: an early activation.
+/// Builds a cluster in which a 2.7 server has become active while both standbys still run 2.6.
 fn early(seed: u64) -> Bench {
     let mut bench = three(OLD, seed);
     bench.replace("prod-2", NEW);
@@ -15,7 +15,7 @@ fn early(seed: u64) -> Bench {
 }
 
 #[test]
-fn a_2_6_cannot_lead_after_a_2_7_has() {
+fn a_2_6_server_cannot_become_active_after_a_2_7_server_was_active() {
     let mut bench = early(1);
     assert!(bench.servers.truth().door_is_shut);
     let term = bench.node("prod-0").term;
@@ -37,7 +37,7 @@ fn a_2_6_cannot_lead_after_a_2_7_has() {
         log.iter()
             .any(|line| line.contains("failed to load response wrapping policy"))
     );
-    // Nothing is lost; one 2.7 ends it.
+    // Starting one 2.7 server ends the outage without data loss.
     bench.start("prod-2", NEW);
     bench
         .until(25_000, |bench| bench.active().is_some())
@@ -47,7 +47,7 @@ fn a_2_6_cannot_lead_after_a_2_7_has() {
 }
 
 #[test]
-fn the_only_2_7_comes_back_as_itself_after_its_pause() {
+fn the_only_2_7_server_becomes_active_again_after_stepping_down() {
     let mut bench = early(2);
     bench.servers.step_down(bench.now);
     bench.wait(5000);
@@ -59,7 +59,7 @@ fn the_only_2_7_comes_back_as_itself_after_its_pause() {
 }
 
 #[test]
-fn autopilot_goes_on_praising_it() {
+fn autopilot_reports_healthy_although_the_2_6_standbys_cannot_take_over() {
     let mut bench = early(3);
     bench.wait(8000);
     bench.log_in("prod-2");
@@ -71,7 +71,7 @@ fn autopilot_goes_on_praising_it() {
 }
 
 #[test]
-fn a_2_6_restarted_behind_the_door_only_forwards() {
+fn a_2_6_standby_restarted_under_a_2_7_leader_only_forwards_requests() {
     let mut bench = early(4);
     bench.wait(5000);
     bench.log_in("prod-2");
@@ -96,10 +96,10 @@ fn a_2_6_restarted_behind_the_door_only_forwards() {
     assert_eq!(bench.get("prod-1", path).map(|one| one.status), Some(200));
 }
 
-/// Seen on real servers: the node that fails to become active never says that
-/// it leads, and the door is shut behind it.
+/// As observed on real servers, a server whose activation fails never reports itself as leader, but
+/// has already made the irreversible storage change.
 #[test]
-fn an_activation_that_fails_shuts_the_door_all_the_same() {
+fn a_failed_2_7_activation_still_makes_the_upgrade_irreversible() {
     let mut bench = three(OLD, 6);
     bench
         .servers
@@ -132,7 +132,7 @@ fn an_activation_that_fails_shuts_the_door_all_the_same() {
 }
 
 #[test]
-fn within_a_minor_there_is_no_door() {
+fn leader_changes_among_2_6_servers_make_no_irreversible_change() {
     let mut bench = Bench::of(shape(&[OLD; 3], 0), 5);
     bench.servers.step_down(bench.now);
     bench.wait(12_000);

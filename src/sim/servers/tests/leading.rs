@@ -1,4 +1,4 @@
-//! Changes of leader, planned and not.
+//! Tests of planned and unplanned leader changes.
 
 use super::bench::{NEW, OLD, three};
 use crate::sim::{processes::Processes, sim_time::SimTime};
@@ -27,7 +27,7 @@ fn a_step_down_moves_leadership_in_three_quarters_of_a_second() {
 }
 
 #[test]
-fn a_second_step_down_may_pick_the_one_that_pauses() {
+fn back_to_back_step_downs_can_leave_no_active_server_for_about_ten_seconds() {
     let gaps: Vec<u64> = (0..64)
         .map(|seed| {
             let mut bench = three(NEW, seed);
@@ -51,7 +51,7 @@ fn a_second_step_down_may_pick_the_one_that_pauses() {
 }
 
 #[test]
-fn a_killed_leader_is_missed_for_eight_to_fifteen_seconds() {
+fn failover_after_the_leader_is_killed_takes_eight_to_fifteen_seconds() {
     for seed in 0..20 {
         let mut bench = three(OLD, seed);
         let uid = bench.uid("prod-0");
@@ -64,7 +64,7 @@ fn a_killed_leader_is_missed_for_eight_to_fifteen_seconds() {
 }
 
 #[test]
-fn a_hung_leader_yields_soon_after_it_wakes() {
+fn a_frozen_leader_that_was_superseded_steps_down_soon_after_resuming() {
     let mut bench = three(NEW, 4);
     let uid = bench.uid("prod-0");
     bench.servers.pause(&uid, bench.now);
@@ -84,7 +84,7 @@ fn a_hung_leader_yields_soon_after_it_wakes() {
 }
 
 #[test]
-fn a_leader_that_hangs_while_it_steps_down_hands_over_when_it_goes_on() {
+fn a_step_down_interrupted_by_a_freeze_completes_when_the_leader_resumes() {
     for seed in 0..10 {
         let mut bench = three(OLD, seed);
         let uid = bench.uid("prod-0");
@@ -101,7 +101,7 @@ fn a_leader_that_hangs_while_it_steps_down_hands_over_when_it_goes_on() {
 }
 
 #[test]
-fn a_pause_of_writes_that_goes_on_is_counted() {
+fn the_longest_write_gap_includes_an_ongoing_outage() {
     let mut bench = three(OLD, 5);
     bench.wait(1000);
     for pod in ["prod-0", "prod-1", "prod-2"] {
@@ -113,7 +113,7 @@ fn a_pause_of_writes_that_goes_on_is_counted() {
 }
 
 #[test]
-fn a_dead_cluster_takes_nine_to_nineteen_seconds_to_come_back() {
+fn a_fully_restarted_cluster_elects_a_leader_in_nine_to_nineteen_seconds() {
     for seed in 0..10 {
         let mut bench = three(OLD, seed);
         for pod in ["prod-0", "prod-1", "prod-2"] {
@@ -138,7 +138,7 @@ fn a_dead_cluster_takes_nine_to_nineteen_seconds_to_come_back() {
 }
 
 #[test]
-fn without_a_quorum_the_leader_gives_up_within_its_lease() {
+fn a_leader_without_quorum_steps_down_when_its_lease_expires() {
     let mut bench = three(OLD, 2);
     for pod in ["prod-1", "prod-2"] {
         let uid = bench.uid(pod);
@@ -154,7 +154,7 @@ fn without_a_quorum_the_leader_gives_up_within_its_lease() {
 }
 
 #[test]
-fn a_transfer_that_fails_brings_the_same_leader_back_after_its_pause() {
+fn a_failed_leadership_transfer_reactivates_the_same_leader_after_ten_seconds() {
     let mut bench = three(NEW, 3);
     bench.servers.refuse_transfers(1, bench.now);
     bench.servers.step_down(bench.now);
@@ -169,7 +169,7 @@ fn a_transfer_that_fails_brings_the_same_leader_back_after_its_pause() {
 }
 
 #[test]
-fn a_follower_cut_off_from_its_leader_disturbs_nobody() {
+fn a_follower_partitioned_from_the_leader_causes_no_leader_change() {
     let mut bench = three(NEW, 6);
     bench.servers.cut("prod-0", "prod-2", bench.now);
     bench.wait(60_000);

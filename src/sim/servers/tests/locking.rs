@@ -1,4 +1,4 @@
-//! Slow downloads and the state lock.
+//! Tests of OpenBao's state lock, which snapshot downloads and step-downs compete for.
 
 use super::bench::{NEW, OLD, three};
 
@@ -47,7 +47,7 @@ fn a_slow_download_keeps_a_standby_from_becoming_active() {
 }
 
 #[test]
-fn a_second_step_down_on_the_way_hangs_and_then_fails() {
+fn a_step_down_request_during_another_step_down_blocks_and_then_returns_500() {
     let mut bench = three(NEW, 3);
     bench.log_in("prod-0");
     bench.ask("prod-0", "PUT", "sys/step-down", "");
@@ -62,7 +62,7 @@ fn a_second_step_down_on_the_way_hangs_and_then_fails() {
 }
 
 #[test]
-fn health_of_2_6_hangs_for_the_teardown_and_that_of_2_7_does_not() {
+fn sys_health_blocks_during_a_step_down_on_2_6_but_not_on_2_7() {
     for (release, expected) in [(OLD, None), (NEW, Some(429))] {
         let mut bench = three(release, 3);
         bench.servers.step_down(bench.now);
@@ -74,7 +74,7 @@ fn health_of_2_6_hangs_for_the_teardown_and_that_of_2_7_does_not() {
 }
 
 #[test]
-fn an_own_download_ends_with_its_client() {
+fn cancelling_a_snapshot_download_unblocks_a_pending_step_down() {
     let mut bench = three(NEW, 4);
     bench.log_in("prod-0");
     let ticket = bench.send("prod-0", "GET", "sys/storage/raft/snapshot", "");

@@ -1,4 +1,4 @@
-//! Membership and autopilot.
+//! Tests of Raft membership and autopilot.
 
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ fn server(id: &str) -> String {
 }
 
 #[test]
-fn a_removed_follower_looks_perfectly_healthy() {
+fn a_follower_removed_from_raft_still_reports_itself_as_a_healthy_standby() {
     let mut bench = three(NEW, 1);
     bench.log_in("prod-0");
     let path = "sys/storage/raft/remove-peer";
@@ -46,7 +46,8 @@ fn a_removed_follower_looks_perfectly_healthy() {
         let servers = list["data"]["config"]["servers"].as_array().map(Vec::len);
         assert_eq!(servers, Some(2), "{pod}");
     }
-    // Not even a restart shows it, and it disturbs no election.
+    // Even after a restart, the removed server looks like a healthy standby and triggers no
+    // election.
     let uid = bench.uid("prod-2");
     bench.servers.terminate(&uid, bench.now);
     bench.exits(&uid, 1000).expect("an exit");
@@ -58,7 +59,7 @@ fn a_removed_follower_looks_perfectly_healthy() {
 }
 
 #[test]
-fn a_leader_that_removes_itself_is_wedged() {
+fn a_leader_that_removes_itself_hangs_until_it_is_killed() {
     for release in [OLD, NEW] {
         let mut bench = three(release, 2);
         bench.log_in("prod-0");
@@ -83,7 +84,7 @@ fn a_leader_that_removes_itself_is_wedged() {
 }
 
 #[test]
-fn votes_change_in_rounds_of_ten_seconds() {
+fn demotion_and_promotion_take_effect_in_a_later_autopilot_round() {
     let mut bench = three(NEW, 3);
     bench.log_in("prod-0");
     let votes = |bench: &Bench| bench.node("prod-0").members.voter("prod-2");
@@ -127,7 +128,7 @@ fn votes_change_in_rounds_of_ten_seconds() {
 }
 
 #[test]
-fn demoting_the_leader_waits_until_it_leads_no_more() {
+fn a_demoted_leader_remains_a_voter_until_it_steps_down() {
     let mut bench = three(OLD, 4);
     bench.log_in("prod-0");
     let path = "sys/storage/raft/demote";
@@ -145,7 +146,7 @@ fn demoting_the_leader_waits_until_it_leads_no_more() {
 }
 
 #[test]
-fn a_new_server_joins_and_votes_later_or_never() {
+fn a_joining_server_is_promoted_later_unless_it_is_a_permanent_non_voter() {
     for (pod, votes) in [("prod-3", true), ("prod-green-0", false)] {
         let mut bench = three(NEW, 5);
         bench.start(pod, NEW);
@@ -206,7 +207,7 @@ fn autopilot_does_not_notice_a_fast_restart() {
     bench.wait(3000);
     let after = state(&mut bench, "prod-0")["servers"]["prod-2"]["version"].clone();
     assert_eq!(after, "2.7.0");
-    // One that stays away is noticed after ten seconds.
+    // Autopilot detects a server that stays down for more than ten seconds.
     let uid = bench.uid("prod-2");
     bench.servers.kill(&uid, bench.now);
     bench.wait(13_000);
@@ -218,7 +219,7 @@ fn autopilot_does_not_notice_a_fast_restart() {
 }
 
 #[test]
-fn autopilot_knows_nothing_right_after_a_change_of_leader() {
+fn autopilot_briefly_reports_unhealthy_after_a_leader_change() {
     let mut bench = three(NEW, 8);
     bench.log_in("prod-0");
     bench.servers.step_down(bench.now);
@@ -235,7 +236,7 @@ fn autopilot_knows_nothing_right_after_a_change_of_leader() {
 }
 
 #[test]
-fn autopilot_flaps_under_load() {
+fn autopilot_health_flaps_under_heavy_write_load() {
     let mut shape = shape(&[NEW; 3], 0);
     shape.writes_every = Some(std::time::Duration::from_millis(3));
     let mut bench = Bench::of(shape, 9);
@@ -253,7 +254,7 @@ fn autopilot_flaps_under_load() {
 }
 
 #[test]
-fn a_cluster_founds_itself() {
+fn three_empty_servers_form_a_cluster_of_three_voters() {
     let mut shape = shape(&[NEW; 3], 0);
     shape.formed = None;
     let mut bench = Bench::of(shape, 10);
@@ -271,7 +272,7 @@ fn a_cluster_founds_itself() {
 }
 
 #[test]
-fn the_generation_stays_while_only_writes_happen() {
+fn client_writes_do_not_increment_the_generation_counter() {
     let mut bench = three(NEW, 11);
     let before = bench.servers.generation();
     let written = bench.servers.truth().acknowledged;

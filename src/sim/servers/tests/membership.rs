@@ -1,5 +1,5 @@
-//! Changes of members, as blue/green makes them (`docs/facts/openbao.md` O23,
-//! O24).
+//! Tests of the Raft membership changes that a blue/green upgrade makes (`docs/facts/openbao.md`
+//! O23, O24).
 
 use super::bench::{Bench, NEW, shape, three};
 use crate::sim::processes::{Processes as _, Settings};
@@ -12,7 +12,7 @@ fn change(bench: &mut Bench, what: &str, id: &str) -> u16 {
     answer.expect("an answer").status
 }
 
-/// Joins as its settings say.
+/// Starts a server that is configured as a permanent non-voter, and waits for it to join.
 fn join_without_vote(bench: &mut Bench, pod: &str) {
     let settings = Settings {
         joins_without_vote: true,
@@ -22,7 +22,7 @@ fn join_without_vote(bench: &mut Bench, pod: &str) {
     bench.wait(8000);
 }
 
-/// Three voters and `prod-3`, which joined as its settings say.
+/// Builds a cluster of three voters and the permanent non-voter `prod-3`.
 fn with_green(seed: u64) -> Bench {
     let mut bench = three(NEW, seed);
     bench.log_in("prod-0");
@@ -35,7 +35,7 @@ fn votes(bench: &Bench, pod: &str) -> Option<bool> {
 }
 
 #[test]
-fn settings_make_a_permanent_non_voter_until_it_is_promoted() {
+fn a_server_configured_as_a_non_voter_stays_one_until_explicitly_promoted() {
     let mut bench = with_green(1);
     bench.wait(34_000);
     assert_eq!(votes(&bench, "prod-3"), Some(false));
@@ -46,8 +46,8 @@ fn settings_make_a_permanent_non_voter_until_it_is_promoted() {
 }
 
 #[test]
-fn several_changes_take_one_round() {
-    // Posting all and waiting for all: 9.6 s for both (O23).
+fn two_demotions_take_effect_within_one_autopilot_round() {
+    // On real servers, two changes requested together took 9.6 s in total (O23).
     let mut bench = three(NEW, 2);
     bench.log_in("prod-0");
     for pod in ["prod-1", "prod-2"] {
@@ -60,10 +60,10 @@ fn several_changes_take_one_round() {
 }
 
 #[test]
-fn a_non_voter_is_removed_at_once_and_stays_on_the_list() {
+fn a_removed_non_voter_rejoins_as_a_non_voter_even_with_a_wiped_volume() {
     let mut bench = with_green(3);
     assert_eq!(change(&mut bench, "remove-peer", "prod-3"), 204);
-    // 0.02-0.16 s (O23).
+    // On real servers, the removal took 0.02-0.16 s (O23).
     let took = bench.until(160, |bench| votes(bench, "prod-3").is_none());
     assert!(took.is_some());
     bench.servers.kill("g", bench.now);
@@ -81,7 +81,7 @@ fn a_non_voter_is_removed_at_once_and_stays_on_the_list() {
 }
 
 #[test]
-fn a_demoted_leader_is_promoted_before_anything_came_of_it() {
+fn promoting_the_leader_cancels_its_pending_demotion() {
     let mut bench = three(NEW, 4);
     bench.log_in("prod-0");
     assert_eq!(change(&mut bench, "demote", "prod-0"), 204);
@@ -94,7 +94,7 @@ fn a_demoted_leader_is_promoted_before_anything_came_of_it() {
 }
 
 #[test]
-fn members_are_changed_only_with_the_right_to() {
+fn membership_changes_without_permission_return_403() {
     let mut shape = shape(&[NEW; 3], 0);
     shape.rights.changes_members = false;
     let mut bench = Bench::of(shape, 5);
@@ -107,12 +107,12 @@ fn members_are_changed_only_with_the_right_to() {
 }
 
 #[test]
-fn autopilot_goes_on_after_its_leader_hung_for_a_moment() {
+fn autopilot_keeps_running_after_the_leader_is_briefly_frozen() {
     let mut bench = three(NEW, 6);
     bench.log_in("prod-0");
     let uid = bench.uid("prod-0");
     bench.servers.pause(&uid, bench.now);
-    // Longer than from one look to the next, shorter than the others' patience.
+    // The freeze is longer than autopilot's update interval, but shorter than the election timeout.
     bench.wait(2100);
     bench.servers.resume(&uid, bench.now);
     assert_eq!(bench.active().as_deref(), Some("prod-0"));
@@ -122,11 +122,11 @@ fn autopilot_goes_on_after_its_leader_hung_for_a_moment() {
 }
 
 #[test]
-fn a_node_that_is_active_again_hears_its_standbys_again() {
+fn a_standby_reconnects_to_a_reactivated_leader_and_can_be_promoted() {
     let mut bench = Bench::of(shape(&[NEW], 0), 7);
     bench.log_in("prod-0");
     join_without_vote(&mut bench, "prod-1");
-    // The only voter rests for 10 s and leads again.
+    // After stepping down, the only voter waits 10 s and becomes active again.
     bench.servers.step_down(bench.now);
     bench.wait(5000);
     assert_eq!(bench.active(), None);

@@ -1,4 +1,4 @@
-//! The servers, seen from outside, in virtual time.
+//! Tests of the simulated servers' externally visible behavior, in virtual time.
 
 mod bench;
 mod ending;

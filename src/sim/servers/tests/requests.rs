@@ -1,4 +1,4 @@
-//! Requests and their answers, as recorded from real servers.
+//! Tests that the simulated API responses match those recorded from real servers.
 
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ fn text(answer: &Answer) -> String {
 }
 
 #[test]
-fn the_open_endpoints_have_the_recorded_keys() {
+fn unauthenticated_endpoints_return_the_same_json_keys_as_real_servers() {
     let health = "cluster_id cluster_name initialized replication_dr_mode \
                   replication_performance_mode sealed server_time_utc standby version";
     let seal = "cluster_id cluster_name commit_date initialized migration n nonce progress \
@@ -49,7 +49,7 @@ fn the_open_endpoints_have_the_recorded_keys() {
 }
 
 #[test]
-fn the_logical_endpoints_have_the_recorded_keys() {
+fn authenticated_endpoints_return_the_same_json_keys_as_real_servers() {
     let mut bench = three(NEW, 2);
     bench.log_in("prod-0");
     bench.wait(100);
@@ -99,7 +99,7 @@ fn the_logical_endpoints_have_the_recorded_keys() {
 }
 
 #[test]
-fn a_token_lives_from_its_login_to_its_end() {
+fn only_a_valid_login_issues_a_token_which_works_until_revoked_or_expired() {
     let mut bench = three(OLD, 3);
     for (body, why) in [
         (
@@ -162,7 +162,7 @@ fn a_token_lives_from_its_login_to_its_end() {
 }
 
 #[test]
-fn a_role_without_a_right_is_told_so() {
+fn reading_the_raft_configuration_without_permission_returns_403() {
     let mut shape = shape(&[OLD; 3], 0);
     shape.rights.reads_configuration = false;
     let mut bench = Bench::of(shape, 4);
@@ -178,7 +178,7 @@ fn a_role_without_a_right_is_told_so() {
 }
 
 #[test]
-fn a_standby_forwards_or_points_at_the_active_node() {
+fn a_standby_forwards_or_redirects_requests_to_the_active_server() {
     let mut bench = three(NEW, 5);
     bench.log_in("prod-1");
     let answer = bench
@@ -202,7 +202,7 @@ fn a_standby_forwards_or_points_at_the_active_node() {
         bench.active().is_some_and(|pod| pod != "prod-0")
     });
     assert!(bench.active().is_some());
-    // No token on a standby: 307 for a snapshot, not 403.
+    // A standby redirects a snapshot request without a token (307) instead of denying it (403).
     bench.wait(11_000);
     bench.token.clear();
     let answer = bench
@@ -212,7 +212,7 @@ fn a_standby_forwards_or_points_at_the_active_node() {
 }
 
 #[test]
-fn a_standby_of_2_5_0_says_204_and_does_nothing() {
+fn a_2_5_0_standby_returns_204_for_a_step_down_but_ignores_it() {
     let mut bench = three(Release::two(5, 0), 6);
     let answer = bench
         .ask("prod-1", "PUT", "sys/step-down", "")
@@ -223,7 +223,7 @@ fn a_standby_of_2_5_0_says_204_and_does_nothing() {
 }
 
 #[test]
-fn nobody_known_to_lead_is_said_in_so_many_words() {
+fn a_standby_returns_500_for_a_write_if_no_server_is_active() {
     let mut bench = three(OLD, 7);
     bench.log_in("prod-0");
     bench.servers.refuse_transfers(1, bench.now);
@@ -237,7 +237,7 @@ fn nobody_known_to_lead_is_said_in_so_many_words() {
 }
 
 #[test]
-fn a_sealed_node_says_so() {
+fn a_sealed_server_returns_503_for_health_and_leader_requests() {
     let mut bench = three(NEW, 8);
     bench.servers.keep_sealed("prod-2", true, bench.now);
     let uid = bench.uid("prod-2");
@@ -258,7 +258,7 @@ fn a_sealed_node_says_so() {
 }
 
 #[test]
-fn health_takes_other_codes_and_refuses_bad_ones() {
+fn sys_health_accepts_status_code_overrides_and_rejects_invalid_requests() {
     let mut bench = three(NEW, 9);
     let mut code = |path: &str| bench.health_at("prod-1", path);
     assert_eq!(code("sys/health?standbyok=true"), 200);
@@ -285,7 +285,7 @@ fn health_takes_other_codes_and_refuses_bad_ones() {
 }
 
 #[test]
-fn a_snapshot_is_whole_and_says_what_it_is_of() {
+fn a_snapshot_passes_verification_and_records_its_raft_index_and_term() {
     for release in [OLD, NEW, Release::two(5, 5)] {
         let mut bench = three(release, 10);
         bench.log_in("prod-0");
@@ -302,7 +302,7 @@ fn a_snapshot_is_whole_and_says_what_it_is_of() {
 }
 
 #[test]
-fn a_write_without_a_majority_fails_when_its_leader_gives_up() {
+fn a_write_without_quorum_blocks_and_then_fails_with_leadership_lost() {
     let mut bench = three(NEW, 11);
     bench.log_in("prod-0");
     for pod in ["prod-1", "prod-2"] {

@@ -1,12 +1,13 @@
-//! Random schedules of trouble.
+//! Tests of random fault sequences, determinism and event scheduling.
 
 use std::{fmt::Write, time::Duration};
 
 use super::bench::{Bench, NEW, OLD, shape};
 use crate::sim::{processes::Processes, rng::SimRng};
 
-/// One server at a time goes, by SIGTERM or SIGKILL, sometimes right after a
-/// step-down or a cut, and comes back. Gives all that could be seen.
+/// Disrupts and restores one random server at a time, with SIGTERM, SIGKILL, a step-down, a freeze
+/// or a partition. Asserts that no acknowledged write is lost, and returns a trace of the observed
+/// states.
 fn schedule(seed: u64) -> String {
     let mut rng = SimRng::seeded(seed ^ 0x5eed);
     let voters = if rng.permille(500) { 3 } else { 5 };
@@ -63,14 +64,14 @@ fn schedule(seed: u64) -> String {
 }
 
 #[test]
-fn no_acknowledged_write_is_lost() {
+fn no_acknowledged_write_is_lost_under_random_faults() {
     for seed in 0..200 {
         schedule(seed);
     }
 }
 
 #[test]
-fn the_same_seed_gives_the_same_answers() {
+fn the_same_seed_produces_the_same_simulation_trace() {
     for seed in [3, 17] {
         assert_eq!(schedule(seed), schedule(seed));
     }
@@ -78,7 +79,7 @@ fn the_same_seed_gives_the_same_answers() {
 }
 
 #[test]
-fn how_often_somebody_looks_changes_nothing() {
+fn the_polling_interval_does_not_affect_the_simulation_result() {
     let run = |step: u64| {
         let mut bench = Bench::of(shape(&[NEW; 3], 0), 5);
         bench.servers.step_down(bench.now);
@@ -98,7 +99,7 @@ fn how_often_somebody_looks_changes_nothing() {
 }
 
 #[test]
-fn nobody_is_woken_while_nothing_happens() {
+fn a_stable_cluster_accepts_writes_without_scheduling_wakeups() {
     let mut bench = Bench::of(shape(&[NEW; 3], 0), 5);
     bench.wait(60_000);
     assert_eq!(bench.servers.due(), None);
@@ -107,7 +108,7 @@ fn nobody_is_woken_while_nothing_happens() {
 }
 
 #[test]
-fn a_slow_follower_trails_and_catches_up() {
+fn a_slow_follower_lags_and_catches_up_when_the_fault_ends() {
     let mut bench = Bench::of(shape(&[NEW; 3], 0), 5);
     bench
         .servers
