@@ -12,11 +12,11 @@ const WRITE_INTERVAL: Duration = Duration::from_secs(3);
 /// How long clients write after any change, so that the checker can detect lost data.
 const WRITE_PERIOD: Duration = Duration::from_secs(40);
 
-/// A number is the ordinal of a pod.
+/// A change to the cluster during a repair. Numeric fields are pod ordinals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Change {
     None,
-    /// Clients write until the end.
+    /// Clients keep writing until the test ends.
     Writes,
     /// More than a day passes before the next command.
     Day,

@@ -52,7 +52,8 @@ impl Checker {
         self.command.iter().any(|it| it == word)
     }
 
-    /// Records what a command line consents to.
+    /// Records which risks the user accepts with this command line, such as data loss or a version
+    /// change.
     pub(crate) fn before_command(
         &mut self,
         words: &[String],

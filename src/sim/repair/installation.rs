@@ -26,8 +26,8 @@ pub(crate) struct Installation {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Damage {
     Changes(&'static [Change]),
-    /// The pods with these ordinals are deleted with their claims. With all pods, the result is a
-    /// new release.
+    /// The pods with these ordinals are deleted with their volume claims. Deleting all of them is
+    /// equivalent to a fresh installation.
     LostClaims(&'static [usize]),
 }
 

@@ -53,7 +53,7 @@ fn exec_of(request: &Request<Bytes>) -> Option<(&str, Vec<String>)> {
     Some((pod, serde_json::from_slice(request.body()).ok()?))
 }
 
-/// Whether a write changes only the record, the Lease or a finished helper pod.
+/// Whether a write changes only the repair record, the Lease or a finished helper pod.
 fn is_cleanup(write: &str) -> bool {
     ["record#", "patch-prod#", "lease#", "delete-baoctl-"]
         .iter()
