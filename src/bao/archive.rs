@@ -555,7 +555,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_list_both_members_once_in_any_order() {
+    fn the_checksum_file_must_list_both_archive_files_once_in_any_order() {
         let digest = "0123456789abcdef".repeat(4);
         let sums = |names: &[&str]| -> String {
             let lines = names

@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_told_apart() {
+    fn error_responses_are_classified_by_status_and_message() {
         for (status, text) in [
             (307, ""),
             (

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn both_forms_of_time_are_read() {
+    fn utc_time_and_generalized_time_are_parsed() {
         assert_eq!(
             time(UTC_TIME, b"491231235959Z"),
             Some(at("2049-12-31T23:59:59Z"))
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn other_times_are_not_guessed_at() {
+    fn malformed_times_are_rejected() {
         for text in [
             &b"2050010100000Z"[..],
             b"20500101000000",
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_certificate_has_no_end() {
+    fn a_malformed_certificate_has_no_expiry_time() {
         for bytes in [
             &b""[..],
             &[0x30],
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_field_is_found_in_real_certificates() {
+    fn the_expiry_time_is_read_from_generated_certificates() {
         for (year, expected) in [
             (2031, "2031-04-05T00:00:00Z"),
             (2061, "2061-04-05T00:00:00Z"),
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn no_bytes_are_read_beyond_their_end() {
+    fn corrupt_or_truncated_input_never_panics() {
         use proptest::{
             collection::vec,
             prelude::any,

@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_the_shell_is_accepted_too_unless_a_flag_names_one() {
+    fn an_extra_trusted_name_is_accepted_unless_an_exact_name_is_required() {
         let issuer = authority();
         let signed = |name: &str| {
             let params = CertificateParams::new([name.to_owned()]).expect("a name");

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_version_is_found_in_pieces_of_any_size() {
+    fn the_newest_version_is_found_with_any_chunk_size() {
         let entry = |key: &str, value: &[u8]| {
             let length = u8::try_from(key.len()).expect("a short key");
             let body = [&[0x0a, length], key.as_bytes(), value].concat();

@@ -225,13 +225,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hostile_text_becomes_one_short_line() {
+    fn server_text_is_sanitized_and_truncated_to_one_line() {
         assert_eq!(clean("a\n\tb\u{1b}[31mc\u{202e}d"), "a b [31mc d");
         assert_eq!(clean(&"x".repeat(5000)).chars().count(), LONGEST_TEXT + 1);
     }
 
     #[test]
-    fn what_an_answer_says_is_never_in_the_error_about_it() {
+    fn a_parse_error_does_not_quote_the_response() {
         let error = parse::<LookupBody>(br#"{"policies":"s.secret","ttl":1}"#).err();
         assert_eq!(
             error.as_deref(),
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn multierror_bullets_are_taken_off() {
+    fn multierror_bullets_are_removed() {
         let errors = Errors {
             errors: vec!["1 error occurred:\n\t* permission denied\n\n".to_owned()],
         };
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn the_answers_of_2_4_are_read() {
+    fn the_leader_response_of_openbao_2_4_is_parsed() {
         let leader: LeaderAnswer = parse::<LeaderBody>(
             br#"{"ha_enabled":true,"is_self":false,"active_time":"0001-01-01T00:00:00Z","leader_address":"","raft_applied_index":812}"#,
         )
