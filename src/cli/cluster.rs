@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_takes_each_way_to_write_a_cluster() {
+    fn every_command_accepts_every_form_of_cluster_argument() {
         for command in [
             "preflight CLUSTER --to 2.7.2",
             "upgrade rolling CLUSTER --to 2.7.2",
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn two_namespaces_and_half_a_name_are_wrong_usage() {
+    fn a_conflicting_or_malformed_cluster_argument_is_a_usage_error() {
         for (line, expected) in [
             ("baoctl status vault/prod -n bank", "conflicting namespaces"),
             ("baoctl -n bank status vault/prod", "--namespace is bank"),
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_typed_namespace_stands_above_the_environment_s() {
+    fn the_namespace_in_the_argument_overrides_the_environment() {
         let mut cli = Cli::of(&["baoctl", "status", "vault/prod"].map(OsString::from))
             .expect("a command line");
         *cli.command.cluster_mut().expect("a cluster") = "vault/prod".to_owned();

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn units_are_read_and_required() {
+    fn a_duration_needs_a_unit_and_must_be_positive_and_at_most_a_year() {
         let seconds = |text| parse(text).map(|duration| duration.as_secs());
         assert_eq!(seconds("90s"), Ok(90));
         assert_eq!(seconds("30m"), Ok(1800));

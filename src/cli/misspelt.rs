@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_offered_does_what_was_meant() {
+    fn a_mistyped_command_suggests_the_intended_one() {
         for (typed, meant) in [
             ("baoctl upgrade prod --to 2.7.2", "'rolling prod'"),
             ("baoctl rollback prod", "'upgrade rollback'"),

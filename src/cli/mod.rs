@@ -380,7 +380,7 @@ mod tests {
     use super::{Cli, CommandFactory as _, help};
 
     #[test]
-    fn the_definition_is_consistent() {
+    fn the_cli_definition_passes_the_clap_consistency_checks() {
         Cli::command().debug_assert();
     }
 
@@ -411,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn no_example_is_broken_on_a_narrow_terminal() {
+    fn examples_are_not_wrapped_on_a_narrow_terminal() {
         let mut root = help::keep_commands_whole(Cli::command(), true, 60).term_width(60);
         let text = root.render_long_help().to_string();
         for line in help::ROOT_EXAMPLES

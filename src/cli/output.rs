@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn the_format_is_known_even_when_the_rest_is_wrong() {
+    fn the_output_format_is_detected_even_if_other_arguments_are_invalid() {
         assert_eq!(guess("baoctl -o json --nope", None), Format::Json);
         assert_eq!(guess("baoctl --output=yaml", Some("json")), Format::Yaml);
         assert_eq!(guess("baoctl -ondjson", None), Format::Ndjson);

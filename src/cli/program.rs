@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plugin_is_typed_as_kubectl_finds_it() {
+    fn the_kubectl_plugin_command_is_derived_from_the_executable_name() {
         for (called, typed) in [
             ("baoctl", None),
             ("/usr/bin/kubectl", None),
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn only_commands_are_typed_otherwise() {
+    fn the_plugin_name_replaces_baoctl_only_in_commands() {
         assert_eq!(
             retyped(
                 "`baoctl resume`, see baoctl --help; a baoctl run is at work, or baoctl",

@@ -297,7 +297,7 @@ mod tests {
     use super::seeds;
 
     #[test]
-    fn seeds_are_a_range_of_any_size() {
+    fn seeds_must_be_a_non_empty_range_of_any_size() {
         assert_eq!(seeds("0..1"), Ok(0..1));
         assert_eq!(seeds("0..18446744073709551615"), Ok(0..u64::MAX));
         for (text, why) in [
