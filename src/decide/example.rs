@@ -1,4 +1,4 @@
-//! A cluster to decide about in tests: healthy and at rest, then bent by hand.
+//! A healthy, idle cluster fixture that tests modify to set up each situation.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -25,43 +25,43 @@ use crate::model::{
     workload::{Pod, UpdateStrategy, Workload},
 };
 
-/// A world of values.
+/// All inputs of a decision, held in memory.
 #[derive(Debug, Clone)]
 pub(crate) struct Example {
-    /// What is observed.
+    /// The observed state of the cluster.
     pub observed: Observation,
-    /// The run that looks at it.
+    /// The record of the upgrade run.
     pub run: RunRecord,
-    /// Its memory.
+    /// What the run remembers from earlier observations and actions.
     pub history: History,
-    /// Its time.
+    /// The current time on the run's monotonic clock.
     pub now: Duration,
-    /// What was asked for.
+    /// The maximum time that a new pod may take to start.
     pub start_timeout: Duration,
-    /// Whether it changes hands.
+    /// Whether the upgrade is taken over from the operator or handed over to it.
     pub driver_change: DriverChange,
 }
 
-/// A moment all examples begin at.
+/// The wall-clock time at which every example starts.
 #[must_use]
 pub(super) fn start() -> Timestamp {
     Timestamp::from_second(1_795_000_000).expect("a moment")
 }
 
-/// The image of a version.
+/// The OpenBao image reference for `version`.
 #[must_use]
 pub(super) fn image(version: &str) -> String {
     format!("docker.io/openbao/openbao:{version}")
 }
 
 impl Example {
-    /// Three voters of a version, `prod-0` leading, nothing begun.
+    /// Three voters on `version`, with `prod-0` as leader and no upgrade started.
     #[must_use]
     pub(crate) fn three(version: &str) -> Self {
         Self::of(version, 3)
     }
 
-    /// So many voters.
+    /// Like [`Self::three`], with `replicas` voters.
     #[must_use]
     pub(super) fn of(version: &str, replicas: u32) -> Self {
         let pods: Vec<Pod> = (0..replicas).map(|ordinal| pod(ordinal, version)).collect();
@@ -156,9 +156,11 @@ impl Example {
         }
     }
 
-    /// The same, with the run under way: lock, record, pause, declared and
-    /// published, the template on the target, held by the order's lock, the
-    /// operator quiet, every node caught up and the leader settled.
+    /// Three voters with an upgrade in progress and no pod replaced yet.
+    ///
+    /// The run holds the lock, is recorded, and has paused the operator, which is idle. The spec,
+    /// status and pod template name the target, and the partition holds back every pod. Every
+    /// server is caught up and the leader is stable.
     #[must_use]
     pub(super) fn under_way(version: &str, order: Order) -> Self {
         Self::under_way_with(version, order, 3)
@@ -204,8 +206,8 @@ impl Example {
         example
     }
 
-    /// Lets time pass with entries committed, until every node that answers is
-    /// caught up and the leader has settled.
+    /// Advances time and commits entries until every responding server is caught up and the leader
+    /// is stable.
     pub(super) fn settle(&mut self) {
         for _ in 0..4 {
             self.commit();
@@ -213,7 +215,7 @@ impl Example {
         }
     }
 
-    /// One observation later.
+    /// Advances the clock by `later` and records one observation.
     pub(super) fn pass(&mut self, later: Duration) {
         self.now += later;
         self.observed.at = start() + self.now;
@@ -225,7 +227,7 @@ impl Example {
         self.history.observe(&self.observed, self.now);
     }
 
-    /// What a decision is asked about.
+    /// Borrows the fixture as the input of a decision.
     pub(super) fn world(&self) -> World<'_> {
         World {
             run: &self.run,
@@ -237,7 +239,7 @@ impl Example {
         }
     }
 
-    /// The decision now.
+    /// Returns the next decision, and records it in the history if it is a wait.
     pub(super) fn decide(&mut self) -> Decision {
         let decision = strategy::decide(&self.world(), &RecordSupplement::default());
         if let Decision::Wait { blockers } = &decision {
@@ -246,7 +248,7 @@ impl Example {
         decision
     }
 
-    /// A new entry, applied by every node that answers.
+    /// Commits one Raft entry and applies it on every responding server.
     pub(super) fn commit(&mut self) {
         for node in self.observed.nodes.values_mut() {
             if let Fact::Known(answer) = &mut node.leader {
@@ -256,13 +258,13 @@ impl Example {
         }
     }
 
-    /// The voters.
+    /// The voters' StatefulSet.
     #[must_use]
     pub(super) fn voters(&self) -> &Workload {
         self.observed.voters.known().expect("voters")
     }
 
-    /// The voters, to bend.
+    /// Mutable access to the voters' StatefulSet.
     pub(super) fn voters_mut(&mut self) -> &mut Workload {
         let Fact::Known(workload) = &mut self.observed.voters else {
             panic!("voters")
@@ -270,7 +272,7 @@ impl Example {
         workload
     }
 
-    /// The resource, to bend.
+    /// Mutable access to the OpenBaoCluster.
     pub(super) fn cluster(&mut self) -> &mut Cluster {
         let Fact::Known(cluster) = &mut self.observed.cluster else {
             panic!("a cluster")
@@ -278,7 +280,7 @@ impl Example {
         cluster
     }
 
-    /// A node, to bend.
+    /// Mutable access to the responses of server `ordinal`.
     pub(super) fn node(&mut self, ordinal: u32) -> &mut NodeView {
         self.observed
             .nodes
@@ -286,14 +288,14 @@ impl Example {
             .expect("a node")
     }
 
-    /// A node names another as leader.
+    /// Makes server `ordinal` report server `leader` as the leader.
     pub(super) fn names_leader(&mut self, ordinal: u32, leader: u32) {
         if let Fact::Known(answer) = &mut self.node(ordinal).leader {
             answer.leader_address = Some(address(leader));
         }
     }
 
-    /// Leadership moves, and every node knows.
+    /// Makes server `leader` the leader, as reported by every server.
     pub(crate) fn lead(&mut self, leader: u32) {
         let replicas = self.voters().replicas;
         let now = start() + self.now;
@@ -309,7 +311,7 @@ impl Example {
         }
     }
 
-    /// A pod comes back on the template, unsealed and Ready, not yet caught up.
+    /// Recreates a pod from the template. The pod is unsealed and Ready, but not yet caught up.
     pub(crate) fn replace(&mut self, ordinal: u32) {
         let version = self.run.target.version.to_string();
         let revision = self.voters().update_revision.clone();
@@ -341,7 +343,7 @@ impl Example {
             .insert(PodName::of("prod", ordinal), answers);
     }
 
-    /// A pod is done: replaced and caught up, and the partition with it.
+    /// Upgrades one pod: lowers the partition, replaces the pod and lets it catch up.
     pub(super) fn finish(&mut self, ordinal: u32) {
         if let UpdateStrategy::RollingUpdate { partition, .. } = &mut self.voters_mut().strategy {
             *partition = (*partition).min(ordinal);
@@ -351,7 +353,7 @@ impl Example {
         self.publish();
     }
 
-    /// Writes the progress that is due, if any is.
+    /// Records the pending progress update as written, if there is one.
     pub(super) fn publish(&mut self) {
         let cluster = self.cluster().clone();
         let due = published_progress::publish(&self.world(), &cluster);

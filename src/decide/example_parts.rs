@@ -1,4 +1,4 @@
-//! The parts of the example cluster, each healthy and at rest.
+//! Builders for the objects of the example cluster, each healthy and idle.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ use super::{
     run_choice::Beginning,
 };
 
-/// The servers' certificate, with all names, until then.
+/// A server certificate that is valid for every pod until `expires`.
 pub(super) fn certificate(expires: Timestamp) -> Fact<ServerCertificate> {
     Fact::Known(ServerCertificate {
         expires,
@@ -34,7 +34,7 @@ pub(super) fn certificate(expires: Timestamp) -> Fact<ServerCertificate> {
     })
 }
 
-/// What the example's run aims at.
+/// The upgrade target of the example run: version 2.7.2.
 pub(super) fn target(replicas: u32) -> PinnedTarget {
     PinnedTarget {
         version: "2.7.2".parse().expect("a version"),
@@ -171,26 +171,26 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
 }
 
 impl Example {
-    /// A node claims to be active, or no longer does.
+    /// Sets whether server `ordinal` reports itself as leader.
     pub(super) fn claims(&mut self, ordinal: u32, active: bool) {
         if let Fact::Known(answer) = &mut self.node(ordinal).leader {
             answer.is_self = active;
         }
     }
 
-    /// A node does not answer.
+    /// Makes server `ordinal` stop responding, without changing its pod.
     pub(super) fn silent(&mut self, ordinal: u32) {
         *self.node(ordinal) = NodeView::unknown("connection refused");
     }
 
-    /// A node that is down: its pod is not Ready, it does not answer.
+    /// Makes server `ordinal` stop responding and marks its pod as not Ready.
     pub(super) fn down(&mut self, ordinal: u32) {
         self.silent(ordinal);
         let pod = &mut self.voters_mut().pods[ordinal as usize];
         (pod.ready, pod.container_ready) = (false, false);
     }
 
-    /// What a command that is typed now begins from.
+    /// The state that a command would see if it started now.
     pub(super) fn beginning(&self) -> Beginning<'_> {
         Beginning {
             cluster: self.observed.cluster.known().expect("the resource"),
@@ -202,7 +202,7 @@ impl Example {
     }
 }
 
-/// A blue/green run with nothing done, asked for to its end at once.
+/// A new blue/green run that continues to completion, with no sync or soak time.
 pub(super) fn blue_green_run(blue: Revision, green: Revision) -> BlueGreenRun {
     BlueGreenRun {
         blue,
@@ -217,7 +217,7 @@ pub(super) fn blue_green_run(blue: Revision, green: Revision) -> BlueGreenRun {
     }
 }
 
-/// What preflight looks at beside an observation, with nothing asked.
+/// Preflight data for `observed`, without permission checks, dry runs or a login.
 pub(super) fn survey(observed: &Observation) -> Survey {
     Survey {
         observed: observed.clone(),

@@ -240,7 +240,7 @@ mod tests {
         example
     }
 
-    fn judged(example: &Example) -> Result<Timestamp, Unhealthy> {
+    fn healthy_since(example: &Example) -> Result<Timestamp, Unhealthy> {
         health(
             &example.observed,
             &Evidence::default(),
@@ -257,9 +257,9 @@ mod tests {
         for (pod, at) in example.voters_mut().pods.iter_mut().zip(times) {
             pod.ready_since = Some(at);
         }
-        assert_eq!(judged(&example), Ok(times[1]));
+        assert_eq!(healthy_since(&example), Ok(times[1]));
         example.voters_mut().pods[0].ready_since = None;
-        assert_eq!(judged(&example), Ok(example.observed.at));
+        assert_eq!(healthy_since(&example), Ok(example.observed.at));
     }
 
     #[test]
@@ -267,7 +267,7 @@ mod tests {
         let mut example = at_rest();
         let since = example.observed.at - SignedDuration::from_mins(2);
         example.voters_mut().pods[1].container = ContainerState::Running { since: Some(since) };
-        assert_eq!(judged(&example), Ok(since));
+        assert_eq!(healthy_since(&example), Ok(since));
     }
 
     #[test]
@@ -282,7 +282,7 @@ mod tests {
                 leader.active_time = leader.is_self.then_some(server_time - leads_for);
             }
         }
-        assert_eq!(judged(&example), Ok(example.observed.at - leads_for));
+        assert_eq!(healthy_since(&example), Ok(example.observed.at - leads_for));
     }
 
     #[test]
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_short_of_healthy_on_the_target_holds_the_next_wave() {
+    fn an_unhealthy_or_wrong_version_cluster_blocks_the_next_wave() {
         type Change = fn(&mut Example);
         let cases: [(Change, ExitCode); 5] = [
             (|it| it.silent(1), ExitCode::Halted),
@@ -350,7 +350,7 @@ mod tests {
             let mut example = at_rest();
             change(&mut example);
             assert_eq!(
-                judged(&example).map_err(|it| it.code),
+                healthy_since(&example).map_err(|it| it.code),
                 Err(code),
                 "case {at}"
             );

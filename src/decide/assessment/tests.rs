@@ -1,4 +1,5 @@
-//! The logs are those of real servers in the scenarios of `tests/real/scenarios/unhealthy.py`.
+//! Tests of the cluster health assessment. The log fixtures come from real servers in the scenarios
+//! of `tests/real/scenarios/unhealthy.py`.
 
 use std::time::Duration;
 
@@ -158,7 +159,7 @@ fn two_volumes_lost() -> Case {
 }
 
 #[test]
-fn the_last_copy_of_the_data_is_named_and_nothing_is_to_be_deleted() {
+fn the_server_with_the_last_copy_of_the_data_is_named_and_no_deletion_is_suggested() {
     let case = two_volumes_lost();
     let said = [
         "the original data is on prod-2",
@@ -235,7 +236,7 @@ fn corrupt_data_is_quoted_and_replaced_only_while_a_quorum_has_the_data() {
 
 #[test]
 fn a_volume_is_kept_unless_the_leader_is_known_to_have_its_data() {
-    // The two others are a new cluster, which never listed it.
+    // The other two servers formed a new cluster, in which prod-2 was never a member.
     let mut survivor = two_volumes_lost();
     survivor.crashes(2, recorded("corrupt"));
     survivor.expect(&["corrupt-data"], &["Do not delete"], &["repair member"]);
@@ -260,7 +261,7 @@ fn no_voter_is_removed_while_the_run_record_is_unreadable() {
 }
 
 #[test]
-fn another_panic_is_not_taken_for_corrupt_data() {
+fn a_panic_outside_bbolt_is_not_reported_as_corrupt_data() {
     let mut case = Case::healthy();
     let log = recorded("corrupt").into_iter();
     case.crashes(
@@ -276,7 +277,7 @@ fn another_panic_is_not_taken_for_corrupt_data() {
 }
 
 #[test]
-fn an_unknown_cause_is_shown_by_the_repeated_error() {
+fn a_crash_with_an_unknown_cause_quotes_the_repeated_error() {
     let mut case = Case::healthy();
     let line = |second, text| format!("2026-12-26T14:00:0{second}.000Z {text}");
     let texts = [
@@ -318,7 +319,7 @@ fn a_voter_at_an_outdated_pod_ip_is_not_up() {
 }
 
 #[test]
-fn a_standby_is_up_only_if_it_advances() {
+fn a_lagging_standby_counts_as_up_only_if_its_applied_index_advances() {
     let mut case = Case::healthy();
     case.raft(2).applied_index = Some(90);
     case.evidence.applied_later.insert(pod(2), 91);
@@ -329,7 +330,7 @@ fn a_standby_is_up_only_if_it_advances() {
 }
 
 #[test]
-fn a_removed_server_is_told_from_a_non_voter() {
+fn a_removed_server_is_distinguished_from_a_non_voter() {
     let mut case = Case::healthy();
     case.peers()[2].voter = false;
     case.expect(&["non-voter"], &["promote"], &["repair member"]);
@@ -339,7 +340,7 @@ fn a_removed_server_is_told_from_a_non_voter() {
         &["repair member prod -n vault prod-2"],
         &["remove-peer", "promote"],
     );
-    // The member that matches no pod could be that server.
+    // A Raft member that matches no pod could be prod-2 under another ID.
     let stranger = Peer {
         id: "a1".to_owned(),
         pod: None,
@@ -396,7 +397,7 @@ fn a_full_audit_volume_fails_the_fleet_gate() {
 }
 
 #[test]
-fn a_standby_cannot_lead_only_if_its_log_says_why() {
+fn a_standby_is_reported_as_unable_to_lead_only_if_its_log_shows_a_cause() {
     let mut case = Case::healthy();
     case.evidence.reads.insert(pod(2), Fact::Known(false));
     case.expect(&[], &[], &[]);
@@ -409,7 +410,7 @@ fn a_standby_cannot_lead_only_if_its_log_says_why() {
 }
 
 #[test]
-fn a_static_seal_without_its_key_needs_no_unseal_keys() {
+fn unsealing_is_not_suggested_if_a_static_seal_lacks_its_key() {
     let mut case = Case::healthy();
     case.health(2).sealed = true;
     case.evidence.logs.insert(pod(2), recorded("seal-key"));
@@ -426,7 +427,7 @@ fn a_static_seal_without_its_key_needs_no_unseal_keys() {
 }
 
 #[test]
-fn a_sealed_namespace_needs_its_key_holders() {
+fn a_sealed_namespace_is_reported_with_its_unseal_command() {
     let mut case = Case::healthy();
     let namespace = |parent: &str, name: &str, is_sealed| NamespaceSeal {
         parent: parent.to_owned(),
@@ -503,7 +504,7 @@ fn no_quorum_recovery_is_suggested_while_the_seal_fails() {
 }
 
 #[test]
-fn a_server_differs_only_if_the_leader_still_has_the_marker() {
+fn diverged_data_is_reported_only_if_the_leader_still_has_the_restore_marker() {
     let mut case = Case::healthy();
     case.evidence.markers = [(pod(0), false), (pod(2), true)].into();
     case.expect(&[], &[], &[]);
@@ -533,7 +534,7 @@ fn a_full_volume_is_reported_only_while_the_server_fails() {
 }
 
 #[test]
-fn servers_that_are_too_old_to_lead_do_not_wait_for_an_election() {
+fn servers_too_old_to_lead_get_upgrade_advice_instead_of_waiting_for_an_election() {
     let line = "2026-12-27T19:00:00.000Z [ERROR] core: post-unseal setup failed: failed to load response wrapping policy: check-and-set parameter required";
     let mut case = Case::healthy();
     case.raft(0).is_self = false;
@@ -547,7 +548,7 @@ fn servers_that_are_too_old_to_lead_do_not_wait_for_an_election() {
 }
 
 #[test]
-fn a_later_setup_cancels_the_failure_of_a_standby_but_not_of_a_leader() {
+fn a_later_post_unseal_setup_clears_a_standby_failure_but_not_a_leader_failure() {
     for (kind, expected) in [("read-only ", &[][..]), ("", &["cannot-lead"])] {
         let mut case = Case::healthy();
         case.evidence.reads.insert(pod(2), Fact::Known(false));
@@ -561,7 +562,7 @@ fn a_later_setup_cancels_the_failure_of_a_standby_but_not_of_a_leader() {
 }
 
 #[test]
-fn a_recovered_voter_leads_alone_beside_blocked_servers() {
+fn a_recovered_single_voter_counts_as_leader_if_the_other_servers_are_blocked() {
     let list = "2026-12-27T19:00:00.000Z [INFO]  storage.raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod:8201}]\"";
     let mut case = Case::healthy();
     case.world.observed.membership = Fact::Unknown("no majority".to_owned());

@@ -205,7 +205,7 @@ mod tests {
     };
 
     #[test]
-    fn a_pod_that_never_ran_a_third_image_does_not_permit_a_lower_target() {
+    fn a_pod_that_cannot_pull_its_image_allows_a_lower_target_only_if_it_has_the_run_image() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.silent(2);
         for (tag, expected) in [("2.7.2", true), ("2.7.3", false)] {

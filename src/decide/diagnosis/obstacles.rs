@@ -86,7 +86,7 @@ mod tests {
     use crate::decide::in_the_way::in_the_way;
 
     #[test]
-    fn all_that_stops_the_next_run_is_named_with_what_to_type() {
+    fn every_obstacle_to_resuming_is_listed_with_a_remedy() {
         let mut world = Example::three("2.6.2");
         let run = world.run.clone();
         assert_eq!(in_the_way(None, &run, &world.observed), [""; 0]);

@@ -160,7 +160,7 @@ mod tests {
     use super::*;
     use crate::{decide::restore_path::steps, model::version::Version};
 
-    fn told(snapshot: Option<&SnapshotRecord>) -> String {
+    fn steps_text(snapshot: Option<&SnapshotRecord>) -> String {
         let cluster = ClusterRef {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
@@ -191,9 +191,9 @@ mod tests {
     }
 
     #[test]
-    fn the_snapshot_of_the_run_is_named_with_what_proves_it() {
-        assert!(told(None).contains("one of your own backups"));
-        assert!(told(None).contains("restore FILE"));
+    fn the_restore_steps_name_the_snapshot_file_with_its_index_and_checksum() {
+        assert!(steps_text(None).contains("one of your own backups"));
+        assert!(steps_text(None).contains("restore FILE"));
         let snapshot = SnapshotRecord {
             file: "/backup/prod.snap".to_owned(),
             index: 4711,
@@ -201,7 +201,7 @@ mod tests {
             sha256: "ab12".to_owned(),
             at: "2026-11-18T11:07:40Z".parse().expect("a moment"),
         };
-        let told = told(Some(&snapshot));
+        let told = steps_text(Some(&snapshot));
         assert!(
             told.contains(
                 "took /backup/prod.snap at 2026-11-18T11:07:40Z (index 4711, SHA-256 ab12)"
@@ -221,7 +221,7 @@ mod tests {
                 file: file.to_owned(),
                 ..snapshot.clone()
             };
-            let told = self::told(Some(&snapshot));
+            let told = self::steps_text(Some(&snapshot));
             let command = told
                 .lines()
                 .nth(4)

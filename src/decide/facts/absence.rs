@@ -71,7 +71,7 @@ mod tests {
     use crate::decide::example::Example;
 
     #[test]
-    fn it_is_looked_again_only_where_no_ready_pod_says_anything() {
+    fn servers_count_as_unreachable_only_if_pods_are_ready_and_none_responds() {
         let mut world = Example::three("2.6.2");
         assert!(!nobody_answers(&world.observed));
         for ordinal in 0..3 {

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_doubtful_tag_needs_evidence_from_a_running_server() {
+    fn an_ambiguous_tag_needs_evidence_from_a_running_server() {
         assert_eq!(read("2.6.2-dev", "2.6.1"), None);
         assert_eq!(read("2.6.2-dev", "2.6.1-dev").as_deref(), Some("2.6.2"));
         assert_eq!(read("1.1.0", "1.0.0"), None);

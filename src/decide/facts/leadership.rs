@@ -224,7 +224,7 @@ mod tests {
     use crate::model::fact::Fact;
 
     #[test]
-    fn one_claim_and_agreement_make_a_leader() {
+    fn a_server_is_leader_if_it_claims_leadership_and_the_others_agree() {
         let world = Example::three("2.6.2");
         assert_eq!(leader(&world.observed).expect("a leader").pod.ordinal, 0);
     }
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_standby_that_names_another_blocks() {
+    fn leadership_is_disputed_if_a_standby_reports_another_leader() {
         let mut world = Example::three("2.6.2");
         world.names_leader(2, 1);
         let blocker = leader(&world.observed).expect_err("disputed");
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn two_claims_and_none_are_both_refused() {
+    fn two_leaders_or_no_leader_is_an_error() {
         let mut world = Example::three("2.6.2");
         world.claims(1, true);
         assert_eq!(
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn whom_a_majority_follows_serves_although_one_that_is_cut_off_names_another() {
+    fn the_leader_that_a_majority_follows_is_found_even_if_one_standby_disagrees() {
         let mut world = Example::three("2.6.2");
         world.names_leader(2, 1);
         assert!(leader(&world.observed).is_err());
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minority_that_agrees_with_itself_is_no_leader() {
+    fn a_leader_confirmed_by_only_a_minority_is_disputed() {
         let mut world = Example::three("2.6.2");
         world.silent(1);
         world.silent(2);
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_is_no_pod_is_no_opinion_and_silence_neither() {
+    fn unresponsive_servers_and_unknown_leader_addresses_do_not_count_toward_agreement() {
         let mut world = Example::of("2.6.2", 5);
         world.silent(4);
         if let Fact::Known(answer) = &mut world.node(3).leader {
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn how_long_a_leader_leads_is_by_its_own_clock() {
+    fn the_time_as_leader_is_measured_by_the_clock_of_the_leader() {
         let mut world = Example::three("2.6.2");
         world.pass(Duration::ZERO);
         let of = |world: &Example| leader(&world.observed).expect("a leader").active_for();

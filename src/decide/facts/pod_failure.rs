@@ -189,7 +189,7 @@ mod tests {
     use super::*;
     use crate::{decide::example::Example, model::other_container::ContainerKind};
 
-    /// A pod that is not Ready, in a state.
+    /// A pod that is not Ready and has the given container state.
     fn not_ready(container: ContainerState) -> Pod {
         let mut pod = Example::three("2.6.2").voters().pods[0].clone();
         pod.ready = false;
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn each_state_that_does_not_pass_by_itself_has_its_class_and_its_halt() {
+    fn each_persistent_pod_failure_maps_to_a_class_and_a_halt_reason() {
         for (reason, class_of, halt) in [
             ("ErrImagePull", Class::Image, HaltReason::ImagePullFailed),
             (
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_on_its_way_is_not_broken() {
+    fn a_starting_terminating_or_ready_pod_is_not_classified_as_failed() {
         assert_eq!(class(&waiting("ContainerCreating")), None);
         assert_eq!(class(&waiting("PodInitializing")), None);
         assert_eq!(class(&not_ready(ContainerState::Absent)), None);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn an_init_container_that_fails_is_a_class_and_no_other_template_mends_it() {
+    fn a_new_template_cannot_fix_a_failing_init_container_or_an_unschedulable_pod() {
         let mut pod = waiting("PodInitializing");
         let pull = waiting("ErrImagePull").container;
         pod.other_containers = vec![other(ContainerKind::Init, pull)];
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn openbaos_own_trouble_goes_before_a_sidecars() {
+    fn a_failure_of_the_openbao_container_takes_precedence_over_a_sidecar_failure() {
         let mut pod = waiting("CrashLoopBackOff");
         let pull = waiting("ImagePullBackOff").container;
         pod.other_containers = vec![other(ContainerKind::Sidecar, pull)];
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warning_counts_while_it_can_be_the_reason() {
+    fn a_warning_event_classifies_a_pod_only_while_it_can_explain_the_failure() {
         let warning = |reason: &str| Warning {
             reason: reason.to_owned(),
             message: "why".to_owned(),
@@ -303,14 +303,14 @@ mod tests {
             pod.warnings = vec![warning("Unhealthy"), warning(reason)];
             assert_eq!(class(&pod), Some(expected), "{reason}");
         }
-        // The volume came in the end, and the server runs.
+        // The volume was mounted eventually and the server runs, so the warning is outdated.
         let mut pod = not_ready(ContainerState::Running { since: None });
         pod.warnings = vec![warning("FailedMount")];
         assert_eq!(class(&pod), None);
     }
 
     #[test]
-    fn one_exit_is_not_a_loop_and_the_second_is() {
+    fn a_container_is_crash_looping_only_from_its_second_exit() {
         let mut pod = exited();
         assert_eq!(class(&pod), None);
         pod.restarts = 1;
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_may_take_minutes_to_appear_and_an_image_may_not() {
+    fn an_unschedulable_pod_has_a_longer_timeout_than_an_image_pull_failure() {
         assert_eq!(Class::Image.timeout(), Duration::from_secs(30));
         assert_eq!(Class::Unschedulable.timeout(), Duration::from_secs(300));
     }

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kubelet_is_quoted_with_what_it_says() {
+    fn the_detail_quotes_the_container_state_or_the_scheduler_message() {
         let exited = ContainerState::Terminated {
             exit_code: 1,
             reason: Some("Error".to_owned()),
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn the_container_to_blame_is_named_as_what_it_is() {
+    fn a_failing_init_container_or_sidecar_is_reported_by_kind_and_name() {
         let mut pod = not_ready(waiting("PodInitializing"));
         let pull = ContainerState::Waiting {
             reason: "ErrImagePull".to_owned(),
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gate_counts_once_the_containers_are_ready() {
+    fn a_readiness_gate_is_reported_only_once_the_containers_are_ready() {
         let mut pod = not_ready(ContainerState::Running { since: None });
         pod.unmet_gates = vec!["target-health.example.com/prod".to_owned()];
         assert_eq!(state(&pod), "running, readiness probe not passed yet");
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warning_tells_what_the_container_does_not() {
+    fn a_warning_event_is_shown_only_until_the_container_runs() {
         let mut pod = not_ready(waiting("ContainerCreating"));
         pod.warnings = vec![Warning {
             reason: "FailedMount".to_owned(),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_keeps_a_pod_is_a_finalizer_or_its_node() {
+    fn a_stuck_deletion_is_attributed_to_a_finalizer_or_a_node_taint() {
         let mut pod = not_ready(ContainerState::Absent);
         assert_eq!(kept_by(&pod), None);
         let disruption = |reason: &str, message: &str| {

@@ -387,7 +387,7 @@ mod tests {
         cause(&log).map(|cause| cause.what)
     }
 
-    /// Each line as a real server wrote it.
+    /// The log lines come from real servers.
     #[test]
     fn a_startup_error_is_recognized_and_quoted_with_all_of_its_lines() {
         let (seal, plugin) = (Some(HaltCause::Seal), Some(HaltCause::Plugin));
@@ -447,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_ends_says_why() {
+    fn each_fatal_log_line_maps_to_its_cause() {
         for (line, expected) in [
             (
                 "Error configuring seal \"transit\": Put \"http://127.0.0.1:9/v1/transit/encrypt/k\": dial tcp 127.0.0.1:9: connect: connection refused",
@@ -570,7 +570,7 @@ mod tests {
 
     /// The logs are complete, from servers of the Helm chart that started, led and restarted.
     #[test]
-    fn no_line_of_a_healthy_server_is_a_cause() {
+    fn no_failure_cause_is_found_in_the_logs_of_healthy_servers() {
         let lines = healthy_logs().concat();
         assert!(lines.iter().any(|line| line.contains("plugin catalog")));
         for line in lines {
@@ -588,7 +588,7 @@ mod tests {
     }
 
     #[test]
-    fn similar_text_is_not_a_cause() {
+    fn lines_that_only_resemble_a_known_failure_are_ignored() {
         for line in [
             r#"{"@level":"info","@message":"error loading configuration is retried"}"#,
             r#"{"type":"response","error":"failed to setup audit table"}"#,
@@ -606,7 +606,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_cause_counts() {
+    fn the_most_recent_cause_in_the_log_is_reported() {
         let log = [
             "previous: unknown storage type file".to_owned(),
             "error loading configuration from /etc/bao/config.hcl: EOF".to_owned(),

@@ -80,7 +80,7 @@ mod tests {
     };
 
     #[test]
-    fn a_version_that_was_put_back_does_not_hide_the_colour_that_votes() {
+    fn a_cluster_in_the_promoting_phase_counts_as_changed_even_if_its_version_is_reverted() {
         let mut world = Example::three("2.6.2");
         world.cluster().status.upgrade = None;
         world.cluster().status.blue_green = None;

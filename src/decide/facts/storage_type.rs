@@ -95,7 +95,7 @@ mod tests {
     };
 
     #[test]
-    fn a_server_with_file_storage_is_refused_by_name() {
+    fn a_server_with_file_storage_is_refused_with_the_storage_type_in_the_message() {
         let mut world = Example::of("2.6.2", 1);
         if let Fact::Known(health) = &mut world.node(0).health {
             health.storage = Some("file".to_owned());

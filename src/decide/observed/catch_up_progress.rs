@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lag_that_shrinks_is_progress_and_tells_how_long_it_takes() {
+    fn a_shrinking_lag_counts_as_progress_and_gives_a_time_estimate() {
         let mut node = CatchUp::begin(1000, s(0));
         assert_eq!(node.left(), None);
         node.observe(900, s(10));
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn following_at_a_distance_or_by_crumbs_is_none() {
+    fn a_constant_growing_or_barely_shrinking_lag_is_not_progress() {
         let mut node = CatchUp::begin(6000, s(0));
         node.observe(6000, s(10));
         node.observe(7000, s(20));
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_entries_count_one_by_one() {
+    fn a_single_entry_counts_as_progress_if_the_lag_is_small() {
         let mut node = CatchUp::begin(3, s(0));
         node.observe(2, s(10));
         assert_eq!(node.closer_at(), s(10));

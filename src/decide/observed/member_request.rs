@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_asked_for_long_after_is_asked_for_anew() {
+    fn a_different_or_much_later_request_restarts_the_request_timer() {
         let mut requests = BTreeMap::new();
         let member = PodName::of("prod", 1);
         let mut ask = |change, at| {

@@ -93,7 +93,7 @@ fn peer(server: &str, pods: &[PodName]) -> Option<Peer> {
 mod tests {
     use super::*;
 
-    /// As a server of 2.7.2 wrote them.
+    /// Log lines from a real 2.7.2 server.
     const LINES: [&str; 4] = [
         "2026-12-18T21:04:11.120Z [INFO]  storage.raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}]\"",
         "2026-12-18T21:04:19.501Z [INFO]  storage.raft: updating configuration: command=AddNonvoter server-id=prod-1 server-addr=prod-1.prod.vault.svc:8201 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201} {Suffrage:Nonvoter ID:prod-1 Address:prod-1.prod.vault.svc:8201}]\"",
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_list_counts_and_tells_who_votes() {
+    fn voters_are_read_from_the_newest_raft_configuration_in_the_log() {
         let pods = [PodName::of("prod", 0)];
         let listed = newest(LINES, &pods).expect("a list");
         assert_eq!(listed.at.to_string(), "2026-12-18T21:04:19.501Z");
@@ -120,7 +120,7 @@ mod tests {
             .collect();
         assert_eq!(peers, [("prod-0", true, true), ("prod-1", false, false)]);
         assert_eq!(newest([LINES[2], LINES[3]], &pods), None);
-        // A line that was cut short lists nobody.
+        // A truncated line gives no member list.
         assert_eq!(newest([&LINES[1][..260]], &pods), None);
     }
 }

@@ -116,7 +116,7 @@ mod tests {
     };
 
     #[test]
-    fn rest_is_version_and_current_version_with_nothing_under_way() {
+    fn a_cluster_is_idle_only_if_both_versions_match_and_no_operation_is_running() {
         let rests = |bend: fn(&mut Cluster)| {
             let mut world = Example::three("2.7.2");
             bend(world.cluster());
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_release_may_be_spelt_in_two_ways_and_nonsense_in_one() {
+    fn versions_match_with_or_without_a_v_prefix_and_other_text_must_match_exactly() {
         let mut world = Example::three("v2.7.2");
         assert!(at_rest_with(world.cluster(), "2.7.2"));
         let mut world = Example::three("2.7.2");
@@ -158,9 +158,9 @@ mod tests {
         assert!(!at_rest_with(cluster, "newest"));
     }
 
-    /// Where the resource names none, an operator would put its own in its place.
+    /// If `spec.image` is not set, the operator would replace a custom image with its default one.
     #[test]
-    fn an_image_of_another_repository_has_to_be_declared() {
+    fn a_custom_target_image_must_be_set_in_spec_image() {
         let mut world = Example::three("2.7.2");
         world.cluster().spec.image = None;
         let mut run = world.run.clone();

@@ -52,7 +52,7 @@ mod tests {
     use crate::decide::preflight::CHECKS;
 
     #[test]
-    fn what_is_left_out_are_checks() {
+    fn every_check_that_needs_a_token_is_a_known_check() {
         for id in NEEDS_ONE {
             assert!(CHECKS.iter().any(|(known, _)| *known == id), "{id}");
         }

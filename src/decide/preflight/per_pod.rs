@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_may_differ_in_the_name_of_their_own_pod() {
+    fn errors_that_differ_only_in_the_pod_name_are_merged() {
         assert_eq!(
             of(&["no route to prod-0", "no route to prod-1"]).as_deref(),
             Some("prod-0, prod-1: no route to <pod>")

@@ -1,4 +1,4 @@
-//! Each check on a cluster at rest, then with the one thing bent it is about.
+//! Tests of the preflight checks. Each starts from a healthy cluster and introduces one fault.
 
 mod access;
 mod backup;
@@ -36,7 +36,7 @@ use crate::{
     },
 };
 
-/// Makes one thing not fine.
+/// Modifies the healthy fixture for one test case.
 type Bend = fn(&mut Fine);
 
 fn each_fails(bends: &[(&str, Bend)]) {
@@ -57,7 +57,7 @@ enum Asked {
     No,
 }
 
-/// Everything a preflight looks at, fine.
+/// All inputs of preflight, set up so that no check fails.
 struct Fine {
     intent: Intent,
     run: RunRecord,
@@ -141,12 +141,12 @@ impl Fine {
         }
     }
 
-    /// The verdict of one check after bending.
+    /// The verdict of check `id` after the fixture is modified.
     fn verdict(self, id: &str, bend: impl FnOnce(&mut Self)) -> Verdict {
         self.finding(id, bend).verdict
     }
 
-    /// What one check finds after bending.
+    /// The finding of check `id` after the fixture is modified.
     fn finding(self, id: &str, bend: impl FnOnce(&mut Self)) -> Finding {
         self.findings(bend)
             .into_iter()
@@ -154,7 +154,7 @@ impl Fine {
             .unwrap_or_else(|| panic!("there is no finding {id}"))
     }
 
-    /// What all checks find after bending.
+    /// The findings of all checks after the fixture is modified.
     fn findings(mut self, bend: impl FnOnce(&mut Self)) -> Vec<Finding> {
         bend(&mut self);
         self.survey.observed = self.world.observed.clone();
@@ -175,7 +175,7 @@ impl Fine {
 }
 
 #[test]
-fn a_cluster_at_rest_passes_and_every_check_reports() {
+fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
     let fine = Fine::new();
     let findings = check(&Preflight {
         intent: &fine.intent,
@@ -202,7 +202,7 @@ fn a_cluster_at_rest_passes_and_every_check_reports() {
 }
 
 #[test]
-fn each_thing_wrong_with_access_and_resource_fails_its_own_check() {
+fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
     let bends: &[(&str, Bend)] = &[
         ("kube.permissions", |f| {
             f.survey.permissions[0].1 = Fact::Known(false);
@@ -249,7 +249,7 @@ fn each_thing_wrong_with_access_and_resource_fails_its_own_check() {
 }
 
 #[test]
-fn each_thing_wrong_with_versions_workload_and_nodes_fails_its_own_check() {
+fn each_version_workload_or_server_fault_fails_the_matching_check() {
     let bends: &[(&str, Bend)] = &[
         ("version.no-downgrade", |f| {
             f.run.target.version = "2.6.1".parse().expect("a version");
@@ -324,7 +324,7 @@ fn each_thing_wrong_with_versions_workload_and_nodes_fails_its_own_check() {
 }
 
 #[test]
-fn what_cannot_be_seen_is_unknown_and_stops_like_a_failure() {
+fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
     let bends: &[(&str, Bend)] = &[
         ("kube.reachable", |f| {
             f.survey.server_version = Fact::Unknown("x".to_owned());

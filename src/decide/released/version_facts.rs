@@ -76,21 +76,21 @@ mod tests {
     }
 
     #[test]
-    fn echoes_are_broken_into_2_6_up_to_2_6_2() {
+    fn upgrading_from_2_5_to_2_6_is_known_bad_before_2_6_3() {
         assert!(known_bad(&v("2.5.4"), &v("2.6.2")).is_some());
         assert!(known_bad(&v("2.5.4"), &v("2.6.3")).is_none());
         assert!(known_bad(&v("2.6.1"), &v("2.6.2")).is_none());
     }
 
     #[test]
-    fn built_in_kms_seals_end_with_2_6() {
+    fn built_in_kms_seals_and_file_storage_are_removed_in_2_7() {
         assert!(removed_seals(&v("2.6.2"), &v("2.7.0")).contains(&"awskms"));
         assert!(removed_seals(&v("2.6.1"), &v("2.6.2")).is_empty());
         assert!(removed_storage(&v("2.6.1"), &v("2.7.0")).contains(&"file"));
     }
 
     #[test]
-    fn what_is_a_plugin_since_2_7_is_lost_on_the_way_there_only() {
+    fn built_in_plugins_are_reported_as_removed_only_when_upgrading_across_2_7() {
         assert!(!removed_plugins(&v("2.6.2"), &v("2.7.2")).is_empty());
         assert!(removed_plugins(&v("2.7.0"), &v("2.7.2")).is_empty());
         assert!(removed_plugins(&v("2.6.1"), &v("2.6.2")).is_empty());
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_2_5_is_bad_from_anywhere_and_names_what_to_take_instead() {
+    fn a_known_bad_upgrade_names_the_version_to_use_instead() {
         let why = known_bad(&v("2.4.4"), &v("2.5.0")).expect("no auto-unseal");
         assert!(why.contains("2.5.5"), "{why}");
         assert!(known_bad(&v("2.4.4"), &v("2.5.5")).is_none());
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn the_seal_called_aead_ends_with_2_4() {
+    fn the_aead_seal_is_removed_in_2_5() {
         assert_eq!(removed_seals(&v("2.4.4"), &v("2.5.5")), ["aead"]);
         assert_eq!(removed_seals(&v("2.4.4"), &v("2.6.2")), ["aead"]);
         assert!(removed_seals(&v("2.5.0"), &v("2.5.5")).is_empty());
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lists_equal_the_version_data_for_every_pair() {
+    fn the_removal_lists_match_the_version_data_for_every_version_pair() {
         let data = VersionData::built_in();
         for from in data.releases() {
             for to in data.releases() {

@@ -1,5 +1,5 @@
-//! The refusals and single decisions. Whole repairs run against the simulated cluster, and in the
-//! real scenarios.
+//! Tests of repair refusals and single decisions. Complete repairs are tested against the simulated
+//! cluster and in the real scenarios.
 
 mod guards;
 mod migrate;
@@ -76,7 +76,7 @@ fn reinitialize() -> Case {
     restore(Method::Reinitialize)
 }
 
-/// Only `prod-2` is up.
+/// A quorum repair in which only `prod-2` is up.
 fn quorum() -> Case {
     let mut case = Case::of(Goal::Quorum {
         survivor: pod(2),
@@ -173,7 +173,7 @@ impl Case {
         }
     }
 
-    /// A lost server is up again, as a standby.
+    /// Brings a lost server back as a standby.
     fn returns(&mut self, ordinal: u32) {
         *self.world.node(ordinal) = self.world.node(2).clone();
         self.world.voters_mut().pods[ordinal as usize] =
@@ -501,7 +501,7 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
 }
 
 #[test]
-fn a_volume_needs_a_mountable_claim_and_room_and_a_token_needs_its_paths() {
+fn a_repair_needs_a_mountable_claim_enough_disk_space_and_token_capabilities() {
     let repair = member().plan(None).expect("a plan");
     let volume = &repair.volumes[0];
     assert!(check_claim(volume, &repair, Some(ClaimState::Deleting)).is_err());
@@ -559,7 +559,7 @@ fn only_the_same_goal_continues_a_recorded_repair() {
 }
 
 #[test]
-fn no_running_server_is_deleted_once_the_reason_has_gone() {
+fn no_pod_is_deleted_once_the_preconditions_of_the_repair_no_longer_hold() {
     let deletes = |case: &Case, repair: &Repair| {
         let replacing = Some(
             case.world
@@ -675,7 +675,7 @@ fn marked(repair: Repair, seconds: u64) -> Repair {
 }
 
 #[test]
-fn only_a_vanished_marker_proves_a_restore() {
+fn a_restore_counts_as_applied_only_once_its_marker_is_gone() {
     let mut case = running();
     let upload = case.at(|it| *it == Step::Upload);
     let saved = Memory {
@@ -736,7 +736,7 @@ fn only_a_vanished_marker_proves_a_restore() {
 }
 
 #[test]
-fn the_first_pod_never_starts_empty_with_the_operators_stanzas() {
+fn self_init_is_disabled_before_the_first_pod_starts_without_data() {
     let mut case = reinitialize();
     case.has_self_init = true;
     let repair = case.at(|it| matches!(it, Step::Unblock { .. }));
@@ -747,7 +747,7 @@ fn the_first_pod_never_starts_empty_with_the_operators_stanzas() {
 }
 
 #[test]
-fn a_survivor_does_not_decide_an_irreversible_upgrade_unasked() {
+fn quorum_recovery_is_refused_if_the_survivor_conflicts_with_an_irreversible_upgrade() {
     assert_refusals(
         quorum,
         &[

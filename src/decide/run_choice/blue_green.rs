@@ -307,7 +307,7 @@ mod tests {
     };
 
     #[test]
-    fn no_run_stops_at_a_gate_that_is_behind_it() {
+    fn until_ready_is_refused_once_promotion_has_started() {
         let mut world = Example::three("2.6.2");
         let revision = |version: &str| Revision::of(version, "openbao", 3);
         let mut run = world.run.clone();

@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_added_digest_keeps_an_image_the_same() {
+    fn images_are_equal_if_they_differ_only_by_an_added_digest() {
         let declared = "r.io/bao:2.7.2";
         assert!(is_same_image(declared, declared));
         assert!(is_same_image("r.io/bao:2.7.2@sha256:01", declared));

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn every_pod_that_is_there_is_to_go() {
+    fn a_restart_covers_every_pod_and_keeps_the_version_and_image() {
         let world = Example::three("2.7.2");
         let Ok(RunChoice::Run { run, resumed }) = begun(&world) else {
             panic!("no run");
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_says_its_version_where_its_image_does_not() {
+    fn a_restart_uses_the_server_version_if_the_status_version_is_unknown() {
         let mut world = Example::three("2.7.2");
         world.cluster().status.current_version = Some("unknown".to_owned());
         let Ok(RunChoice::Run { run, .. }) = begun(&world) else {
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_behind_its_template_would_come_back_with_more_than_a_new_process() {
+    fn a_restart_is_refused_if_a_pod_has_an_outdated_revision() {
         let mut world = Example::three("2.7.2");
         world.voters_mut().pods[1].revision = "older".to_owned();
         let refusal = begun(&world).expect_err("a refusal");
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_operator_has_left_unfinished_comes_first() {
+    fn a_restart_is_refused_during_an_unfinished_operator_upgrade() {
         let mut world = Example::three("2.7.2");
         let mut other = Example::under_way("2.6.2", crate::model::intent::Order::LeaderLast);
         world.cluster().status.upgrade = other.cluster().status.upgrade.take();

@@ -141,7 +141,7 @@ mod tests {
     use crate::model::{fact::Fact, names::PodName};
 
     #[test]
-    fn who_serves_who_is_sealed_and_who_does_not_answer() {
+    fn cluster_health_distinguishes_serving_sealed_and_unresponsive_servers() {
         let mut world = Example::of("2.6.2", 5);
         if let Fact::Known(health) = &mut world.node(3).health {
             health.sealed = true;
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_a_vote_carries_no_quorum() {
+    fn a_non_voter_does_not_count_toward_quorum() {
         let mut world = Example::three("2.6.2");
         if let Fact::Known(membership) = &mut world.observed.membership {
             membership.peers[1].voter = false;
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_seen_is_not_down_and_stands_as_it_was_last_seen() {
+    fn an_unobservable_cluster_is_not_at_risk_and_shows_its_last_known_health() {
         let world = Example::three("2.6.2");
         let seen = (world.observed.at, cluster_health(&world.observed, None));
         let bends: [fn(&mut Example); 2] = [
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_are_down_in_kubernetes_as_well_are_down() {
+    fn unresponsive_servers_count_as_down_only_if_most_pods_are_not_ready() {
         let mut world = Example::three("2.6.2");
         (0..3).for_each(|ordinal| world.silent(ordinal));
         world.voters_mut().pods[0].ready = false;

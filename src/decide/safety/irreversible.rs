@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn the_door_opens_where_leadership_is_free_and_somebody_new_may_take_it() {
+    fn an_action_is_irreversible_if_it_can_make_a_new_version_server_leader() {
         let mut world = Example::three("2.6.2");
         assert!(!opens_by(&world, true, 0), "all are old");
         assert!(!opens_by(&world, false, 2), "a standby goes");

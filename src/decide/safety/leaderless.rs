@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_that_is_no_pod_is_named_although_nobody_lists_it_any_more() {
+    fn a_voter_without_a_pod_is_named_from_the_last_known_raft_configuration() {
         let mut world = Example::of("2.6.2", 1);
         if let Fact::Known(members) = &mut world.observed.membership {
             let stranger = Peer {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn where_all_answer_the_log_of_a_new_one_may_tell() {
+    fn if_all_servers_respond_the_halt_points_to_an_upgraded_pod_or_the_only_pod() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.finish(2);
         world.claims(0, false);
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn each_that_is_missing_is_named_with_what_is_the_matter() {
+    fn each_down_voter_is_listed_with_its_reason() {
         let mut example = Example::three("2.6.2");
         assert_eq!(down(&example.observed, None), []);
         if let Fact::Known(health) = &mut example.node(0).health {

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_asked_for_is_taken_wherever_the_leader_sits() {
+    fn an_explicit_order_is_used_regardless_of_the_leader_ordinal() {
         for leader in [0, 2] {
             let survey = led_by(leader);
             let chosen = |choice| choose(choice, &run(), &survey).0;
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn auto_goes_by_the_partition_only_when_ordinal_0_leads() {
+    fn auto_chooses_reverse_ordinal_if_ordinal_0_leads_and_leader_last_otherwise() {
         let auto = |survey: &Survey| choose(OrderChoice::Auto, &run(), survey);
         assert_eq!(auto(&led_by(0)).0, Order::ReverseOrdinal);
         let (order, why) = auto(&led_by(2));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn auto_falls_back_to_the_partition_where_leader_last_cannot_write() {
+    fn auto_falls_back_to_reverse_ordinal_if_leader_last_writes_are_denied() {
         let refusals = [
             DryRun::Denied {
                 policy: Some("lock".to_owned()),
@@ -193,7 +193,7 @@ mod tests {
                 assert_eq!(order, Order::ReverseOrdinal, "{action}");
                 assert!(why.contains("the lock says no"), "{why}");
             }
-            // What the other order would write does not matter to this one.
+            // Denied partition writes do not affect the choice of leader-last.
             let mut survey = led_by(2);
             survey.dry_runs = vec![
                 (hold(Hold::Partition(3)), refusal.clone()),

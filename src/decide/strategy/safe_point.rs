@@ -106,9 +106,9 @@ mod tests {
         safe_point(&world.run, &world.observed, &world.history, one_way)
     }
 
-    /// Nobody could resume it, and the operator would wait for it for ever.
+    /// The run could not be resumed, and the operator would wait for the lock forever.
     #[test]
-    fn no_lock_is_left_without_its_run() {
+    fn stopping_is_unsafe_if_the_lock_is_held_without_a_run_record() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         assert!(safe(&world, true));
         world.cluster().run = Fact::Known(None);
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn no_pod_is_left_between_two_versions() {
+    fn stopping_is_unsafe_during_a_pod_replacement_or_a_step_down() {
         let world = Example::under_way("2.6.2", Order::LeaderLast);
         assert!(safe(&world, true));
         let bends: [fn(&mut Example); 5] = [
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_kept_waiting_for_people_who_may_never_come() {
+    fn stopping_is_safe_while_a_server_waits_for_manual_unseal() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.finish(2);
         world.voters_mut().pods[2].ready = false;
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_voter_that_is_down_is_not_this_run_s_to_wait_for() {
+    fn an_unready_voter_makes_stopping_unsafe_only_if_it_is_on_the_new_revision() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.voters_mut().pods[1].ready = false;
         assert!(safe(&world, true));
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn past_a_door_that_opens_one_way_every_old_voter_has_to_go_first() {
+    fn stopping_is_unsafe_after_the_irreversible_step_until_all_voters_are_upgraded() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.finish(2);
         world.run.newest_active = Some("2.7.2".parse().expect("a version"));
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_seen_holds_nobody_back() {
+    fn stopping_is_allowed_if_the_statefulset_cannot_be_read() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.observed.voters = Fact::Unknown("no answer".to_owned());
         assert!(safe(&world, true));

@@ -1,4 +1,4 @@
-//! Waits that name what blocks them, and halts that say how to proceed.
+//! Tests that a wait reports what blocks it and that a halt reports the next steps.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// A recorded run on a cluster of the Helm chart, before its first pod.
+/// A recorded run on a Helm chart cluster, with no pod replaced yet.
 fn chart() -> Example {
     let mut world = upgraded("2.6.2");
     let Decision::Act(begin) = world.decide() else {
@@ -58,7 +58,7 @@ fn next_steps(world: &mut Example, halt: &Halt) -> String {
 }
 
 #[test]
-fn a_long_wait_for_the_budget_names_it() {
+fn a_long_wait_names_the_pod_disruption_budget() {
     let mut world = chart();
     exhaust_budget(&mut world, 2, 2);
     assert_eq!(codes(&world.decide()), ["BudgetExhausted"]);
@@ -84,7 +84,7 @@ fn a_budget_that_never_allows_an_eviction_halts_at_once() {
 }
 
 #[test]
-fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_way_out() {
+fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_remedy() {
     let mut world = chart();
     for ordinal in [0, 1] {
         break_pod(&mut world, ordinal as usize);
@@ -112,7 +112,7 @@ fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_way_out() {
 }
 
 #[test]
-fn a_chart_without_a_leader_is_not_told_to_leave_on_delete() {
+fn the_advice_for_a_leaderless_chart_cluster_keeps_the_on_delete_strategy() {
     let mut world = chart();
     world.claims(0, false);
     let next = next_steps(&mut world, &Halt::new(HaltReason::NoLeader, "no leader"));

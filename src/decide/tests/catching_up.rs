@@ -1,4 +1,4 @@
-//! A node that is far behind.
+//! Tests with a server that lags far behind the leader.
 
 use std::time::Duration;
 
@@ -7,10 +7,10 @@ use crate::model::{
     blocker::Blocker, fact::Fact, halt::HaltReason, intent::Order, node::LeaderAnswer,
 };
 
-/// A node with a database to receive comes closer for longer than any patience
-/// (vault#11983); once it comes no closer, its patience runs.
+/// Receiving a large database can take longer than any fixed timeout (vault#11983), so the timeout
+/// runs only while the lag does not shrink.
 #[test]
-fn a_node_that_comes_closer_is_waited_for_however_long_it_takes() {
+fn catching_up_times_out_only_once_the_lag_stops_shrinking() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     let mut applied = 1000;

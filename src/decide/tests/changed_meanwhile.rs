@@ -1,4 +1,4 @@
-//! What others have done to the cluster while nobody here drove, or while somebody was asked.
+//! Tests with changes that others make between two baoctl processes or during the prompt.
 
 use super::set_image::chosen;
 use crate::{
@@ -25,7 +25,7 @@ const RESUME: Goal = Goal::Resume {
     end_pause: false,
 };
 
-/// An un-paused operator has taken the hold away, and Kubernetes has begun at the top.
+/// An unpaused operator has reset the partition, and Kubernetes is replacing the highest ordinal.
 fn rolled_out() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let voters = world.voters_mut();
@@ -45,13 +45,13 @@ fn held(partition: u32) -> Decision {
 }
 
 #[test]
-fn a_rollout_of_somebody_elses_is_held_before_the_next_pod_goes() {
+fn an_external_rollout_is_stopped_by_the_partition_before_the_next_pod() {
     assert_eq!(rolled_out().decide(), held(2));
 }
 
-/// That an operator has stopped takes seconds to see, and the pods go on.
+/// Confirming that the operator is idle takes seconds, during which the rollout would continue.
 #[test]
-fn whoever_resumes_holds_the_pods_right_after_the_pause() {
+fn a_resumed_run_sets_the_partition_right_after_pausing_the_operator() {
     let mut world = rolled_out();
     world.cluster().spec.paused = None;
     world.history = History::default();
@@ -63,9 +63,9 @@ fn whoever_resumes_holds_the_pods_right_after_the_pause() {
     assert_eq!(world.decide(), held(2));
 }
 
-/// Another upgrade has passed while the question stood on the screen.
+/// Another upgrade finished while the confirmation prompt was open.
 #[test]
-fn nothing_is_written_for_a_target_that_changed_before_the_answer() {
+fn a_target_that_changes_during_the_prompt_halts_the_run_before_any_write() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history = History::default();
     let cluster = world.cluster();
@@ -80,10 +80,10 @@ fn nothing_is_written_for_a_target_that_changed_before_the_answer() {
     );
 }
 
-/// A colleague's run went on, or ended, while the question stood on the screen: an answer to
-/// what is over writes nothing.
+/// Another user's run continued or finished while the prompt was open, so the confirmation is
+/// outdated and nothing may be written.
 #[test]
-fn an_old_answer_is_not_written_over_what_has_happened_since() {
+fn a_run_record_that_changes_during_the_prompt_halts_the_run() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let asked_on = world.cluster().run.clone();
     world.history = History {
@@ -102,7 +102,7 @@ fn an_old_answer_is_not_written_over_what_has_happened_since() {
         run.newest_active = Some("2.7.2".parse().expect("a version"));
     }
     assert!(is_by_another(went_on));
-    // Finished: nothing is left of it, and the new version leads.
+    // The other run has finished: its record and lock are gone, and the new version is current.
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
     cluster.status.operation_lock = None;
@@ -113,7 +113,7 @@ fn an_old_answer_is_not_written_over_what_has_happened_since() {
 }
 
 #[test]
-fn a_lock_without_its_run_is_told_to_whoever_resumes() {
+fn resume_reports_an_operation_lock_that_has_no_run_record() {
     let mut under_way = Example::under_way("2.6.2", Order::LeaderLast);
     let mut world = Example::three("2.6.2");
     world.cluster().status.operation_lock = under_way.cluster().status.operation_lock.take();
@@ -126,9 +126,9 @@ fn a_lock_without_its_run_is_told_to_whoever_resumes() {
     assert!(matches!(chosen(&world, &RESUME), Ok(RunChoice::Nothing(_))));
 }
 
-/// What it leaves behind is held although somebody asks it to stop.
+/// The run must still be able to hold back the remaining pods before it stops.
 #[test]
-fn a_run_is_its_own_whoever_asks_for_a_pause() {
+fn a_run_still_owns_the_cluster_after_a_pause_request() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let run = world.run.clone();
     world.cluster().pause_requested = Some(PauseRequest {

@@ -1,4 +1,5 @@
-//! A stuck operator releases the last pod itself.
+//! Tests of `--cr-only`, in which baoctl unblocks a stuck operator so that it replaces the last
+//! pod.
 
 use super::codes;
 use crate::{
@@ -11,7 +12,7 @@ use crate::{
     },
 };
 
-/// Two of three pods new, the old one leads, and the operator holds the lock.
+/// Two of three pods are upgraded, the old pod is leader, and the operator holds the lock.
 fn stuck() -> Example {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     for ordinal in [2, 1] {
@@ -33,7 +34,7 @@ fn stuck() -> Example {
     world
 }
 
-/// The same with the run on the resource: its first write.
+/// Like [`stuck`], after the run's first write, which stores its record on the OpenBaoCluster.
 fn recorded() -> Example {
     let mut world = stuck();
     let Decision::Act(Action::Record { record }) = world.decide() else {
@@ -44,7 +45,7 @@ fn recorded() -> Example {
 }
 
 #[test]
-fn a_snapshot_comes_before_the_door() {
+fn the_snapshot_is_taken_before_the_irreversible_step() {
     let mut world = recorded();
     world.run.snapshot_wanted = Some("/backup/prod.snap".to_owned());
     assert!(matches!(
@@ -54,14 +55,14 @@ fn a_snapshot_comes_before_the_door() {
 }
 
 #[test]
-fn a_paused_operator_releases_nothing_and_is_not_waited_for() {
+fn a_paused_operator_halts_the_run() {
     let mut world = recorded();
     world.cluster().spec.paused = Some(true);
     assert!(matches!(world.decide(), Decision::Halt(_)));
 }
 
 #[test]
-fn a_new_pod_leads_before_the_operator_is_let_go_on_and_nothing_is_taken_until_then() {
+fn the_leader_steps_down_before_the_operator_is_unblocked_and_the_lock_is_taken_last() {
     let mut world = recorded();
     let Decision::Act(step_down @ Action::StepDown { .. }) = world.decide() else {
         panic!("a step-down: {:?}", world.decide())
@@ -85,7 +86,7 @@ fn a_new_pod_leads_before_the_operator_is_let_go_on_and_nothing_is_taken_until_t
 }
 
 #[test]
-fn an_operator_that_would_release_several_or_none_is_not_asked() {
+fn cr_only_is_refused_unless_the_operator_would_replace_exactly_one_pod() {
     let mut world = stuck();
     let refused = |world: &mut Example| {
         let cluster = world.cluster().clone();
@@ -106,7 +107,7 @@ fn an_operator_that_would_release_several_or_none_is_not_asked() {
 }
 
 #[test]
-fn whoever_has_to_type_it_again_is_told_all_of_it() {
+fn the_suggested_resume_command_includes_the_required_flags() {
     let mut world = stuck();
     let cluster = world.cluster().reference.clone();
     let line = "baoctl resume prod -n vault --take-over";
@@ -117,6 +118,6 @@ fn whoever_has_to_type_it_again_is_told_all_of_it() {
         world.run.resume_line(&cluster),
         "baoctl resume prod -n vault"
     );
-    // Where nothing of it is left, the operator has it again.
+    // Without a run record the operator owns the upgrade again, so `--take-over` is required.
     assert_eq!(world.run.begin_line(&cluster, None), line);
 }

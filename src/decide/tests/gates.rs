@@ -1,4 +1,4 @@
-//! What speaks against a pod being fine, and against disturbing the cluster.
+//! Tests of the health checks that must pass before a run disrupts a pod.
 
 use crate::{
     decide::{
@@ -30,7 +30,7 @@ fn codes(pool: Pool, ordinal: usize, world: &Example) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_node_that_is_not_initialized_or_answers_half_is_not_fine() {
+fn an_uninitialized_or_partly_responding_server_is_unhealthy() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     if let Fact::Known(health) = &mut world.node(1).health {
         health.initialized = false;
@@ -42,7 +42,7 @@ fn a_node_that_is_not_initialized_or_answers_half_is_not_fine() {
 }
 
 #[test]
-fn only_a_cluster_id_that_differs_is_foreign() {
+fn a_missing_cluster_id_is_not_a_mismatch() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     if let Fact::Known(health) = &mut world.node(1).health {
         health.cluster_id = None;
@@ -54,7 +54,7 @@ fn only_a_cluster_id_that_differs_is_foreign() {
 }
 
 #[test]
-fn without_a_leader_the_missing_list_of_voters_is_not_what_is_wrong() {
+fn a_missing_leader_is_reported_instead_of_the_unreadable_raft_configuration() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.observed.membership = Fact::Unknown("no active node".to_owned());
     assert_eq!(codes(Pool::Voters, 1, &world), ["Unseen"]);
@@ -63,7 +63,7 @@ fn without_a_leader_the_missing_list_of_voters_is_not_what_is_wrong() {
 }
 
 #[test]
-fn a_read_replica_needs_no_vote() {
+fn a_read_replica_does_not_have_to_be_a_voter() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     if let Fact::Known(membership) = &mut world.observed.membership {
         membership.peers[1].voter = false;
@@ -73,7 +73,7 @@ fn a_read_replica_needs_no_vote() {
 }
 
 #[test]
-fn a_node_behind_says_how_far() {
+fn a_lagging_server_is_reported_with_its_applied_and_required_index() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     world.pass(Duration::from_secs(1));
@@ -91,7 +91,7 @@ fn a_node_behind_says_how_far() {
 }
 
 #[test]
-fn a_leader_is_settled_at_twelve_seconds_and_says_how_many_are_missing() {
+fn a_leader_counts_as_stable_after_12_seconds() {
     let mut world = Example::three("2.6.2");
     world.pass(Duration::ZERO);
     world.lead(1);
@@ -111,7 +111,7 @@ fn a_leader_is_settled_at_twelve_seconds_and_says_how_many_are_missing() {
 }
 
 #[test]
-fn a_pod_is_on_the_target_by_its_revision_its_templates_image_and_its_own_word() {
+fn a_pod_is_upgraded_only_if_revision_template_image_and_server_version_match() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     let is = |world: &Example| {
@@ -138,7 +138,7 @@ fn a_pod_is_on_the_target_by_its_revision_its_templates_image_and_its_own_word()
 }
 
 #[test]
-fn an_image_without_what_its_tag_promises_is_seen_by_the_node_s_own_version() {
+fn a_server_version_that_differs_from_the_target_is_reported() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     let found = |world: &Example| {
@@ -152,10 +152,9 @@ fn an_image_without_what_its_tag_promises_is_seen_by_the_node_s_own_version() {
     assert_eq!(found(&world), Some("WrongVersion"));
 }
 
-/// The StatefulSet's warnings about another pod, or of another kind, say nothing
-/// of this one.
+/// StatefulSet warnings about another pod, or of another kind, do not apply to this pod.
 #[test]
-fn why_a_pod_cannot_be_made_is_its_statefulsets_own_word() {
+fn a_missing_pod_is_explained_by_the_failed_create_event_of_its_statefulset() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let quota = |pod: &str| Warning {
         reason: "FailedCreate".to_owned(),
@@ -175,9 +174,9 @@ fn why_a_pod_cannot_be_made_is_its_statefulsets_own_word() {
     assert!(why(&world).is_some_and(|why| why.contains("exceeded quota")));
 }
 
-/// Kubernetes counts a pod only then, and the partition takes no other before.
+/// Until then Kubernetes does not count the pod as available, and does not replace the next pod.
 #[test]
-fn a_pod_counts_once_it_has_been_ready_for_as_long_as_its_set_demands() {
+fn the_run_waits_for_min_ready_seconds() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.in_step();
     let at = world.observed.at;
@@ -200,10 +199,10 @@ fn a_pod_counts_once_it_has_been_ready_for_as_long_as_its_set_demands() {
     );
 }
 
-/// A standby that is cut off goes on answering with the index it had: it was
-/// caught up at two readings, and the leader fell when another pod went.
+/// A partitioned standby keeps reporting its last index. If it still counted as caught up,
+/// replacing another pod would lose quorum.
 #[test]
-fn caught_up_a_while_ago_is_not_caught_up_now() {
+fn a_standby_that_stops_applying_entries_no_longer_counts_as_caught_up() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.in_step();
     assert!(matches!(
@@ -228,9 +227,9 @@ fn caught_up_a_while_ago_is_not_caught_up_now() {
     );
 }
 
-/// After a suspension what was seen before it proves nothing.
+/// Observations from before the process was suspended are outdated.
 #[test]
-fn an_entry_from_before_a_gap_in_our_own_time_proves_nothing() {
+fn replication_is_verified_again_after_a_gap_between_observations() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.in_step();
     world.commit();

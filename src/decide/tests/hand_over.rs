@@ -1,4 +1,4 @@
-//! An unfinished upgrade is given to the operator.
+//! Tests of handing an unfinished upgrade over to the operator.
 
 use super::codes;
 use crate::decide::{
@@ -12,7 +12,7 @@ use crate::model::{
     workload::UpdateStrategy,
 };
 
-/// One pod of three done, held by the partition, and to be handed over.
+/// A run to hand over: one of three pods is upgraded, and the partition holds back the others.
 fn one_done() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
@@ -25,7 +25,7 @@ fn one_done() -> Example {
 }
 
 #[test]
-fn the_status_first_then_the_resource_then_nothing() {
+fn a_hand_over_writes_the_status_and_then_returns_control_to_the_operator() {
     let mut world = one_done();
     let Decision::Act(Action::HandOver {
         current_partition: 2,
@@ -41,7 +41,7 @@ fn the_status_first_then_the_resource_then_nothing() {
         upgrade.current_partition = 2;
         upgrade.completed_pods = vec![2];
     }
-    // The lock is not taken anew: the pause keeps the operator away until then.
+    // The lock is not acquired again, because the operator stays paused until this last write.
     assert_eq!(world.decide(), Decision::Act(Action::Relinquish));
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
@@ -50,7 +50,7 @@ fn the_status_first_then_the_resource_then_nothing() {
 }
 
 #[test]
-fn a_failure_on_the_resource_goes_first_since_a_retry_would_delete_every_old_pod() {
+fn a_recorded_failure_is_cleared_first_because_a_retry_would_delete_every_old_pod() {
     let mut world = one_done();
     let cluster = world.cluster();
     cluster.status.operation_lock = None;
@@ -65,14 +65,14 @@ fn a_failure_on_the_resource_goes_first_since_a_retry_would_delete_every_old_pod
 }
 
 #[test]
-fn nothing_is_handed_over_while_a_pod_is_on_its_way() {
+fn a_hand_over_waits_for_a_terminating_pod() {
     let mut world = one_done();
     world.voters_mut().pods[1].terminating = true;
     assert_eq!(codes(&world.decide()), ["PodTerminating"]);
 }
 
 #[test]
-fn what_is_old_is_held_by_the_partition_first() {
+fn a_hand_over_first_sets_a_partition_that_holds_back_the_old_pods() {
     let mut world = one_done();
     world.voters_mut().strategy = UpdateStrategy::OnDelete;
     assert!(matches!(
@@ -85,8 +85,9 @@ fn what_is_old_is_held_by_the_partition_first() {
 }
 
 #[test]
-fn a_template_that_is_still_the_old_one_is_held_for_every_pod() {
-    // Un-paused, the operator sets it: Kubernetes would replace all at once.
+fn the_partition_holds_back_every_pod_if_the_template_is_still_old() {
+    // The unpaused operator updates the template. Without a partition, Kubernetes would immediately
+    // roll out every pod.
     let mut world = one_done();
     for pod in &mut world.voters_mut().pods {
         pod.revision = "prod-2.6.2".to_owned();

@@ -1,4 +1,4 @@
-//! What a sequence of observations shows that none of them does alone.
+//! Tests of the facts that `History` derives from consecutive observations.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ fn pod(world: &Example, ordinal: usize) -> PodRef {
     world.voters().pods[ordinal].pod.clone()
 }
 
-/// Says of the leader's own clock since when it leads.
+/// Sets the time, by the server's own clock, at which it became leader.
 fn leads_since(world: &mut Example, ordinal: u32, since: Duration) {
     if let Fact::Known(answer) = &mut world.node(ordinal).leader {
         answer.active_time = Some(start() + since);
@@ -42,7 +42,7 @@ fn leader_since(world: &Example) -> (PodRef, Duration, bool) {
     )
 }
 
-/// Three voters, caught up, observed for a while.
+/// Three voters that have been observed long enough to count as caught up.
 fn observed() -> Example {
     let mut world = Example::three("2.6.2");
     world.pass(Duration::ZERO);
@@ -51,7 +51,7 @@ fn observed() -> Example {
 }
 
 #[test]
-fn a_change_of_leader_is_a_move_and_the_first_one_seen_is_none() {
+fn leader_changes_are_counted_but_the_first_observed_leader_is_not() {
     let mut world = observed();
     assert_eq!(world.history.leader_moves, 0);
     assert!(!leader_since(&world).2);
@@ -71,14 +71,14 @@ fn a_change_of_leader_is_a_move_and_the_first_one_seen_is_none() {
 }
 
 #[test]
-fn a_leader_that_lost_and_won_between_two_looks_is_found_out_by_its_own_clock() {
+fn a_reelection_between_two_observations_is_detected_from_the_active_time() {
     let world = observed();
-    // It answers in whole seconds: one of them proves nothing.
+    // The server reports whole seconds, so a difference of one second proves nothing.
     for (later, moves) in [(0, 0), (1, 0), (2, 1), (9, 1)] {
         let mut world = world.clone();
         let began = world.now + later * SECOND;
         leads_since(&mut world, 0, began);
-        // However long the look took: another node may not have answered.
+        // Detection must also work if an unresponsive server delays the observation.
         world.pass(10 * SECOND);
         assert_eq!(
             world.history.leader_moves, moves,
@@ -87,9 +87,9 @@ fn a_leader_that_lost_and_won_between_two_looks_is_found_out_by_its_own_clock() 
     }
 }
 
-/// Its machine had booted with a clock that was hours ahead.
+/// The leader's node booted with a clock that was hours ahead.
 #[test]
-fn a_leader_whose_clock_was_set_back_has_begun_once() {
+fn a_leader_clock_that_is_set_back_counts_as_at_most_one_leader_change() {
     let mut world = observed();
     leads_since(&mut world, 0, 3600 * SECOND);
     for _ in 0..15 {
@@ -101,7 +101,7 @@ fn a_leader_whose_clock_was_set_back_has_begun_once() {
 }
 
 #[test]
-fn how_long_a_leader_has_led_is_our_own_count_once_we_saw_it_begin() {
+fn the_time_as_leader_uses_the_local_clock_if_the_election_was_observed() {
     let led = |world: &Example| {
         let leader = leadership::leader(&world.observed).expect("a leader");
         world.history.active_for(&leader, world.now)
@@ -119,7 +119,7 @@ fn how_long_a_leader_has_led_is_our_own_count_once_we_saw_it_begin() {
 }
 
 #[test]
-fn a_step_down_is_open_until_leadership_moves_or_the_node_has_plainly_forgotten_it() {
+fn a_step_down_is_pending_until_leadership_moves_or_it_is_ignored_for_15_seconds() {
     let mut world = observed();
     let node = pod(&world, 0);
     let asked = Action::StepDown { node: node.clone() };
@@ -145,7 +145,7 @@ fn a_step_down_is_open_until_leadership_moves_or_the_node_has_plainly_forgotten_
 }
 
 #[test]
-fn a_step_down_of_another_node_is_not_forgotten_because_this_one_leads() {
+fn a_pending_step_down_does_not_expire_while_a_different_server_leads() {
     let mut world = observed();
     world.lead(1);
     world.pass(SECOND);
@@ -158,7 +158,7 @@ fn a_step_down_of_another_node_is_not_forgotten_because_this_one_leads() {
 }
 
 #[test]
-fn a_step_down_whose_answer_was_lost_counts_as_accepted() {
+fn a_step_down_without_a_response_counts_as_pending() {
     let mut world = observed();
     let node = pod(&world, 0);
     let asked = Action::StepDown { node };
@@ -169,7 +169,7 @@ fn a_step_down_whose_answer_was_lost_counts_as_accepted() {
 }
 
 #[test]
-fn a_node_that_falls_behind_for_long_is_no_longer_caught_up() {
+fn a_server_that_lags_for_over_10_seconds_is_no_longer_caught_up() {
     let mut world = observed();
     let standby = pod(&world, 2);
     let readings = |world: &Example| world.history.readings(&standby).0;
@@ -187,7 +187,7 @@ fn a_node_that_falls_behind_for_long_is_no_longer_caught_up() {
 }
 
 #[test]
-fn a_node_that_was_silent_or_sealed_begins_its_readings_anew() {
+fn an_unresponsive_or_sealed_server_restarts_its_catch_up_check() {
     let mut world = observed();
     let standby = pod(&world, 2);
     let mut silent = world.clone();
@@ -202,7 +202,7 @@ fn a_node_that_was_silent_or_sealed_begins_its_readings_anew() {
 }
 
 #[test]
-fn the_second_reading_is_two_seconds_after_the_first() {
+fn the_two_catch_up_readings_must_be_two_seconds_apart() {
     let mut world = Example::three("2.6.2");
     let standby = pod(&world, 2);
     let reads = |world: &mut Example, later: Duration| {
@@ -218,7 +218,7 @@ fn the_second_reading_is_two_seconds_after_the_first() {
 }
 
 #[test]
-fn stillness_ends_with_any_write_to_resource_or_statefulset_and_with_any_job() {
+fn a_cluster_or_statefulset_write_or_a_running_job_resets_the_operator_idle_time() {
     let mut world = observed();
     let mut replicas: Workload = world.voters().clone();
     replicas.name = "prod-read".to_owned();
@@ -242,7 +242,7 @@ fn stillness_ends_with_any_write_to_resource_or_statefulset_and_with_any_job() {
         world.pass(SECOND);
         assert_eq!(world.history.still_for(world.now), Duration::ZERO);
     }
-    // Pods come and go by themselves, and every write shows in the version.
+    // Pod changes are not operator activity, and writes are detected only by resourceVersion.
     world.voters_mut().pods[1].ready = false;
     world.cluster().status.operation_lock = Some(OperationLock {
         operation: "Upgrade".to_owned(),
@@ -255,7 +255,7 @@ fn stillness_ends_with_any_write_to_resource_or_statefulset_and_with_any_job() {
 }
 
 #[test]
-fn a_wait_is_as_old_as_its_first_look_and_each_has_its_own_age() {
+fn each_blocker_has_its_own_timer_from_when_it_was_first_observed() {
     let mut world = observed();
     let silent = |ordinal: u32, why: &str| Blocker::NodeSilent {
         pod: PodName::of("prod", ordinal),

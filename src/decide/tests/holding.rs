@@ -1,4 +1,5 @@
-//! What holds the pods, for whoever un-pauses the operator meanwhile.
+//! Tests of the partition and `OnDelete` settings that stop an uncontrolled rollout, even if a user
+//! unpauses the operator.
 
 use std::time::Duration;
 
@@ -33,7 +34,7 @@ fn hold(hold: Hold) -> Decision {
     })
 }
 
-/// `prod-2` leads; `prod-1` was evicted past it and is away.
+/// `prod-2` is leader, so it was skipped. `prod-1` was evicted and is terminating.
 fn one_away() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
@@ -47,7 +48,7 @@ fn one_away() -> Example {
     world
 }
 
-/// Somebody un-pauses the operator, and the run sees it.
+/// Unpauses the operator as the field manager `by`, and lets the run observe it.
 fn unpause(world: &mut Example, by: Option<&str>) {
     let cluster = world.cluster();
     cluster.spec.paused = Some(false);
@@ -69,7 +70,7 @@ fn on_delete_lasts_from_the_eviction_until_the_pod_is_back() {
 }
 
 #[test]
-fn an_operator_that_is_un_paused_finds_a_partition_and_is_paused_again() {
+fn an_unpause_makes_the_run_set_the_partition_pause_the_operator_again_and_halt() {
     let mut world = one_away();
     unpause(&mut world, Some("kubectl-edit"));
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
@@ -78,7 +79,7 @@ fn an_operator_that_is_un_paused_finds_a_partition_and_is_paused_again() {
         world.decide(),
         Decision::Act(Action::Begin { .. })
     ));
-    // The operator had taken the hold off in between: it is put back.
+    // The operator has reset the partition in the meantime, so the run sets it again.
     world.voters_mut().strategy = partition(0);
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
     world.voters_mut().strategy = partition(3);
@@ -91,10 +92,10 @@ fn an_operator_that_is_un_paused_finds_a_partition_and_is_paused_again() {
     assert!(halt.message.starts_with("kubectl-edit unpaused"));
 }
 
-/// `kubectl replace` and Argo CD's `Replace=true` write what stands in Git: neither the run's
-/// record is in it nor `spec.paused`.
+/// `kubectl replace` and Argo CD's `Replace=true` write the manifest from Git, which has neither
+/// the run record nor `spec.paused`.
 #[test]
-fn a_resource_that_is_replaced_as_a_whole_leaves_its_pods_held() {
+fn replacing_the_cluster_resource_makes_the_run_set_the_partition_and_halt() {
     let mut world = one_away();
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
@@ -109,7 +110,7 @@ fn a_resource_that_is_replaced_as_a_whole_leaves_its_pods_held() {
 }
 
 #[test]
-fn a_pod_that_was_let_go_by_the_partition_may_go_on_going() {
+fn an_unpause_keeps_the_partition_only_if_the_run_itself_lowered_it() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let Decision::Act(release) = world.decide() else {
         panic!("a release")
@@ -125,10 +126,10 @@ fn a_pod_that_was_let_go_by_the_partition_may_go_on_going() {
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
 }
 
-/// Git has changed the version: an operator would write another template, and Kubernetes would
-/// take the new pods first.
+/// If GitOps changes the version, the operator would write another template, and Kubernetes would
+/// replace the upgraded pods first.
 #[test]
-fn a_version_that_was_changed_holds_the_new_pods_as_well() {
+fn a_changed_target_raises_the_partition_over_the_upgraded_pods_before_exit() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -160,7 +161,7 @@ fn a_version_that_was_changed_holds_the_new_pods_as_well() {
 }
 
 #[test]
-fn what_is_declared_is_held_before_the_template_is_set() {
+fn the_partition_is_set_before_exit_if_the_spec_is_new_and_the_template_is_old() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let workload = world.voters_mut();
     workload.image = Some(crate::decide::example::image("2.6.2"));
@@ -184,7 +185,7 @@ fn what_is_declared_is_held_before_the_template_is_set() {
 }
 
 #[test]
-fn beyond_the_door_no_pod_comes_back_old() {
+fn on_delete_is_set_after_the_irreversible_step_so_that_no_pod_restarts_as_old() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
     world.pass(Duration::from_millis(1));
@@ -209,7 +210,7 @@ fn beyond_the_door_no_pod_comes_back_old() {
 }
 
 #[test]
-fn a_broken_old_pod_is_evicted_only_where_its_replacement_could_come_up() {
+fn a_broken_old_pod_is_evicted_only_if_its_replacement_could_start() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.finish(2);
     world.silent(1);
@@ -253,10 +254,10 @@ fn a_broken_old_pod_is_evicted_only_where_its_replacement_could_come_up() {
     assert!(halt.message.contains("replaced 2 times"));
 }
 
-/// By the partition Kubernetes would take them one after the other, caught up or
-/// not, and the leader without a step-down.
+/// With a partition, Kubernetes would replace the pods without waiting for them to catch up, and
+/// the leader without a step-down.
 #[test]
-fn pods_that_somebody_makes_old_again_are_kept_from_kubernetes() {
+fn a_template_change_that_outdates_upgraded_pods_switches_to_on_delete() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -271,8 +272,8 @@ fn pods_that_somebody_makes_old_again_are_kept_from_kubernetes() {
         2
     );
     assert_eq!(world.decide(), hold(Hold::OnDelete));
-    // None of them is past a partition that holds all, and before the door a pod
-    // that is lost may come back old.
+    // A partition that covers every pod is enough: before the irreversible step, a lost pod may
+    // restart on the old version.
     world.voters_mut().strategy = partition(3);
     assert_ne!(world.decide(), hold(Hold::OnDelete));
 }

@@ -1,4 +1,4 @@
-//! The eviction of a leader whose step-down hangs.
+//! Tests of evicting a leader whose step-down hangs.
 
 use super::*;
 use crate::decide::steps::hung_step_down::warning;
@@ -43,7 +43,7 @@ fn the_timeout_is_configurable() {
 }
 
 #[test]
-fn a_leader_that_is_not_ready_needs_no_budget() {
+fn an_unready_leader_is_evicted_even_if_the_disruption_budget_is_exhausted() {
     let mut world = hanging(30);
     world.observed.disruptions_allowed = Fact::Known(Some(0));
     world.voters_mut().pods[0].ready = false;
@@ -51,7 +51,7 @@ fn a_leader_that_is_not_ready_needs_no_budget() {
 }
 
 #[test]
-fn each_failed_gate_keeps_the_pod_and_is_reported() {
+fn each_failed_safety_check_prevents_the_eviction_and_is_reported() {
     type Change = fn(&mut Example);
     let cases: [(&str, Change); 9] = [
         ("quorum", |world| world.silent(1)),

@@ -1,11 +1,11 @@
-//! An image that admission writes otherwise than it was asked for.
+//! Tests with an image that an admission webhook rewrites.
 
 use crate::decide::{Decision, example::Example};
 use crate::model::{action::Action, fact::Fact, halt::HaltReason, intent::Order, names::Pool};
 
 const PINNED: &str = "mirror.example/openbao:2.7.2@sha256:0123";
 
-/// A run whose own write of the image was stored as `PINNED`.
+/// A run whose image was rewritten to `PINNED` by admission.
 fn pinned() -> Example {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.history.image_set = vec![Pool::Voters];
@@ -15,7 +15,7 @@ fn pinned() -> Example {
 }
 
 #[test]
-fn how_the_image_was_stored_is_recorded_before_anything_else_happens() {
+fn the_rewritten_image_is_recorded_before_any_pod_is_replaced() {
     let mut world = pinned();
     match world.decide() {
         Decision::Act(Action::Record { record }) => assert_eq!(*record, world.run),
@@ -30,7 +30,7 @@ fn how_the_image_was_stored_is_recorded_before_anything_else_happens() {
 }
 
 #[test]
-fn any_other_image_was_set_by_somebody() {
+fn an_image_that_differs_from_the_rewritten_one_halts_the_run() {
     let mut world = pinned();
     let run = world.run.clone();
     world.cluster().run = Fact::Known(Some(run));

@@ -1,4 +1,4 @@
-//! Going back, before the one-way door and beyond it.
+//! Tests of rollbacks before and after the irreversible step of an upgrade.
 
 use super::set_image::chosen;
 use crate::{
@@ -12,8 +12,8 @@ use crate::{
     model::{action::Action, fact::Fact, halt::HaltReason, intent::Order},
 };
 
-/// `prod-2` runs 2.7.2, and the run goes back to 2.6.2: declared and published,
-/// the template still that of 2.7.2.
+/// A rollback to 2.6.2 after `prod-2` was upgraded. The spec and status name 2.6.2, and the pod
+/// template still has 2.7.2.
 fn going_back() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
@@ -38,7 +38,7 @@ fn beyond(world: &mut Example) {
 }
 
 #[test]
-fn before_the_door_the_way_back_is_open() {
+fn a_rollback_proceeds_before_the_irreversible_step() {
     let mut world = going_back();
     assert!(matches!(
         world.behind_holds(),
@@ -47,10 +47,10 @@ fn before_the_door_the_way_back_is_open() {
 }
 
 #[test]
-fn whoever_leads_now_shuts_it_before_the_template_changes() {
+fn a_new_version_leader_halts_the_rollback_before_the_template_changes() {
     let mut world = going_back();
     world.lead(2);
-    // What was seen is recorded first: no later run could observe it.
+    // The leader's version is recorded first, because a later run might not be able to observe it.
     assert!(matches!(
         world.decide(),
         Decision::Act(Action::Record { .. })
@@ -61,22 +61,21 @@ fn whoever_leads_now_shuts_it_before_the_template_changes() {
 }
 
 #[test]
-fn whoever_was_recorded_to_have_led_shuts_it_whoever_leads_now() {
+fn a_recorded_new_version_leader_halts_the_rollback_even_if_an_old_server_leads() {
     let mut world = going_back();
     world.run.newest_active = Some("2.7.2".parse().expect("a version"));
     world.cluster().run = Fact::Known(Some(world.run.clone()));
     beyond(&mut world);
-    // In the middle of the way back as well: nothing is released, nobody is
-    // stepped down.
+    // A rollback that has already restored the template also halts, with no eviction or step-down.
     let workload = world.voters_mut();
     workload.image = Some(image("2.6.2"));
     workload.update_revision = workload.current_revision.clone();
     beyond(&mut world);
 }
 
-/// Only the new version can lead then, and what the halt says to type has to work.
+/// Only the new version can lead at that point, so the command that the halt suggests must work.
 #[test]
-fn a_way_back_that_is_shut_is_finished_forward() {
+fn a_rollback_that_has_become_impossible_can_be_resumed_as_an_upgrade() {
     let mut world = going_back();
     let forward = Goal::To {
         version: Some("2.7.2".parse().expect("a version")),
@@ -103,7 +102,7 @@ fn a_way_back_that_is_shut_is_finished_forward() {
 }
 
 #[test]
-fn a_claim_that_nobody_agrees_with_counts() {
+fn a_disputed_leadership_claim_counts_as_having_led() {
     let mut world = going_back();
     world.claims(2, true);
     let newest = irreversible::newest_led(&world.run, &world.observed);
@@ -111,16 +110,16 @@ fn a_claim_that_nobody_agrees_with_counts() {
 }
 
 #[test]
-fn a_pair_without_a_door_may_go_back_at_any_time() {
+fn a_reversible_upgrade_can_be_rolled_back_after_the_new_version_has_led() {
     let mut world = going_back();
     world.run.newest_active = Some("2.6.3".parse().expect("a version"));
     world.cluster().run = Fact::Known(Some(world.run.clone()));
     assert!(!matches!(world.behind_holds(), Decision::Halt(_)));
 }
 
-/// A newer node may shut it and never say that it leads.
+/// An upgraded server can make the upgrade irreversible without ever reporting itself as leader.
 #[test]
-fn while_nobody_leads_nothing_goes_back() {
+fn a_rollback_waits_while_there_is_no_leader() {
     let mut world = going_back();
     for ordinal in 0..3 {
         world.claims(ordinal, false);
@@ -128,10 +127,9 @@ fn while_nobody_leads_nothing_goes_back() {
     assert_eq!(super::codes(&world.decide()), ["NoLeader"]);
 }
 
-/// A voter that is alone elects itself once it is unsealed, and may be gone
-/// before anybody has seen it lead.
+/// A single voter elects itself once it is unsealed, and can exit before it is observed as leader.
 #[test]
-fn a_voter_that_is_alone_counts_as_soon_as_it_is_unsealed() {
+fn a_single_voter_counts_as_having_led_as_soon_as_it_is_unsealed() {
     let newest = |world: &Example| {
         let newest = irreversible::newest_led(&world.run, &world.observed);
         newest.map(ToString::to_string)
@@ -150,7 +148,7 @@ fn a_voter_that_is_alone_counts_as_soon_as_it_is_unsealed() {
     assert_ne!(newest(&three).as_deref(), Some("2.7.2"));
 }
 
-/// The template is the target's, every voter serves with the old version.
+/// A leaderless cluster whose template has the target and whose voters all run the old version.
 fn all_old() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.claims(0, false);
@@ -163,22 +161,22 @@ fn stranded(world: &Example) -> Option<&str> {
 }
 
 #[test]
-fn where_only_old_ones_are_left_and_none_can_lead_one_new_one_would() {
+fn a_pod_is_chosen_to_end_the_outage_only_if_all_voters_are_old_and_responding() {
     assert_eq!(stranded(&all_old()), Some("prod-2"));
-    // One that could lead is there.
+    // An upgraded server exists and could become leader.
     let mut world = all_old();
     world.finish(1);
     assert_eq!(stranded(&world), None);
-    // A vote may be missing for another reason.
+    // An unresponsive voter could be the reason that there is no leader.
     let mut world = all_old();
     world.silent(1);
     assert_eq!(stranded(&world), None);
-    // No new pod was made yet.
+    // The upgrade has not started, so no new pod was ever created.
     assert_eq!(stranded(&Example::three("2.6.2")), None);
 }
 
 #[test]
-fn between_versions_that_lead_in_either_order_nobody_is_stranded() {
+fn no_pod_is_chosen_to_end_the_outage_if_the_upgrade_is_reversible() {
     let mut world = all_old();
     world.run.target.version = "2.6.3".parse().expect("a version");
     assert_eq!(stranded(&world), None);

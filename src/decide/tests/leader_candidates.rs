@@ -1,4 +1,4 @@
-//! Who may be elected after a step-down, and what it means for the door.
+//! Tests that standbys must be able to lead before a step-down, which can be irreversible.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::model::{
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Everybody but the leader is replaced: a step-down comes next.
+/// Every pod except the leader is upgraded, so the step-down is next.
 fn before_the_step_down() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
@@ -24,8 +24,8 @@ fn answers(world: &mut Example, ordinal: u32, answer: Fact<bool>) {
     world.observed.candidates.insert(name, answer);
 }
 
-/// The same leader is stepped down three times and no more; in between it lets go, or
-/// does not.
+/// The halt after the limit of three step-downs that leave the same leader. If `lets_go` is set,
+/// the server gives up leadership each time and is then reelected.
 fn led_on(lets_go: bool) -> Halt {
     let mut world = before_the_step_down();
     for _ in 0..3 {
@@ -47,7 +47,7 @@ fn led_on(lets_go: bool) -> Halt {
 }
 
 #[test]
-fn who_did_not_take_over_is_to_be_looked_at_or_the_leader_that_never_let_go() {
+fn a_failed_step_down_names_a_standby_and_an_ignored_one_names_the_leader() {
     let of = |halt: Halt| (halt.reason, halt.pod);
     let pod = |ordinal| Some(PodName::of("prod", ordinal));
     assert_eq!(of(led_on(true)), (HaltReason::StepDownFailed, pod(1)));
@@ -55,7 +55,7 @@ fn who_did_not_take_over_is_to_be_looked_at_or_the_leader_that_never_let_go() {
 }
 
 #[test]
-fn nobody_who_was_not_asked_is_trusted_to_lead() {
+fn a_step_down_waits_until_every_standby_is_confirmed_able_to_lead() {
     let mut world = before_the_step_down();
     world.observed.candidates.clear();
     let decision = world.decide();
@@ -73,7 +73,7 @@ fn nobody_who_was_not_asked_is_trusted_to_lead() {
 }
 
 #[test]
-fn a_standby_that_cannot_lead_stops_the_run_before_the_door() {
+fn a_standby_that_cannot_lead_halts_the_run_before_the_irreversible_step() {
     let mut world = before_the_step_down();
     answers(&mut world, 2, Fact::Known(false));
     assert_eq!(codes(&world.decide()), ["CannotLead"]);
@@ -93,7 +93,7 @@ fn a_standby_that_cannot_lead_stops_the_run_before_the_door() {
 }
 
 #[test]
-fn nobody_who_could_take_over_goes_before_a_new_node_could() {
+fn an_old_standby_is_replaced_only_once_an_upgraded_server_is_able_to_lead() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     let answer = world.observed.candidates.remove(&PodName::of("prod", 2));
@@ -102,16 +102,16 @@ fn nobody_who_could_take_over_goes_before_a_new_node_could() {
     assert_eq!(codes(&world.decide()), ["CannotLead"]);
     answers(&mut world, 2, answer.expect("asked"));
     assert_eq!(released(&world.behind_holds()).0, "prod-1");
-    // Nor is it asked again, until the step-down.
+    // The result is remembered, so the server is not probed again until the step-down.
     crate::decide::safety::leader_candidates::remember(&mut world.history, &world.observed);
     world.observed.candidates.clear();
     assert_eq!(released(&world.decide()).0, "prod-1");
     world.history.could_lead.clear();
-    // Under `OnDelete` as well: a question is no reason to change the hold.
+    // The same applies under `OnDelete`: a pending probe does not change the update strategy.
     world.voters_mut().strategy = UpdateStrategy::OnDelete;
     world.observed.candidates.clear();
     assert_eq!(codes(&world.decide()), ["NotAsked"]);
-    // Once a new node leads the old ones cannot, and go whatever comes of them.
+    // Once an upgraded server leads, old servers cannot, so they are replaced regardless of probes.
     world.lead(2);
     world.run.newest_active = Some("2.7.2".parse().expect("a version"));
     world.settle();
@@ -121,7 +121,7 @@ fn nobody_who_could_take_over_goes_before_a_new_node_could() {
 }
 
 #[test]
-fn the_node_that_steps_down_need_not_lead_again() {
+fn the_leader_that_steps_down_does_not_have_to_be_able_to_lead_again() {
     let mut world = before_the_step_down();
     answers(&mut world, 0, Fact::Known(false));
     assert!(matches!(
@@ -131,7 +131,7 @@ fn the_node_that_steps_down_need_not_lead_again() {
 }
 
 #[test]
-fn bringing_leadership_to_ordinal_0_asks_too() {
+fn moving_leadership_to_ordinal_0_also_requires_standbys_that_can_lead() {
     let mut asked = Example::under_way("2.6.2", Order::ReverseOrdinal);
     asked.lead(1);
     asked.pass(SECOND);
@@ -149,7 +149,7 @@ fn bringing_leadership_to_ordinal_0_asks_too() {
 }
 
 #[test]
-fn before_2_5_a_standby_has_nothing_to_show() {
+fn standbys_before_2_5_are_not_probed_for_their_ability_to_lead() {
     let mut world = Example::under_way("2.4.4", Order::ReverseOrdinal);
     world.run.target.version = "2.4.5".parse().expect("a version");
     world.run.target.image = crate::decide::example::image("2.4.5");
@@ -170,7 +170,7 @@ fn before_2_5_a_standby_has_nothing_to_show() {
 }
 
 #[test]
-fn a_step_down_is_recorded_as_an_activation_before_it_is_sent() {
+fn the_new_version_is_recorded_as_having_led_before_the_step_down_is_sent() {
     let mut world = before_the_step_down();
     let Decision::Act(Action::Record { record }) = world.decide() else {
         panic!("a record")
@@ -186,7 +186,7 @@ fn a_step_down_is_recorded_as_an_activation_before_it_is_sent() {
 }
 
 #[test]
-fn nobody_leads_after_a_step_down_and_a_new_node_is_looked_at() {
+fn no_leader_after_a_step_down_halts_the_run_and_names_an_upgraded_pod() {
     let mut world = before_the_step_down();
     let Decision::Act(step_down) = world.behind_holds() else {
         panic!("a step-down")

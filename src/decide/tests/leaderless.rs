@@ -1,4 +1,4 @@
-//! What is done where nobody leads.
+//! Tests of pod replacement while the cluster has no leader.
 
 use super::{alone, break_pod, released};
 use crate::decide::{
@@ -10,7 +10,7 @@ use crate::model::{
 };
 
 #[test]
-fn a_pod_that_never_ran_is_replaced_where_nobody_leads() {
+fn a_pod_that_never_started_is_replaced_even_without_a_leader() {
     let mut only = alone(Order::ReverseOrdinal);
     break_pod(&mut only, 0);
     only.silent(0);
@@ -18,7 +18,7 @@ fn a_pod_that_never_ran_is_replaced_where_nobody_leads() {
         released(&only.behind_holds()),
         ("prod-0", ReleaseBy::Eviction)
     );
-    // One of three was lost beside it: its vote is the one that is missing.
+    // A second of the three voters is down, so quorum needs the broken pod.
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(1);
     break_pod(&mut world, 2);
@@ -30,7 +30,7 @@ fn a_pod_that_never_ran_is_replaced_where_nobody_leads() {
         released(&world.clone().behind_holds()),
         ("prod-2", ReleaseBy::Eviction)
     );
-    // So it is on the way back, where the others are on the target already.
+    // The same applies in a rollback, in which the other pods already have the target revision.
     let mut back = world.clone();
     let revision = back.voters().pods[0].revision.clone();
     back.voters_mut().update_revision = revision;
@@ -39,12 +39,12 @@ fn a_pod_that_never_ran_is_replaced_where_nobody_leads() {
         released(&back.behind_holds()),
         ("prod-2", ReleaseBy::Eviction)
     );
-    // One that runs and says nothing may lead, or hang for hours. The pod above it
-    // would not be made anew before this one is Ready.
+    // A running server that does not respond could be leader, or hang for hours. The next ordinal
+    // would not be recreated until that pod is Ready.
     let mut silent = world.clone();
     silent.voters_mut().pods[1].container = ContainerState::Running { since: None };
     waits_for_a_leader(silent);
-    // One that keeps exiting may come up, and vote.
+    // A crash-looping server could still start and vote.
     let mut loops = world;
     loops.voters_mut().pods[2].restarts = 4;
     loops.voters_mut().pods[2].container = ContainerState::Waiting {
@@ -55,7 +55,7 @@ fn a_pod_that_never_ran_is_replaced_where_nobody_leads() {
 }
 
 #[test]
-fn a_pod_that_never_ran_has_no_part_in_a_leader_that_hangs() {
+fn a_pod_that_never_started_is_replaced_even_if_the_leader_hangs() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
     world.silent(2);
@@ -66,13 +66,13 @@ fn a_pod_that_never_ran_has_no_part_in_a_leader_that_hangs() {
         released(&world.clone().behind_holds()),
         ("prod-1", ReleaseBy::Eviction)
     );
-    // Had it run, it might be a vote that the one that hangs counts on.
+    // If the pod has run before, the hung leader might depend on its vote.
     world.voters_mut().pods[1].restarts = 1;
     waits_for_a_leader(world);
 }
 
 #[test]
-fn where_nobody_leads_a_pod_that_keeps_exiting_is_replaced_only_on_a_free_way_back() {
+fn without_a_leader_a_crash_looping_pod_is_replaced_only_in_a_safe_rollback() {
     for (to, is_replaced) in [("2.7.1", true), ("2.6.2", false)] {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.run.abandoned = Some("2.7.2".parse().expect("a version"));
@@ -103,7 +103,7 @@ fn where_nobody_leads_a_pod_that_keeps_exiting_is_replaced_only_on_a_free_way_ba
                 ("prod-2", ReleaseBy::Eviction)
             );
         } else {
-            // It may have led: no older node could lead after it.
+            // The pod may have been leader, after which no older server could lead.
             waits_for_a_leader(world);
         }
     }

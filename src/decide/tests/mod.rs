@@ -1,4 +1,4 @@
-//! The rolling sequence, asked about one situation at a time.
+//! Tests of the rolling upgrade logic, one decision at a time.
 
 mod blocked;
 mod catching_up;
@@ -44,15 +44,14 @@ use crate::model::{
 };
 
 impl Example {
-    /// Two looks at this moment, and an entry between them that everybody applies.
+    /// Shows that every server is in sync: observes, commits one entry, and observes again.
     fn in_step(&mut self) {
         self.pass(Duration::ZERO);
         self.commit();
         self.pass(Duration::ZERO);
     }
 
-    /// The decision once every hold that comes before it was written, and what
-    /// the run learned recorded.
+    /// Applies pending `Hold` and `Record` actions, and returns the first other decision.
     pub(super) fn behind_holds(&mut self) -> Decision {
         loop {
             let decision = self.decide();
@@ -82,7 +81,7 @@ impl Example {
     }
 }
 
-/// Every voter was replaced, the leader last; ordinal 1 leads.
+/// A run that has replaced every voter, the leader last. `prod-1` is now leader.
 fn replaced() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(1);
@@ -108,7 +107,7 @@ fn released(decision: &Decision) -> (&str, ReleaseBy) {
     }
 }
 
-/// A pod whose image cannot be pulled.
+/// Puts a pod into `ErrImagePull`.
 fn break_pod(world: &mut Example, ordinal: usize) {
     let pod = &mut world.voters_mut().pods[ordinal];
     pod.ready = false;
@@ -118,7 +117,7 @@ fn break_pod(world: &mut Example, ordinal: usize) {
     };
 }
 
-/// One voter, under way.
+/// A single-voter cluster with an upgrade in progress.
 fn alone(order: Order) -> Example {
     let mut world = Example::under_way("2.6.2", order);
     world.run.target.replicas = 1;

@@ -1,4 +1,4 @@
-//! What a replaced pod must prove before the run continues or ends.
+//! Tests of the checks that a replaced pod must pass before the run continues or finishes.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -106,14 +106,14 @@ fn a_run_ends_only_if_its_services_reach_the_new_leader() {
     assert_eq!(world.decide(), Decision::Act(Action::Complete));
 }
 
-/// As a 2.7.2 server wrote them, shortened.
+/// Shortened startup log lines from a real 2.7.2 server.
 const STARTUP: [&str; 2] = [
     r#"2026-12-25T18:36:20.101Z [INFO]  storage.raft: creating Raft: config="&raft.Config{ProtocolVersion:3, LeaderLeaseTimeout:2500000000, LocalID:\"prod-2\", NotifyCh:(chan<- bool)(0xc0)}""#,
     r#"2026-12-25T18:36:20.102Z [INFO]  storage.raft: initial configuration: index=61 servers="[{Suffrage:Voter ID:5e0f Address:prod-0.prod-internal:8201} {Suffrage:Voter ID:77c1 Address:prod-2.prod-internal:8201}]""#,
 ];
 
 #[test]
-fn a_run_halts_at_a_server_that_is_not_the_listed_member() {
+fn a_run_halts_if_a_node_id_differs_from_the_raft_configuration() {
     let halts = |id: &str, has_token: bool| {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.finish(2);

@@ -1,4 +1,4 @@
-//! All voters run the old version, and none of them can lead.
+//! Tests in which all voters run the old version and none of them can become leader.
 
 use super::*;
 use crate::{
@@ -34,7 +34,7 @@ fn assert_halts(mut world: Example) {
 }
 
 #[test]
-fn the_highest_pod_is_released_after_the_point_of_no_return_is_recorded() {
+fn the_highest_ordinal_is_replaced_after_the_point_of_no_return_is_recorded() {
     assert_eq!(codes(&leaderless(19, CAUSE).decide()), ["NoLeader"]);
     let mut world = leaderless(20, CAUSE);
     let release = world.behind_holds();
@@ -46,7 +46,7 @@ fn the_highest_pod_is_released_after_the_point_of_no_return_is_recorded() {
 }
 
 #[test]
-fn pods_are_released_until_old_voters_cannot_elect_each_other() {
+fn pods_are_replaced_until_old_voters_cannot_elect_each_other() {
     let mut world = leaderless(20, CAUSE);
     world.behind_holds();
     let replace = |world: &mut Example, ordinal| {
@@ -72,7 +72,7 @@ fn pods_are_released_until_old_voters_cannot_elect_each_other() {
 }
 
 #[test]
-fn the_halt_remains_without_consent_or_evidence() {
+fn the_run_halts_without_consent_log_evidence_or_a_safe_eviction() {
     let changes: [fn(&mut Example); 5] = [
         |world| world.run.waivers.clear(),
         |world| world.run.until_no_return = true,

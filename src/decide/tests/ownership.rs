@@ -1,4 +1,4 @@
-//! Whose the cluster is to drive: lock, record, pause, and the pinned target.
+//! Tests of a run's ownership of the cluster: the lock, run record, pause and pinned target.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ fn halts(world: &mut Example) -> HaltReason {
     }
 }
 
-/// What a process decides that may take another driver's lock.
+/// The next decision with `--take-over`, which allows taking the operator's lock.
 fn taking_over(world: &Example) -> Decision {
     rolling::decide(&World {
         driver_change: DriverChange::FromOperator,
@@ -56,7 +56,7 @@ fn taking_over(world: &Example) -> Decision {
     })
 }
 
-/// A run under way that this process has only just found.
+/// An unfinished run that this process has just started to resume.
 fn found() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history.begun = false;
@@ -74,7 +74,7 @@ fn a_record_that_is_gone_or_cannot_be_read_stops_the_run() {
 }
 
 #[test]
-fn the_record_of_another_run_means_that_it_has_the_cluster() {
+fn a_record_from_another_run_halts_with_lock_lost() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     if let Fact::Known(Some(stored)) = &mut world.cluster().run {
         stored.id = "20261123-ef01".to_owned();
@@ -83,7 +83,7 @@ fn the_record_of_another_run_means_that_it_has_the_cluster() {
 }
 
 #[test]
-fn a_resource_that_is_going_or_another_of_its_name_is_left_alone() {
+fn a_deleted_or_recreated_cluster_halts_the_run() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.cluster().deleting = true;
     assert_eq!(halts(&mut world), HaltReason::ClusterGone);
@@ -93,7 +93,7 @@ fn a_resource_that_is_going_or_another_of_its_name_is_left_alone() {
 }
 
 #[test]
-fn a_cluster_at_rest_on_the_target_is_no_proof_that_this_run_is_done() {
+fn a_new_run_takes_the_lock_even_if_the_cluster_already_has_the_target_version() {
     let mut world = Example::three("2.7.2");
     assert_eq!(
         world.decide(),
@@ -102,7 +102,7 @@ fn a_cluster_at_rest_on_the_target_is_no_proof_that_this_run_is_done() {
 }
 
 #[test]
-fn a_lock_is_taken_from_a_dead_run_of_ours_and_from_others_only_when_told() {
+fn a_stale_baoctl_lock_is_taken_but_an_operator_lock_requires_take_over() {
     let mut world = found();
     world.cluster().status.operation_lock = Some(lock("baoctl/bob/20261122-0000"));
     let taken = |holder: &str| {
@@ -116,9 +116,9 @@ fn a_lock_is_taken_from_a_dead_run_of_ours_and_from_others_only_when_told() {
     assert_eq!(taking_over(&world), taken("openbaocluster/upgrade"));
 }
 
-/// It replaces the data of the servers, with or without its lock.
+/// A restore replaces the servers' data even if it loses its lock.
 #[test]
-fn a_restore_s_lock_is_not_taken_over() {
+fn a_restore_lock_is_not_taken_over() {
     let mut world = found();
     world.cluster().status.operation_lock = Some(OperationLock {
         operation: "Restore".to_owned(),
@@ -129,7 +129,7 @@ fn a_restore_s_lock_is_not_taken_over() {
 }
 
 #[test]
-fn a_lock_that_somebody_takes_during_the_run_is_never_taken_back() {
+fn a_lock_lost_to_another_holder_during_the_run_is_never_taken_back() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     for holder in ["openbaocluster/upgrade", "baoctl/bob/20261122-0000"] {
         world.cluster().status.operation_lock = Some(lock(holder));
@@ -145,7 +145,7 @@ fn a_lock_that_somebody_takes_during_the_run_is_never_taken_back() {
 }
 
 #[test]
-fn a_run_that_is_found_begins_anew_unless_all_of_it_stands_on_the_resource() {
+fn a_resumed_run_repeats_its_begin_step_if_the_record_or_pause_state_differs() {
     let begins = |world: &mut Example| {
         matches!(
             world.decide(),
@@ -166,7 +166,7 @@ fn a_run_that_is_found_begins_anew_unless_all_of_it_stands_on_the_resource() {
 }
 
 #[test]
-fn the_pause_to_put_back_is_the_one_that_was_there_before_any_run() {
+fn the_run_records_the_value_of_spec_paused_from_before_any_baoctl_change() {
     let remembered = |world: &mut Example| match world.decide() {
         Decision::Act(Action::Begin { record }) => record.paused_before,
         other => panic!("not a beginning: {other:?}"),
@@ -176,10 +176,10 @@ fn the_pause_to_put_back_is_the_one_that_was_there_before_any_run() {
     world.cluster().status.operation_lock = Some(lock(&holder));
     world.cluster().spec.paused = Some(true);
     assert_eq!(remembered(&mut world), Some(true));
-    // `baoctl pause` has set it; what was there before it stands in the request.
+    // `baoctl pause` set `spec.paused` and stored the previous value in its request.
     world.cluster().pause_requested = Some(pause_request(Some(false)));
     assert_eq!(remembered(&mut world), Some(false));
-    // An unfinished run has remembered already.
+    // The record of an unfinished run already has the previous value.
     let mut stored = world.run.clone();
     stored.paused_before = None;
     stored.newest_active = None;
@@ -188,7 +188,7 @@ fn the_pause_to_put_back_is_the_one_that_was_there_before_any_run() {
 }
 
 #[test]
-fn a_run_is_under_way_only_with_its_own_lock_its_own_record_and_nobody_asking_to_stop() {
+fn a_run_is_not_in_progress_with_another_lock_another_record_or_a_pause_request() {
     let world = Example::under_way("2.6.2", Order::LeaderLast);
     let bends: [fn(&mut Example); 3] = [
         |world| world.cluster().status.operation_lock = Some(lock("baoctl/bob/20261122-0000")),
@@ -208,7 +208,7 @@ fn a_run_is_under_way_only_with_its_own_lock_its_own_record_and_nobody_asking_to
 }
 
 #[test]
-fn the_version_it_came_from_may_stand_there_until_the_target_was_declared() {
+fn the_old_spec_version_is_accepted_only_until_the_target_has_been_written() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history.published = None;
     world.cluster().spec.version = "2.6.2".to_owned();
@@ -232,7 +232,7 @@ fn the_version_it_came_from_may_stand_there_until_the_target_was_declared() {
 }
 
 #[test]
-fn an_image_set_by_somebody_else_stops_the_run_and_an_absent_one_does_not() {
+fn a_changed_spec_image_halts_the_run_but_an_unset_one_does_not() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.cluster().spec.image = None;
     assert!(matches!(
@@ -244,7 +244,7 @@ fn an_image_set_by_somebody_else_stops_the_run_and_an_absent_one_does_not() {
 }
 
 #[test]
-fn an_operator_that_acknowledged_the_pause_is_quiet_sooner_than_one_that_is_silent() {
+fn the_wait_for_an_idle_operator_is_shorter_if_it_acknowledges_the_pause() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history.operator_quiet = false;
     world.cluster().resource_version.0 = "2".to_owned();
@@ -284,7 +284,7 @@ fn an_operator_that_acknowledged_the_pause_is_quiet_sooner_than_one_that_is_sile
 }
 
 #[test]
-fn an_acknowledgement_counts_for_this_generation_only() {
+fn a_pause_acknowledgement_for_an_older_generation_is_ignored() {
     let mut world = Example::three("2.6.2");
     let cluster = world.cluster();
     cluster.generation = 2;

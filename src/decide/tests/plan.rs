@@ -1,4 +1,4 @@
-//! The plan that a person consents to names every step and every write.
+//! Tests that the plan shown for confirmation lists every step and every write.
 
 use crate::{
     decide::{
@@ -20,7 +20,7 @@ fn plan(world: &Example) -> Plan {
     outline(&world.run, &survey(&world.observed), "asked for")
 }
 
-/// At rest, led by an ordinal, with an order.
+/// An idle cluster with the given leader ordinal and pod order.
 fn rest(leader: u32, order: Order) -> Example {
     let mut world = Example::three("2.6.2");
     world.lead(leader);
@@ -28,7 +28,7 @@ fn rest(leader: u32, order: Order) -> Example {
     world
 }
 
-/// The same with one read replica.
+/// An idle cluster with `prod-0` as leader and one read replica.
 fn with_replica(order: Order) -> Example {
     let mut world = rest(0, order);
     let mut workload: Workload = world.voters().clone();
@@ -108,7 +108,7 @@ fn leader_last_names_the_leader_last_and_the_point_of_no_return() {
 }
 
 #[test]
-fn reverse_ordinal_goes_down_the_partition_and_brings_the_leader_there_first() {
+fn reverse_ordinal_moves_the_leader_to_ordinal_0_and_then_lowers_the_partition() {
     let led = plan(&rest(0, Order::ReverseOrdinal));
     let declare = declared();
     let pods = [
@@ -135,7 +135,7 @@ fn reverse_ordinal_goes_down_the_partition_and_brings_the_leader_there_first() {
 }
 
 #[test]
-fn a_pair_that_can_be_undone_has_no_point_of_no_return() {
+fn a_reversible_upgrade_has_no_point_of_no_return() {
     let mut world = rest(0, Order::LeaderLast);
     world.run.from = "2.7.1".parse().expect("a version");
     let plan = plan(&world);
@@ -158,7 +158,7 @@ fn one_voter_is_replaced_without_a_step_down_and_the_downtime_is_named() {
 }
 
 #[test]
-fn read_replicas_come_first_by_their_partition_and_are_no_downtime() {
+fn read_replicas_are_replaced_first_by_partition_and_without_downtime() {
     for order in [Order::LeaderLast, Order::ReverseOrdinal] {
         let plan = plan(&with_replica(order));
         assert_eq!(
@@ -182,7 +182,7 @@ fn read_replicas_come_first_by_their_partition_and_are_no_downtime() {
 }
 
 #[test]
-fn a_run_that_is_found_names_only_the_pods_that_are_left() {
+fn a_resumed_plan_lists_only_the_remaining_pods() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     let left = plan(&world);
@@ -193,13 +193,13 @@ fn a_run_that_is_found_names_only_the_pods_that_are_left() {
             .collect::<Vec<_>>()
     };
     assert_eq!(replaced(&left), ["prod-1", "prod-0"]);
-    // On the present template, which is not the target's.
+    // prod-2 matches the current template, but that template does not have the target image.
     world.voters_mut().image = Some(image("2.7.1"));
     assert_eq!(replaced(&plan(&world)), ["prod-2", "prod-1", "prod-0"]);
 }
 
 #[test]
-fn a_snapshot_that_is_still_to_be_taken_comes_before_the_declaration() {
+fn a_pending_snapshot_is_listed_before_the_spec_change() {
     let mut world = rest(0, Order::LeaderLast);
     world.run.snapshot_wanted = Some("/backup/prod.snap".to_owned());
     let wanted = "save a Raft snapshot to /backup/prod.snap and verify it";
@@ -215,7 +215,7 @@ fn a_snapshot_that_is_still_to_be_taken_comes_before_the_declaration() {
 }
 
 #[test]
-fn the_pause_that_is_put_back_is_named() {
+fn the_plan_shows_the_value_to_which_spec_paused_is_restored() {
     let mut world = rest(0, Order::LeaderLast);
     let end = "return control";
     assert!(writes(&plan(&world), end).ends_with("spec.paused=false"));
@@ -223,9 +223,8 @@ fn the_pause_that_is_put_back_is_named() {
     assert!(writes(&plan(&world), end).ends_with("spec.paused=true"));
 }
 
-/// The text that a plan of an unfinished run has is what is left of it.
 #[test]
-fn a_resumed_run_s_plan_holds_only_what_is_left() {
+fn a_resumed_plan_lists_only_the_remaining_steps() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(1);
     world.finish(2);
@@ -237,7 +236,7 @@ fn a_resumed_run_s_plan_holds_only_what_is_left() {
     ];
     assert_eq!(texts(&half), [&left[..], &END].concat());
     assert_eq!(half.leader_moves, 1);
-    // The new version leads: nobody is stepped down for it any more.
+    // An upgraded server is leader, so no step-down is needed.
     world.finish(0);
     world.lead(0);
     let led = plan(&world);
@@ -256,7 +255,7 @@ fn a_leader_that_runs_the_target_is_not_stepped_down_for_ordinal_0() {
     assert_eq!((plan.leader_moves, plan.point_of_no_return), (0, None));
 }
 
-/// Once the target is declared nobody steers leadership any more.
+/// Once the spec has the target version, the run no longer moves leadership to ordinal 0.
 #[test]
 fn a_resumed_run_leaves_an_old_leader_for_last_whatever_its_order() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);

@@ -1,4 +1,4 @@
-//! What comes before the pods.
+//! Tests of the steps before the first pod is replaced.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::model::{
     action::Action, fact::Fact, intent::Order, record::SnapshotRecord, workload::UpdateStrategy,
 };
 
-/// A run that owns the cluster and has not declared its target.
+/// A run that owns the cluster and has not yet written its target to the spec.
 fn owned(order: Order) -> Example {
     let mut world = Example::under_way("2.6.2", order);
     world.history.published = None;
@@ -44,7 +44,7 @@ fn publishes(world: &mut Example) -> Option<(u32, Vec<u32>)> {
 }
 
 #[test]
-fn no_step_down_comes_first_when_ordinal_0_leads_or_the_template_is_set_already() {
+fn no_initial_step_down_is_needed_if_ordinal_0_leads_or_the_template_is_already_set() {
     let mut world = owned(Order::ReverseOrdinal);
     assert!(declares(&mut world));
     world.lead(2);
@@ -54,13 +54,13 @@ fn no_step_down_comes_first_when_ordinal_0_leads_or_the_template_is_set_already(
         world.decide(),
         Decision::Act(Action::StepDown { node }) if node.name.as_str() == "prod-2"
     ));
-    // Its pods go by the template whoever leads; the order was settled before.
+    // Once the template has the target, the order is fixed, whichever server is leader.
     world.voters_mut().image = Some(image("2.7.2"));
     assert!(declares(&mut world));
 }
 
 #[test]
-fn leadership_is_brought_to_ordinal_0_only_when_the_leader_and_all_voters_are_fine() {
+fn leadership_moves_to_ordinal_0_only_if_the_leader_and_all_voters_are_healthy() {
     let mut world = owned(Order::ReverseOrdinal);
     world.lead(2);
     world.pass(Duration::from_millis(1));
@@ -76,7 +76,7 @@ fn leadership_is_brought_to_ordinal_0_only_when_the_leader_and_all_voters_are_fi
 }
 
 #[test]
-fn the_snapshot_is_taken_once_of_a_settled_leader_before_anything_is_declared() {
+fn the_snapshot_is_taken_once_from_a_stable_leader_before_the_spec_changes() {
     let mut world = owned(Order::LeaderLast);
     world.run.snapshot_wanted = Some("/backup/prod.snap".to_owned());
     world.cluster().run = Fact::Known(Some(world.run.clone()));
@@ -100,7 +100,7 @@ fn the_snapshot_is_taken_once_of_a_settled_leader_before_anything_is_declared() 
 }
 
 #[test]
-fn a_declaration_is_of_version_and_image_both() {
+fn the_spec_is_updated_if_only_its_image_is_outdated() {
     let mut world = owned(Order::LeaderLast);
     world.cluster().spec.version = "2.7.2".to_owned();
     assert!(declares(&mut world), "the image is still the old one");
@@ -112,7 +112,7 @@ fn a_declaration_is_of_version_and_image_both() {
 }
 
 #[test]
-fn a_run_found_after_its_status_was_completed_has_only_its_end_left() {
+fn a_run_resumed_after_its_final_status_write_does_not_publish_progress_again() {
     let mut world = replaced();
     world.pass(Duration::from_secs(1));
     world.settle();

@@ -1,4 +1,4 @@
-//! The progress on the resource: what it says, and when it is written.
+//! Tests of the progress in the OpenBaoCluster's status: its content and when it is written.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::{
     model::{action::Action, blocker::Blocker, fact::Fact, intent::Order},
 };
 
-/// One voter replaced, and nothing published about it.
+/// A run that has replaced one voter and has not yet written that to the status.
 fn one_done() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
@@ -36,7 +36,7 @@ fn publishes(world: &mut Example) -> Option<(u32, Vec<u32>)> {
 }
 
 #[test]
-fn the_next_pod_goes_before_the_last_one_is_published() {
+fn the_next_pod_is_replaced_before_progress_is_published() {
     let mut world = one_done();
     assert_eq!(released(&world.behind_holds()).0, "prod-1");
     world.voters_mut().pods[1].terminating = true;
@@ -49,7 +49,7 @@ fn the_next_pod_goes_before_the_last_one_is_published() {
 }
 
 #[test]
-fn a_disruption_budget_that_is_not_counted_yet_holds_up_no_pod_for_it() {
+fn a_wait_for_the_disruption_budget_publishes_progress_only_after_two_seconds() {
     let mut world = one_done();
     world.observed.disruptions_allowed = Fact::Known(Some(0));
     assert_eq!(codes(&world.behind_holds()), ["BudgetExhausted"]);
@@ -62,7 +62,7 @@ fn a_disruption_budget_that_is_not_counted_yet_holds_up_no_pod_for_it() {
 }
 
 #[test]
-fn a_pod_between_two_incarnations_takes_nothing_back() {
+fn a_briefly_missing_pod_does_not_revert_the_published_progress() {
     let mut world = one_done();
     world.publish();
     let upgrade = &mut world.cluster().status.upgrade;
@@ -82,7 +82,7 @@ fn a_pod_between_two_incarnations_takes_nothing_back() {
 }
 
 #[test]
-fn while_clients_wait_for_a_leader_nothing_is_published() {
+fn progress_is_not_published_during_a_step_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     for ordinal in [2, 1] {
         world.finish(ordinal);
@@ -104,7 +104,7 @@ fn while_clients_wait_for_a_leader_nothing_is_published() {
 }
 
 #[test]
-fn progress_is_the_lowest_ordinal_from_which_on_every_voter_is_done() {
+fn the_published_partition_is_the_lowest_ordinal_from_which_all_voters_are_upgraded() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     assert_eq!(seen(&world), (3, vec![]));
     world.replace(1);
@@ -123,7 +123,7 @@ fn progress_is_the_lowest_ordinal_from_which_on_every_voter_is_done() {
 }
 
 #[test]
-fn a_voter_that_was_done_stays_done_for_as_long_as_it_is_on_the_target() {
+fn a_completed_voter_stays_completed_while_it_has_the_target_revision() {
     let mut world = one_done();
     world.history.published = Some((2, vec![2]));
     world.voters_mut().pods[2].ready = false;
@@ -136,7 +136,7 @@ fn a_voter_that_was_done_stays_done_for_as_long_as_it_is_on_the_target() {
 }
 
 #[test]
-fn pods_are_published_in_the_order_in_which_they_were_done() {
+fn pods_are_published_in_order_of_completion() {
     let mut world = one_done();
     assert_eq!(publishes(&mut world), Some((2, vec![2])));
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
@@ -148,7 +148,7 @@ fn pods_are_published_in_the_order_in_which_they_were_done() {
     }
     world.settle();
     assert_eq!(publishes(&mut world), Some((1, vec![1, 2])));
-    // What stands there and is not so is taken out.
+    // A pod that the status wrongly lists as completed is removed from the list.
     if let Some(upgrade) = &mut world.cluster().status.upgrade {
         upgrade.completed_pods = vec![0, 2];
     }
@@ -156,7 +156,7 @@ fn pods_are_published_in_the_order_in_which_they_were_done() {
 }
 
 #[test]
-fn progress_that_stands_on_the_resource_is_not_written_again() {
+fn progress_that_is_already_in_the_status_is_not_written_again() {
     let stands = |world: &mut Example, partition, completed: &[u32]| {
         if let Some(upgrade) = &mut world.cluster().status.upgrade {
             upgrade.current_partition = partition;
@@ -185,7 +185,7 @@ fn progress_that_stands_on_the_resource_is_not_written_again() {
 }
 
 #[test]
-fn what_somebody_else_makes_of_the_published_progress_is_not_fought_with() {
+fn an_external_edit_of_the_status_is_not_overwritten_until_progress_changes() {
     let mut world = one_done();
     world.history.published = Some((2, vec![2]));
     if let Some(upgrade) = &mut world.cluster().status.upgrade {
@@ -201,7 +201,7 @@ fn what_somebody_else_makes_of_the_published_progress_is_not_fought_with() {
 }
 
 #[test]
-fn nothing_is_published_once_the_resource_is_at_rest_on_the_target() {
+fn no_progress_is_published_once_the_status_shows_the_upgrade_as_complete() {
     let mut world = one_done();
     world.history.published = Some((3, vec![]));
     assert!(publishes(&mut world).is_some());

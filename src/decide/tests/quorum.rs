@@ -1,4 +1,4 @@
-//! The quorum is that of the voter list, not of the replicas.
+//! Tests that quorum is computed from the Raft configuration instead of the replica count.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ fn membership(world: &mut Example) -> &mut Membership {
     }
 }
 
-/// Voters that no pod is left of.
+/// Adds Raft voters that have no matching pod.
 fn left_over(world: &mut Example, ids: &[&str]) {
     let dead = ids.iter().map(|id| Peer {
         id: (*id).to_owned(),
@@ -36,7 +36,7 @@ fn left_over(world: &mut Example, ids: &[&str]) {
 }
 
 #[test]
-fn nobody_is_taken_while_the_list_has_voters_that_are_no_pods() {
+fn a_voter_without_a_pod_blocks_pod_replacement_and_step_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     left_over(&mut world, &["prod-3"]);
     assert_eq!(codes(&world.decide()), ["VotersAreNoPods"]);
@@ -46,7 +46,7 @@ fn nobody_is_taken_while_the_list_has_voters_that_are_no_pods() {
 }
 
 #[test]
-fn the_end_is_not_written_while_the_list_has_voters_that_are_no_pods() {
+fn a_voter_without_a_pod_blocks_completion() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -63,7 +63,7 @@ fn the_end_is_not_written_while_the_list_has_voters_that_are_no_pods() {
 }
 
 #[test]
-fn a_pod_with_two_votes_is_a_stranger_once() {
+fn a_second_voter_for_the_same_pod_counts_as_orphaned() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let mut twin = membership(&mut world).peers[1].clone();
     twin.id = "a3f1".to_owned();
@@ -76,7 +76,7 @@ fn a_pod_with_two_votes_is_a_stranger_once() {
 }
 
 #[test]
-fn a_list_that_was_not_seen_is_waited_for() {
+fn the_run_waits_if_the_raft_configuration_cannot_be_read() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.observed.membership = Fact::Unknown("403".to_owned());
     assert!(codes(&world.decide()).contains(&"Unseen"));
@@ -84,7 +84,7 @@ fn a_list_that_was_not_seen_is_waited_for() {
 }
 
 #[test]
-fn one_voter_less_must_still_be_a_majority_of_the_list() {
+fn a_voter_can_be_taken_down_only_if_a_quorum_remains() {
     let mut world = Example::of("2.6.2", 5);
     world.pass(Duration::ZERO);
     assert_eq!(quorum::margin(&world.world(), None), None);
@@ -101,7 +101,7 @@ fn one_voter_less_must_still_be_a_majority_of_the_list() {
 }
 
 #[test]
-fn each_stranger_is_told_with_what_to_type() {
+fn each_orphaned_voter_is_reported_with_a_remove_peer_command() {
     let mut world = Example::three("2.6.2");
     left_over(&mut world, &["prod-4", "bao-x"]);
     let lines = quorum::removals(membership(&mut world.clone()), &world.observed);
@@ -111,7 +111,7 @@ fn each_stranger_is_told_with_what_to_type() {
 }
 
 #[test]
-fn with_every_voter_a_pod_and_alive_the_first_goes() {
+fn the_first_pod_is_replaced_if_every_voter_has_a_healthy_pod() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     assert!(matches!(
         world.decide(),
@@ -119,18 +119,18 @@ fn with_every_voter_a_pod_and_alive_the_first_goes() {
     ));
 }
 
-/// It is being replaced; to remove its peer would take a vote from the cluster.
+/// The pod is being replaced, so removing its peer would cost the cluster a voter.
 #[test]
-fn a_pod_that_is_away_is_no_stranger() {
+fn a_voter_whose_pod_is_being_recreated_is_not_orphaned() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.voters_mut().pods.remove(1);
     assert!(quorum::strangers(membership(&mut world.clone()), &world.observed).is_empty());
     assert_eq!(codes(&world.decide()), ["PodMissing"]);
 }
 
-/// Random ids, and addresses without the pods' names: any of them may be the leader.
+/// With random IDs and addresses that contain no pod name, any peer could be the leader.
 #[test]
-fn nobody_is_told_to_remove_whom_a_living_server_may_be() {
+fn remove_peer_is_not_suggested_for_a_peer_that_could_be_a_running_server() {
     let mut world = Example::three("2.6.2");
     for peer in &mut membership(&mut world).peers {
         peer.pod = None;
@@ -176,7 +176,7 @@ fn a_permanent_non_voter_is_replaced_first() {
 }
 
 #[test]
-fn a_run_does_not_wait_for_a_vote_that_was_taken_from_one_of_three() {
+fn a_run_halts_quickly_if_one_of_three_voters_is_permanently_demoted() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     demote(&mut world, 2);
     assert_eq!(codes(&world.decide()), ["NotVoter"]);

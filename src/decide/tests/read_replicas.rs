@@ -1,4 +1,4 @@
-//! Read replicas: before the voters, one at a time, outside the quorum.
+//! Tests of read replicas, which are replaced first, one at a time, and do not count toward quorum.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ fn replicas(world: &mut Example) -> &mut Workload {
     workload
 }
 
-/// Two read replicas beside the voters of a run under way, both still old.
+/// A run in progress on a cluster with two read replicas, both on the old version.
 fn beside(order: Order) -> Example {
     let mut world = Example::under_way("2.6.2", order);
     let mut workload = world.voters().clone();
@@ -64,7 +64,7 @@ fn beside(order: Order) -> Example {
     world
 }
 
-/// The same with the replicas' template set behind their partition.
+/// A run whose read replicas have the new template, with a partition that holds back both pods.
 fn ready_to_go(order: Order) -> Example {
     let mut world = beside(order);
     let workload = replicas(&mut world);
@@ -74,7 +74,7 @@ fn ready_to_go(order: Order) -> Example {
     world
 }
 
-/// A read replica is replaced and has caught up.
+/// Replaces a read replica and lets it catch up.
 fn replace(world: &mut Example, ordinal: usize) {
     let version = world.run.target.version.clone();
     let workload = replicas(world);
@@ -101,7 +101,7 @@ fn done(world: &Example) -> Vec<String> {
 }
 
 #[test]
-fn they_go_before_the_voters_by_their_own_partition_whatever_the_order() {
+fn read_replicas_are_replaced_by_partition_before_the_voters_in_either_order() {
     for order in [Order::LeaderLast, Order::ReverseOrdinal] {
         let mut world = beside(order);
         assert_eq!(
@@ -133,7 +133,7 @@ fn they_go_before_the_voters_by_their_own_partition_whatever_the_order() {
 }
 
 #[test]
-fn none_goes_while_a_voter_or_another_of_them_is_not_fine() {
+fn a_read_replica_is_replaced_only_if_all_other_servers_are_healthy() {
     let mut world = ready_to_go(Order::LeaderLast);
     world.voters_mut().pods[1].ready = false;
     assert_eq!(codes(&world.decide()), ["PodNotReady"]);
@@ -149,7 +149,7 @@ fn none_goes_while_a_voter_or_another_of_them_is_not_fine() {
 }
 
 #[test]
-fn one_that_claims_to_lead_is_waited_for_and_its_release_not_taken_back() {
+fn a_read_replica_that_claims_leadership_is_still_replaced() {
     let mut world = ready_to_go(Order::LeaderLast);
     replicas(&mut world).strategy = held_at(1);
     let name = PodName::of("prod-read", 1);
@@ -165,7 +165,7 @@ fn one_that_claims_to_lead_is_waited_for_and_its_release_not_taken_back() {
 }
 
 #[test]
-fn the_voters_budget_is_not_theirs() {
+fn the_disruption_budget_of_the_voters_does_not_apply_to_read_replicas() {
     let mut world = ready_to_go(Order::LeaderLast);
     replicas(&mut world).strategy = UpdateStrategy::OnDelete;
     world.observed.disruptions_allowed = Fact::Known(Some(0));
@@ -176,7 +176,7 @@ fn the_voters_budget_is_not_theirs() {
 }
 
 #[test]
-fn a_set_of_none_is_passed_over() {
+fn a_read_replica_statefulset_scaled_to_zero_is_skipped() {
     let mut world = beside(Order::LeaderLast);
     let workload = replicas(&mut world);
     workload.replicas = 0;
@@ -185,7 +185,7 @@ fn a_set_of_none_is_passed_over() {
 }
 
 #[test]
-fn the_pods_that_are_done_are_those_seen_on_the_target_and_fine() {
+fn a_pod_is_complete_only_if_it_is_upgraded_and_healthy() {
     let mut world = ready_to_go(Order::LeaderLast);
     assert!(done(&world).is_empty());
     replace(&mut world, 1);
@@ -201,7 +201,7 @@ fn the_pods_that_are_done_are_those_seen_on_the_target_and_fine() {
 }
 
 #[test]
-fn both_sets_are_let_go_and_observed_at_the_end() {
+fn completion_waits_until_both_update_strategies_are_restored_and_observed() {
     let mut world = ready_to_go(Order::LeaderLast);
     for ordinal in [1, 0] {
         replace(&mut world, ordinal);
@@ -229,7 +229,7 @@ fn both_sets_are_let_go_and_observed_at_the_end() {
 }
 
 #[test]
-fn a_run_stops_for_a_person_only_when_none_of_them_is_on_its_way() {
+fn stopping_is_unsafe_while_a_read_replica_is_being_replaced() {
     let safe = |world: &Example| safe_point(&world.run, &world.observed, &world.history, true);
     let mut world = ready_to_go(Order::LeaderLast);
     assert!(safe(&world));

@@ -1,4 +1,4 @@
-//! Which pod goes, when it is asked again, and what is only waited for.
+//! Tests of which pod is replaced next, when an eviction is retried, and when the run waits.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ fn partition(partition: u32) -> UpdateStrategy {
     }
 }
 
-/// The next release goes past the leader, by eviction.
+/// `prod-2` is leader, so the next pod must be evicted instead of replaced by the partition.
 fn below_partition() -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
@@ -46,7 +46,7 @@ fn let_go(world: &mut Example) {
 }
 
 #[test]
-fn a_pod_that_was_let_go_is_waited_for_and_not_let_go_again() {
+fn a_pod_replacement_is_requested_once_and_then_awaited() {
     let mut world = below_partition();
     let_go(&mut world);
     assert_eq!(codes(&world.decide()), ["AwaitingReplacement"]);
@@ -63,7 +63,7 @@ fn a_pod_that_was_let_go_is_waited_for_and_not_let_go_again() {
 }
 
 #[test]
-fn a_pod_that_was_let_go_by_the_partition_is_not_gone_once_that_holds_it_again() {
+fn the_partition_is_lowered_again_if_it_still_holds_back_the_next_pod() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     let_go(&mut world);
     assert_eq!(
@@ -94,14 +94,14 @@ fn a_broken_pod_that_was_evicted_is_not_evicted_again() {
 }
 
 #[test]
-fn a_pod_that_only_has_not_come_up_yet_is_not_evicted_for_it() {
+fn a_pod_that_is_still_starting_is_not_evicted() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.voters_mut().pods[2].ready = false;
     assert_eq!(codes(&world.decide()), ["PodNotReady"]);
 }
 
 #[test]
-fn a_broken_pod_is_evicted_without_budget_but_never_beside_another_that_is_down() {
+fn a_broken_pod_is_evicted_despite_the_budget_but_not_while_another_server_is_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     break_pod(&mut world, 2);
     world.silent(2);
@@ -116,7 +116,7 @@ fn a_broken_pod_is_evicted_without_budget_but_never_beside_another_that_is_down(
 }
 
 #[test]
-fn a_refused_eviction_is_asked_again_after_its_pause_and_others_need_none() {
+fn a_refused_eviction_is_retried_after_a_delay_that_applies_only_to_that_pod() {
     let mut world = below_partition();
     world.behind_holds();
     let pod = world.voters().pods[1].pod.clone();
@@ -154,7 +154,7 @@ fn a_refused_eviction_is_asked_again_after_its_pause_and_others_need_none() {
 }
 
 #[test]
-fn two_step_downs_are_fifteen_seconds_apart_whoever_was_asked() {
+fn step_downs_are_15_seconds_apart_even_for_different_servers() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -187,7 +187,7 @@ fn two_step_downs_are_fifteen_seconds_apart_whoever_was_asked() {
 }
 
 #[test]
-fn an_image_that_somebody_else_changes_behind_the_run_stops_it() {
+fn an_external_change_of_the_template_image_halts_the_run() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history.image_set.push(Pool::Voters);
     world.voters_mut().image = Some("registry.example/openbao:2.7.1".to_owned());
@@ -198,7 +198,7 @@ fn an_image_that_somebody_else_changes_behind_the_run_stops_it() {
 }
 
 #[test]
-fn a_partition_holds_only_when_it_reaches_past_the_last_ordinal() {
+fn the_image_is_set_only_if_the_partition_covers_every_pod() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.voters_mut().image = Some("registry.example/openbao:2.6.2".to_owned());
     let sets = |world: &mut Example, at| {
@@ -218,27 +218,27 @@ fn a_partition_holds_only_when_it_reaches_past_the_last_ordinal() {
 }
 
 #[test]
-fn nothing_is_judged_by_a_statefulset_whose_controller_has_not_acted() {
+fn the_run_waits_for_the_observed_generation_of_the_statefulset() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.voters_mut().generation = 2;
     assert_eq!(codes(&world.decide()), ["NotObserved"]);
 }
 
 #[test]
-fn a_pod_that_does_not_exist_blocks_the_next_one() {
+fn a_missing_pod_blocks_the_next_replacement() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.voters_mut().pods.remove(1);
     assert_eq!(codes(&world.decide()), ["PodMissing"]);
 }
 
 #[test]
-fn a_version_that_is_not_what_the_tag_says_blocks_unless_its_pod_is_going() {
+fn a_wrong_server_version_is_reported_unless_the_pod_is_terminating() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     if let Fact::Known(health) = &mut world.node(2).health {
         health.version = Some("2.7.1".parse().expect("a version"));
     }
-    // Ownership, target and progress come first; they are as they were.
+    // Ownership, target and progress are checked first, so keep them from causing an action.
     world.history.published = Some((3, Vec::new()));
     assert_eq!(codes(&world.decide()), ["WrongVersion"]);
     world.voters_mut().pods[2].terminating = true;
@@ -246,7 +246,7 @@ fn a_version_that_is_not_what_the_tag_says_blocks_unless_its_pod_is_going() {
 }
 
 #[test]
-fn all_voters_on_the_target_are_not_the_end_without_a_leader() {
+fn a_fully_upgraded_cluster_does_not_complete_without_a_leader() {
     let mut world = replaced();
     world.pass(SECOND);
     world.settle();

@@ -1,5 +1,4 @@
-//! Commands that are typed again on a cluster of the chart, whose template has changed
-//! since.
+//! Tests of rerunning a command on a Helm chart cluster after its pod template has changed.
 
 use super::{set_image::chosen, template::upgraded};
 use crate::{
@@ -7,9 +6,9 @@ use crate::{
     model::fact::Fact,
 };
 
-/// A pipeline types the same again, and `helm upgrade` has come between.
+/// A pipeline reruns the restart command after a `helm upgrade`.
 #[test]
-fn a_restart_does_not_carry_out_an_upgrade() {
+fn resuming_a_restart_is_refused_if_the_template_has_changed() {
     let mut world = upgraded("2.7.2");
     let revision = world.voters().pods[0].revision.clone();
     world.voters_mut().update_revision.clone_from(&revision);
@@ -27,9 +26,9 @@ fn a_restart_does_not_carry_out_an_upgrade() {
     assert!(refusal.message.contains("has changed"), "{refusal:?}");
 }
 
-/// Between two images whose tags are no versions may lie a door that opens one way.
+/// An upgrade between two images whose tags are not versions could be irreversible.
 #[test]
-fn what_was_said_of_one_image_is_not_taken_for_another() {
+fn the_version_given_for_one_image_is_not_reused_for_another() {
     let again = Goal::To {
         version: None,
         image: None,

@@ -1,4 +1,4 @@
-//! A restart: every pod goes, on the version it runs.
+//! Tests of a rolling restart, which replaces every pod without changing its version.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::model::{
     workload::UpdateStrategy,
 };
 
-/// Under way, with nothing replaced yet; `prod-1` leads.
+/// A restart in progress, with no pod replaced yet and `prod-1` as leader.
 fn restarting() -> Example {
     let mut world = Example::under_way("2.7.2", Order::LeaderLast);
     let pods = world.voters().pods.iter();
@@ -33,7 +33,7 @@ fn restarting() -> Example {
     world
 }
 
-/// The pod that is evicted next is back.
+/// Asserts that pod `ordinal` is evicted next, then recreates it and lets it catch up.
 fn next_is_back(world: &mut Example, ordinal: u32) {
     let decision = world.decide();
     let name = format!("prod-{ordinal}");
@@ -68,12 +68,12 @@ fn each_pod_is_evicted_once_the_leader_last_and_nothing_else_is_written() {
 }
 
 #[test]
-fn a_lock_that_somebody_removed_does_not_end_it() {
+fn a_removed_lock_is_acquired_again_and_a_removed_record_halts_the_restart() {
     let mut world = restarting();
     world.cluster().status.operation_lock = None;
     let lock = Action::TakeLock { displaced: None };
     assert_eq!(world.decide(), Decision::Act(lock));
-    // Nor does the record with it.
+    // A missing run record must not be mistaken for a finished restart either.
     world.cluster().run = Fact::Known(None);
     let decision = world.decide();
     assert!(
@@ -83,7 +83,7 @@ fn a_lock_that_somebody_removed_does_not_end_it() {
 }
 
 #[test]
-fn another_image_in_the_template_or_the_resource_is_not_taken_back() {
+fn an_image_change_in_the_template_or_spec_halts_the_restart() {
     let halts = |world: &mut Example| match world.decide() {
         Decision::Halt(halt) => halt.reason,
         other => panic!("no halt: {other:?}"),
@@ -97,7 +97,7 @@ fn another_image_in_the_template_or_the_resource_is_not_taken_back() {
 }
 
 #[test]
-fn a_template_that_changes_meanwhile_lets_no_pod_go_by_itself() {
+fn a_template_change_during_a_restart_switches_to_on_delete() {
     let mut world = restarting();
     next_is_back(&mut world, 2);
     world.voters_mut().update_revision = "prod-reloaded".to_owned();

@@ -1,4 +1,4 @@
-//! The operator's own order, which wants leadership at ordinal 0 first.
+//! Tests of reverse-ordinal order, the operator's order, which first moves leadership to ordinal 0.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use crate::{
     model::{action::Action, fact::Fact, halt::HaltReason},
 };
 
-/// A run that is about to move leadership where its order wants it.
+/// A reverse-ordinal run that is about to move leadership to ordinal 0.
 fn begun_in_reverse() -> Example {
     let mut world = Example::three("2.6.2");
     let run = world.run.clone();
@@ -28,7 +28,7 @@ fn begun_in_reverse() -> Example {
 }
 
 #[test]
-fn reverse_ordinal_leaves_a_leader_that_runs_the_target_where_it_is() {
+fn reverse_ordinal_does_not_step_down_an_upgraded_leader() {
     let mut world = begun_in_reverse();
     world.lead(2);
     world.pass(Duration::from_secs(1));
@@ -37,7 +37,7 @@ fn reverse_ordinal_leaves_a_leader_that_runs_the_target_where_it_is() {
         world.decide(),
         Decision::Act(Action::StepDown { .. })
     ));
-    // Past a one-way door no old one could take over.
+    // After the irreversible step, no old server could become leader.
     world.voters_mut().pods[2].image = Some(world.run.target.image.clone());
     let next = world.decide();
     assert!(
@@ -47,7 +47,7 @@ fn reverse_ordinal_leaves_a_leader_that_runs_the_target_where_it_is() {
 }
 
 #[test]
-fn reverse_ordinal_brings_the_leader_to_ordinal_0_or_gives_up_before_any_change() {
+fn reverse_ordinal_halts_if_four_step_downs_do_not_make_ordinal_0_leader() {
     let mut world = begun_in_reverse();
     world.lead(2);
     world.pass(Duration::from_secs(1));

@@ -1,4 +1,4 @@
-//! What comes after what when nothing goes wrong.
+//! Tests of the order of steps in a rolling upgrade without faults.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::model::{
 };
 
 #[test]
-fn ownership_comes_first_and_in_order() {
+fn a_run_first_takes_the_lock_and_then_writes_its_record() {
     let mut world = Example::three("2.6.2");
     assert_eq!(
         world.decide(),
@@ -32,7 +32,7 @@ fn ownership_comes_first_and_in_order() {
 }
 
 #[test]
-fn nothing_is_declared_before_the_operator_is_quiet() {
+fn the_spec_is_not_changed_until_the_operator_is_idle() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.history.operator_quiet = false;
     world.history.published = None;
@@ -50,7 +50,7 @@ fn nothing_is_declared_before_the_operator_is_quiet() {
 }
 
 #[test]
-fn the_image_is_set_only_behind_an_observed_hold() {
+fn the_image_is_set_only_after_the_controller_has_observed_the_partition() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let workload = world.voters_mut();
     workload.image = Some(crate::decide::example::image("2.6.2"));
@@ -76,7 +76,7 @@ fn the_image_is_set_only_behind_an_observed_hold() {
 }
 
 #[test]
-fn reverse_ordinal_releases_from_the_top_by_partition() {
+fn reverse_ordinal_lowers_the_partition_one_pod_at_a_time() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     assert_eq!(
         released(&world.decide()),
@@ -94,7 +94,7 @@ fn reverse_ordinal_releases_from_the_top_by_partition() {
 }
 
 #[test]
-fn leader_last_passes_over_the_leader_wherever_it_sits() {
+fn leader_last_skips_the_leader_and_evicts_the_standbys_first() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.lead(2);
     world.pass(Duration::from_millis(1));
@@ -122,7 +122,7 @@ fn leader_last_passes_over_the_leader_wherever_it_sits() {
 }
 
 #[test]
-fn a_leader_in_the_way_of_the_partition_turns_it_into_on_delete() {
+fn the_strategy_switches_to_on_delete_if_the_partition_would_replace_the_leader() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.finish(2);
     world.lead(1);
@@ -140,7 +140,7 @@ fn a_leader_in_the_way_of_the_partition_turns_it_into_on_delete() {
 }
 
 #[test]
-fn the_old_leader_goes_only_after_the_settle_time() {
+fn the_old_leader_is_replaced_only_after_the_new_leader_is_stable() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -165,7 +165,7 @@ fn the_old_leader_goes_only_after_the_settle_time() {
 }
 
 #[test]
-fn an_early_activation_is_finished_forward_without_a_step_down() {
+fn no_step_down_is_needed_if_an_upgraded_server_becomes_leader_early() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.lead(2);
@@ -189,7 +189,7 @@ fn an_early_activation_is_finished_forward_without_a_step_down() {
 }
 
 #[test]
-fn the_first_activation_is_recorded_before_anything_else() {
+fn the_first_leader_on_the_new_version_is_recorded_before_any_other_action() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.lead(2);
@@ -202,7 +202,7 @@ fn the_first_activation_is_recorded_before_anything_else() {
 }
 
 #[test]
-fn the_end_is_strategy_then_status_then_ownership() {
+fn completion_restores_the_strategy_then_writes_the_status_then_returns_control() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.finish(2);
     world.finish(1);
@@ -224,7 +224,7 @@ fn the_end_is_strategy_then_status_then_ownership() {
         Decision::Act(Action::Unhold { pool: Pool::Voters })
     );
     world.voters_mut().maintenance_ours = false;
-    // The operator has answered the latest status write just now.
+    // The operator has just reacted to the latest status write with a write of its own.
     world.cluster().resource_version.0 = "77".to_owned();
     world.pass(Duration::from_millis(1));
     assert_eq!(codes(&world.decide()), ["NotStill"]);
@@ -247,7 +247,7 @@ fn the_end_is_strategy_then_status_then_ownership() {
 }
 
 #[test]
-fn one_replica_is_released_without_a_step_down() {
+fn a_single_replica_is_replaced_without_a_step_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     {
         world.run.target.replicas = 1;
@@ -272,11 +272,10 @@ fn one_replica_is_released_without_a_step_down() {
     );
 }
 
-/// A process that resumes a run with nothing to write first must know that it
-/// is under way: it went round in circles once, taking the lock it had just
-/// given up.
+/// A process that resumes without an initial write must still recognize the run as in progress.
+/// Otherwise it would loop, acquiring the lock that it has just released.
 #[test]
-fn a_run_is_under_way_by_what_the_resource_shows() {
+fn a_run_is_in_progress_only_if_the_cluster_has_its_pause_lock_and_record() {
     use crate::decide::operator::operation_lock::is_under_way;
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let run = world.run.clone();

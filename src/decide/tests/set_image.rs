@@ -1,4 +1,4 @@
-//! Runs that put the image into the chart's template themselves.
+//! Tests of runs in which baoctl sets the image in the Helm chart's pod template.
 
 use super::template::{perform, upgraded};
 use crate::{
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// A cluster of the chart at rest, whose template belongs to nobody.
+/// An idle Helm chart cluster whose pod template is not managed by any tool.
 fn at_rest() -> Example {
     let mut world = upgraded("2.6.2");
     let cluster = world.cluster();
@@ -38,7 +38,7 @@ fn set_image(version: &str) -> Goal {
     }
 }
 
-/// The run that a command is about.
+/// Sets the fixture's run to the one that `goal` starts or resumes.
 fn runs(mut world: Example, goal: &Goal) -> Example {
     match chosen(&world, goal) {
         Ok(RunChoice::Run { run, .. }) => world.run = *run,
@@ -48,7 +48,7 @@ fn runs(mut world: Example, goal: &Goal) -> Example {
     world
 }
 
-/// Does the next thing, as the cluster would; what it was, or nothing once all is done.
+/// Applies the next action and returns its description, or `None` if the run is complete.
 fn step(world: &mut Example) -> Option<String> {
     loop {
         let action = match world.decide() {
@@ -90,9 +90,9 @@ const ACTS: [&str; 9] = [
     "remove the run record",
 ];
 
-/// Whoever died after any of its acts is followed by one that knows the cluster alone.
+/// The process crashes after each action in turn, and a new one resumes from cluster state alone.
 #[test]
-fn the_image_is_set_once_wherever_a_run_dies() {
+fn the_image_is_set_exactly_once_after_a_crash_at_any_step() {
     for died in 0..ACTS.len() {
         let mut world = runs(at_rest(), &set_image("2.7.2"));
         let mut acts: Vec<String> = (0..died).filter_map(|_| step(&mut world)).collect();
@@ -103,14 +103,14 @@ fn the_image_is_set_once_wherever_a_run_dies() {
             };
             world.history = crate::decide::observed::history::History::default();
             world = runs(world, &resume);
-            // As its first look shows.
+            // The new process learns from its first observation that the run has started.
             world.history.begun = true;
             world.settle();
         }
         while let Some(act) = step(&mut world) {
             acts.push(act);
         }
-        // The record is written anew by whoever goes on.
+        // A resumed run writes the record again, so record writes are not compared.
         acts.dedup();
         acts.retain(|act| !act.starts_with("record") && !act.starts_with("update the run"));
         let expected: Vec<&str> = ACTS
@@ -121,9 +121,9 @@ fn the_image_is_set_once_wherever_a_run_dies() {
     }
 }
 
-/// Admission adds a digest, and the answer that says so is lost with the process.
+/// Admission adds a digest, and the process crashes before it records the response.
 #[test]
-fn its_own_image_is_known_again_where_admission_has_written_it_otherwise() {
+fn a_resumed_run_recognizes_its_image_after_admission_added_a_digest() {
     let resume = Goal::Resume {
         driver_change: DriverChange::None,
         end_pause: false,
@@ -148,7 +148,7 @@ fn its_own_image_is_known_again_where_admission_has_written_it_otherwise() {
 }
 
 #[test]
-fn a_template_that_somebody_changes_first_is_not_written_over() {
+fn an_external_template_change_before_the_image_is_set_halts_the_run() {
     let mut world = runs(at_rest(), &set_image("2.7.2"));
     step(&mut world);
     world.voters_mut().update_revision = "prod-other".to_owned();
@@ -157,9 +157,9 @@ fn a_template_that_somebody_changes_first_is_not_written_over() {
     );
 }
 
-/// Kubernetes would begin with the highest ordinal at once, and take the leader like any other.
+/// Otherwise Kubernetes would start the rollout at once and replace the leader without a step-down.
 #[test]
-fn a_rolling_update_is_held_before_the_image_is_set() {
+fn a_rolling_update_gets_a_partition_before_the_image_is_set() {
     let mut world = runs(at_rest(), &set_image("2.7.2"));
     step(&mut world);
     world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
@@ -170,7 +170,7 @@ fn a_rolling_update_is_held_before_the_image_is_set() {
 }
 
 #[test]
-fn it_can_go_back_before_and_after_the_image_was_set() {
+fn a_rollback_is_possible_before_and_after_the_image_is_set() {
     for done in [1, 2, 5] {
         let mut world = runs(at_rest(), &set_image("2.7.2"));
         for _ in 0..done {
@@ -182,9 +182,9 @@ fn it_can_go_back_before_and_after_the_image_was_set() {
     }
 }
 
-/// A pipeline types the same command again, whatever has happened since.
+/// A pipeline reruns the same command regardless of what has changed since.
 #[test]
-fn what_somebody_else_has_put_there_since_is_not_written_over() {
+fn a_rerun_does_not_overwrite_an_image_set_by_another_user() {
     let mut world = runs(at_rest(), &set_image("2.7.2"));
     for _ in 0..5 {
         step(&mut world);
@@ -198,7 +198,7 @@ fn what_somebody_else_has_put_there_since_is_not_written_over() {
 }
 
 #[test]
-fn a_template_that_others_keep_writing_is_left_to_them() {
+fn set_image_is_refused_if_argo_cd_or_the_operator_manages_the_template() {
     let mut world = at_rest();
     let chart = world.cluster().chart.as_mut().expect("a chart");
     chart.owner = Some(TemplateOwner::ArgoCd);
@@ -211,7 +211,7 @@ fn a_template_that_others_keep_writing_is_left_to_them() {
 }
 
 #[test]
-fn an_image_that_is_there_already_is_followed() {
+fn set_image_starts_a_run_only_if_the_image_changes() {
     let world = runs(at_rest(), &set_image("2.7.2"));
     assert_eq!(world.run.target.image, image("2.7.2"));
     let mut done = at_rest();

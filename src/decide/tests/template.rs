@@ -1,4 +1,4 @@
-//! Pods that are brought to a template which others write.
+//! Tests of rolling out a pod template that another tool, such as Helm, has written.
 
 use super::codes;
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// After `helm upgrade` from this version: no pod is new yet, `prod-0` leads.
+/// A cluster on `from` just after `helm upgrade`: no pod is replaced yet, and `prod-0` is leader.
 pub(super) fn upgraded(from: &str) -> Example {
     let mut world = Example::under_way(from, Order::LeaderLast);
     world.run.target.revision = Some("prod-new".to_owned());
@@ -43,7 +43,7 @@ pub(super) fn upgraded(from: &str) -> Example {
     world
 }
 
-/// Does what is decided, as the cluster would.
+/// Updates the fixture as the action would update a real cluster.
 pub(super) fn perform(world: &mut Example, action: &Action) {
     world.history.acted(action, world.now);
     match action {
@@ -71,7 +71,7 @@ pub(super) fn perform(world: &mut Example, action: &Action) {
     world.settle();
 }
 
-/// The same with its run recorded.
+/// Like [`upgraded`], with the run record written.
 fn begun() -> Example {
     let mut world = upgraded("2.6.2");
     let Decision::Act(begin) = world.decide() else {
@@ -81,7 +81,7 @@ fn begun() -> Example {
     world
 }
 
-/// Everything a run does until its end, but what it records on the way.
+/// Runs to completion and returns every action except updates of the run record.
 fn acts(world: &mut Example) -> Vec<String> {
     let mut acts = Vec::new();
     loop {
@@ -100,7 +100,7 @@ fn acts(world: &mut Example) -> Vec<String> {
 }
 
 #[test]
-fn without_a_token_the_leader_is_let_go_last_and_not_asked_to_step_down() {
+fn without_a_token_the_leader_is_evicted_last_with_no_step_down() {
     let mut world = upgraded("2.6.2");
     if let Fact::Known(members) = &mut world.observed.membership {
         members.assumed = true;
@@ -118,10 +118,10 @@ fn without_a_token_the_leader_is_let_go_last_and_not_asked_to_step_down() {
 }
 
 #[test]
-fn nothing_is_written_but_the_record_and_evictions() {
+fn a_run_only_writes_its_record_evicts_pods_and_steps_down_the_leader() {
     for from in ["2.6.2", "2.7.2"] {
         let mut world = upgraded(from);
-        // An earlier run has set the image, and was given up.
+        // An earlier run set the image and was then abandoned.
         world.voters_mut().is_managed_by_baoctl = true;
         assert_eq!(
             acts(&mut world),
@@ -139,7 +139,7 @@ fn nothing_is_written_but_the_record_and_evictions() {
 }
 
 #[test]
-fn a_template_that_moves_in_the_middle_stops_the_run() {
+fn a_template_or_replica_change_during_the_run_halts_it() {
     let bends: [fn(&mut Example); 3] = [
         |world| world.voters_mut().update_revision = "prod-newer".to_owned(),
         |world| world.voters_mut().image = Some("openbao:2.6.2".to_owned()),
@@ -155,7 +155,7 @@ fn a_template_that_moves_in_the_middle_stops_the_run() {
 }
 
 #[test]
-fn another_statefulset_over_the_same_pods_is_waited_for_and_then_a_change_of_target() {
+fn the_run_waits_while_the_statefulset_is_deleted_and_halts_once_it_is_recreated() {
     let mut world = begun();
     world.cluster().deleting = true;
     assert_eq!(codes(&world.decide()), ["Unseen"]);
@@ -169,7 +169,7 @@ fn another_statefulset_over_the_same_pods_is_waited_for_and_then_a_change_of_tar
 }
 
 #[test]
-fn a_record_that_is_gone_is_the_end_only_of_a_run_whose_pods_are_new() {
+fn a_missing_record_halts_the_run_if_old_pods_remain() {
     let mut world = upgraded("2.6.2");
     world.history.begun = true;
     assert!(
@@ -178,7 +178,7 @@ fn a_record_that_is_gone_is_the_end_only_of_a_run_whose_pods_are_new() {
 }
 
 #[test]
-fn a_snapshot_that_is_being_taken_is_waited_for() {
+fn the_run_waits_for_a_running_snapshot_job() {
     let mut world = begun();
     world.observed.active_jobs = Fact::Known(vec!["prod-snapshot-1".to_owned()]);
     assert_eq!(codes(&world.decide()), ["JobsRunning"]);
@@ -186,8 +186,8 @@ fn a_snapshot_that_is_being_taken_is_waited_for() {
     assert_eq!(codes(&world.decide()), ["Unseen"]);
 }
 
-/// What a command does once the template asks for this version: the versions it leaves
-/// and reaches, or why not.
+/// The source and target versions that an upgrade chooses if the template has `asks_for`, or the
+/// reason that it does not run.
 fn chosen(world: &Example, asks_for: &str) -> Result<(String, String), String> {
     let mut world = world.clone();
     let is_other = asks_for != world.run.target.version.to_string();
@@ -213,7 +213,7 @@ fn chosen(world: &Example, asks_for: &str) -> Result<(String, String), String> {
 }
 
 #[test]
-fn a_cluster_that_was_installed_anew_does_not_inherit_a_run() {
+fn a_reinstalled_cluster_does_not_resume_the_old_run() {
     let mut world = begun();
     let found_another = |world: &mut Example, nodes| {
         for node in world.observed.nodes.values_mut().take(nodes) {
@@ -232,7 +232,7 @@ fn a_cluster_that_was_installed_anew_does_not_inherit_a_run() {
 }
 
 #[test]
-fn a_cluster_is_not_done_while_a_pod_is_away() {
+fn an_upgrade_is_not_complete_while_a_pod_is_unready_or_missing() {
     let mut world = begun();
     acts(&mut world);
     let done = Err("vault/prod already runs 2.7.2".to_owned());
@@ -265,9 +265,9 @@ fn a_pod_that_is_newer_than_the_template_makes_it_a_downgrade() {
     assert_eq!(chosen(&world, "2.7.1"), Ok(from_the_newest));
 }
 
-/// Of an image by its digest only the node can tell.
+/// If an image has only a digest, only the running server can report its version.
 #[test]
-fn a_pod_behind_the_template_that_does_not_say_its_version_is_not_taken_for_a_new_one() {
+fn an_outdated_pod_with_an_unknown_version_is_refused() {
     let mut world = upgraded("2.6.2");
     world.observed.nodes.clear();
     for pod in &mut world.voters_mut().pods {
@@ -277,9 +277,9 @@ fn a_pod_behind_the_template_that_does_not_say_its_version_is_not_taken_for_a_ne
     assert!(refused.contains("prod-0"), "{refused}");
 }
 
-/// `helm upgrade` comes back before the controller has seen what it wrote.
+/// `helm upgrade` returns before the StatefulSet controller has observed the new template.
 #[test]
-fn a_template_without_a_revision_is_no_sign_that_every_pod_is_new() {
+fn a_run_is_refused_until_the_controller_has_observed_the_template() {
     let mut world = upgraded("2.6.2");
     let voters = world.voters_mut();
     voters.generation = voters.observed_generation + 1;
@@ -290,9 +290,9 @@ fn a_template_without_a_revision_is_no_sign_that_every_pod_is_new() {
     assert!(refused.contains("StatefulSet controller"), "{refused}");
 }
 
-/// Somebody lets Kubernetes replace the pods while one of them starts.
+/// A user switches to `RollingUpdate`, so Kubernetes would replace pods while one is starting.
 #[test]
-fn a_strategy_that_changes_in_the_middle_is_held() {
+fn a_switch_to_rolling_update_during_the_run_gets_a_partition() {
     let mut world = begun();
     let by_itself = UpdateStrategy::RollingUpdate {
         partition: 0,
@@ -303,7 +303,7 @@ fn a_strategy_that_changes_in_the_middle_is_held() {
 }
 
 #[test]
-fn a_tag_that_the_servers_contradict_is_not_success() {
+fn an_image_tag_that_differs_from_the_server_version_is_refused() {
     let mut world = upgraded("2.6.2");
     let pinned = format!("{}@sha256:01", image("2.7.2"));
     let voters = world.voters_mut();

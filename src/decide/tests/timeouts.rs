@@ -1,4 +1,4 @@
-//! How long each thing is waited for, and what the run says when it stops.
+//! Tests of the timeout of each wait, and of the halt that follows it.
 
 use std::time::Duration;
 
@@ -24,13 +24,13 @@ use crate::{
     },
 };
 
-/// Makes one thing not fine.
+/// Introduces one fault into a healthy cluster.
 type Bend = fn(&mut Example);
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// The halt that a wait becomes exactly when its patience is used up.
+/// Asserts that the run waits until exactly the given timeout, and returns the resulting halt.
 fn halt_after(world: &mut Example, patience: Duration) -> Halt {
     let first = world.decide();
     assert!(matches!(first, Decision::Wait { .. }), "{first:?}");
@@ -53,7 +53,7 @@ fn not_ready(world: &mut Example, container: ContainerState) {
 }
 
 #[test]
-fn each_wait_has_its_own_patience_and_ends_in_its_own_halt() {
+fn each_wait_has_its_own_timeout_and_halt_reason() {
     let bends: [(Bend, Duration, HaltReason); 12] = [
         (
             |world| world.observed.cluster = Fact::Unknown("no answer".to_owned()),
@@ -101,7 +101,7 @@ fn each_wait_has_its_own_patience_and_ends_in_its_own_halt() {
             3 * MINUTE,
             HaltReason::StuckTerminating,
         ),
-        // A sidecar or a hook may be allowed more.
+        // A long grace period, for a sidecar or a hook, extends the timeout.
         (
             |world| {
                 world.voters_mut().grace_seconds = 600;
@@ -142,9 +142,9 @@ fn each_wait_has_its_own_patience_and_ends_in_its_own_halt() {
     }
 }
 
-/// Until its keys are given it cannot be Ready: that is one wait, not a slow start.
+/// A sealed pod cannot become Ready, so only the unseal timeout applies, not the start timeout.
 #[test]
-fn whoever_holds_the_keys_is_waited_for_where_that_was_said() {
+fn wait_for_unseal_waits_30_minutes_for_a_sealed_server() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(1);
     if let Fact::Known(health) = &mut world.node(1).health {
@@ -162,7 +162,7 @@ fn whoever_holds_the_keys_is_waited_for_where_that_was_said() {
 }
 
 #[test]
-fn a_pod_that_is_not_ready_is_given_the_time_its_own_state_deserves() {
+fn the_timeout_of_an_unready_pod_depends_on_its_container_state() {
     let waiting = |reason: &str| ContainerState::Waiting {
         reason: reason.to_owned(),
         message: Some("no such manifest".to_owned()),
@@ -191,10 +191,9 @@ fn a_pod_that_is_not_ready_is_given_the_time_its_own_state_deserves() {
     );
 }
 
-/// The detail is of the pod's container; a wait for something else about the
-/// same pod says what that is.
+/// The container state explains only why a pod is not Ready. Other waits report their own cause.
 #[test]
-fn a_pod_s_container_is_not_blamed_for_what_its_node_says() {
+fn the_halt_for_an_unresponsive_server_omits_the_container_state() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.silent(1);
     world.voters_mut().pods[1].container = ContainerState::Terminated {
@@ -208,7 +207,7 @@ fn a_pod_s_container_is_not_blamed_for_what_its_node_says() {
 }
 
 #[test]
-fn the_next_pod_has_as_much_time_as_the_first() {
+fn each_pod_gets_the_full_timeout() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.silent(1);
     assert_eq!(codes(&world.decide()), ["NodeSilent"]);
@@ -236,7 +235,7 @@ fn step_down_asked(world: &mut Example) {
 }
 
 #[test]
-fn a_pull_that_fails_after_a_slow_start_has_only_just_failed() {
+fn the_image_pull_timeout_starts_when_the_pull_fails() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(1);
     not_ready(&mut world, waiting("ContainerCreating"));
@@ -250,7 +249,7 @@ fn a_pull_that_fails_after_a_slow_start_has_only_just_failed() {
 }
 
 #[test]
-fn a_process_that_keeps_exiting_runs_between_its_exits_and_is_the_same_trouble() {
+fn a_brief_running_state_does_not_reset_the_crash_loop_timeout() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(1);
     not_ready(&mut world, waiting("CrashLoopBackOff"));
@@ -264,7 +263,7 @@ fn a_process_that_keeps_exiting_runs_between_its_exits_and_is_the_same_trouble()
 }
 
 #[test]
-fn a_new_pod_that_starts_and_does_not_answer_is_one_wait_as_long_as_was_asked_for() {
+fn only_the_start_timeout_applies_to_a_starting_pod_that_does_not_respond() {
     for asked in [12 * MINUTE, 30 * MINUTE] {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.start_timeout = asked;
@@ -280,7 +279,7 @@ fn a_new_pod_that_starts_and_does_not_answer_is_one_wait_as_long_as_was_asked_fo
 }
 
 #[test]
-fn who_steps_down_may_take_its_time_while_nobody_leads() {
+fn a_pending_step_down_is_awaited_for_30_minutes_even_without_a_leader() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     step_down_asked(&mut world);
     world.silent(0);
@@ -293,10 +292,10 @@ fn who_steps_down_may_take_its_time_while_nobody_leads() {
     );
 }
 
-/// A download blocks a step-down for half an hour while the others answer. Where
-/// they hang as well, nobody could follow, and whoever is at risk is told so.
+/// A download can block a step-down for half an hour while the standbys respond. If they hang too,
+/// no server can take over, and the user must learn early that the cluster is at risk.
 #[test]
-fn a_step_down_is_not_waited_for_where_nobody_else_could_lead() {
+fn the_no_leader_timeout_applies_during_a_step_down_if_all_servers_are_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     step_down_asked(&mut world);
     for ordinal in 0..3 {
@@ -312,7 +311,7 @@ fn a_step_down_is_not_waited_for_where_nobody_else_could_lead() {
 }
 
 #[test]
-fn a_step_down_of_a_node_that_is_gone_is_no_reason_to_wait_for_a_leader() {
+fn the_no_leader_timeout_applies_if_the_pod_that_stepped_down_was_recreated() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     step_down_asked(&mut world);
     world.silent(0);
@@ -328,7 +327,7 @@ fn a_step_down_of_a_node_that_is_gone_is_no_reason_to_wait_for_a_leader() {
 }
 
 #[test]
-fn nodes_of_which_none_can_be_reached_are_not_seen_and_not_down() {
+fn ready_servers_that_are_all_unreachable_halt_the_run_as_unobservable() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     (0..3).for_each(|ordinal| world.silent(ordinal));
     assert_eq!(codes(&world.decide()), ["Unseen"]);
@@ -341,7 +340,7 @@ fn nodes_of_which_none_can_be_reached_are_not_seen_and_not_down() {
 }
 
 #[test]
-fn each_wait_says_how_long_it_may_still_last() {
+fn a_wait_reports_the_time_until_its_timeout() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.silent(1);
     let Decision::Wait { blockers } = world.decide() else {
@@ -352,7 +351,7 @@ fn each_wait_says_how_long_it_may_still_last() {
 }
 
 #[test]
-fn the_removal_by_autopilot_is_counted_down_for_a_server_that_is_away() {
+fn the_time_until_autopilot_removes_an_unreachable_server_is_reported() {
     let mut world = Example::under_way_with("2.6.2", Order::LeaderLast, 5);
     world.replace(4);
     world.voters_mut().pods[4].created = Some(world.observed.at - Duration::from_secs(20));

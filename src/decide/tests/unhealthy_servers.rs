@@ -1,4 +1,4 @@
-//! What is not fine blocks, and what lasts too long halts.
+//! Tests that an unhealthy server blocks the run, and halts it after a timeout.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::model::{
 };
 
 #[test]
-fn a_foreign_lock_is_respected_unless_taken_over() {
+fn a_lock_held_by_another_operation_halts_the_run() {
     let mut world = Example::three("2.6.2");
     world.cluster().status.operation_lock = Some(crate::model::cluster::OperationLock {
         operation: "Backup".to_owned(),
@@ -25,11 +25,11 @@ fn a_foreign_lock_is_respected_unless_taken_over() {
     assert!(matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::LockLost));
 }
 
-/// Makes one thing about a fine world not fine.
+/// Introduces one fault into a healthy cluster.
 type Bend = fn(&mut Example);
 
 #[test]
-fn any_voter_that_is_not_fine_blocks_every_release() {
+fn any_unhealthy_voter_blocks_pod_replacement() {
     let fine = Example::under_way("2.6.2", Order::LeaderLast);
     let bends: [(&str, Bend); 7] = [
         ("NodeSilent", |world| world.silent(1)),
@@ -67,10 +67,10 @@ fn any_voter_that_is_not_fine_blocks_every_release() {
 }
 
 #[test]
-fn a_restarted_node_must_apply_an_entry_younger_than_itself() {
+fn a_restarted_server_must_apply_an_entry_committed_after_its_restart() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
-    // Idle cluster: indexes are equal, and prove nothing.
+    // In an idle cluster, equal indexes do not prove that replication works.
     for _ in 0..5 {
         world.pass(Duration::from_secs(3));
     }
@@ -87,7 +87,7 @@ fn a_restarted_node_must_apply_an_entry_younger_than_itself() {
 }
 
 #[test]
-fn the_budget_is_waited_for_and_unknown_is_not_enough() {
+fn the_run_waits_if_the_disruption_budget_is_exhausted_or_unreadable() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.observed.disruptions_allowed = Fact::Known(Some(0));
     assert_eq!(codes(&world.decide()), ["BudgetExhausted"]);
@@ -101,7 +101,7 @@ fn the_budget_is_waited_for_and_unknown_is_not_enough() {
 }
 
 #[test]
-fn a_broken_pod_halts_with_its_own_reason_and_touches_no_other() {
+fn an_image_pull_failure_halts_the_run_with_the_pod_and_the_kubelet_message() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     {
@@ -129,7 +129,7 @@ fn a_broken_pod_halts_with_its_own_reason_and_touches_no_other() {
 }
 
 #[test]
-fn a_broken_pod_of_a_given_up_template_is_evicted_when_all_others_are_fine() {
+fn a_broken_pod_on_an_abandoned_revision_is_evicted_if_all_others_are_healthy() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     {
@@ -166,9 +166,9 @@ fn changing_the_target_stops_the_run() {
     );
 }
 
-/// Some tool scales whatever it finds to none for the night.
+/// For example, a tool scales every workload to zero overnight.
 #[test]
-fn a_cluster_without_a_server_is_not_called_upgraded() {
+fn a_statefulset_scaled_to_zero_halts_the_run() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let voters = world.voters_mut();
     voters.replicas = 0;
@@ -181,7 +181,7 @@ fn a_cluster_without_a_server_is_not_called_upgraded() {
 }
 
 #[test]
-fn a_person_may_stop_between_pods_and_not_within_one() {
+fn stopping_is_safe_only_between_pod_replacements_before_the_point_of_no_return() {
     let safe = |world: &Example| {
         crate::decide::strategy::safe_point::safe_point(
             &world.run,
@@ -207,7 +207,7 @@ fn a_person_may_stop_between_pods_and_not_within_one() {
 }
 
 #[test]
-fn a_mended_image_is_declared_held_and_set_before_the_broken_pod_goes() {
+fn a_corrected_image_is_set_in_spec_and_template_before_the_broken_pod_is_evicted() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
         partition: 2,
@@ -249,7 +249,7 @@ fn a_mended_image_is_declared_held_and_set_before_the_broken_pod_goes() {
 }
 
 #[test]
-fn going_back_evicts_the_broken_pod_and_asks_no_leader_to_step_down() {
+fn a_rollback_evicts_the_broken_pod_without_a_step_down() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.replace(2);
     {
@@ -299,10 +299,10 @@ fn going_back_evicts_the_broken_pod_and_asks_no_leader_to_step_down() {
     ));
 }
 
-/// The partition let a pod go, and it became active before the controller acted:
-/// the release is taken back, and nobody may go on waiting for its replacement.
+/// The partition was lowered for a pod that became leader before the controller replaced it. The
+/// run raises the partition again and must stop waiting for that replacement.
 #[test]
-fn a_release_that_was_taken_back_is_not_waited_for() {
+fn the_run_does_not_wait_for_a_cancelled_replacement() {
     let mut world = Example::under_way("2.6.2", Order::ReverseOrdinal);
     world.finish(2);
     let Decision::Act(release) = world.decide() else {

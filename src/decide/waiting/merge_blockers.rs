@@ -188,7 +188,7 @@ mod tests {
     };
 
     #[test]
-    fn a_missing_pod_is_laid_to_a_broken_one_below_it_where_they_come_in_order() {
+    fn with_ordered_ready_a_missing_pod_is_attributed_to_a_broken_lower_ordinal() {
         let mut world = Example::three("2.6.2");
         world.voters_mut().pods.remove(2);
         world.down(0);

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_of_known_length_is_looked_at_when_it_is_over() {
+    fn a_wait_of_known_length_is_rechecked_as_soon_as_it_ends() {
         let world = Example::three("2.6.2");
         assert_eq!(
             after(&[unsettled(11_600)], &world.world()),
@@ -210,13 +210,13 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_that_is_over_still_lets_time_pass() {
+    fn the_recheck_delay_of_an_expired_wait_is_not_zero() {
         let world = Example::three("2.6.2");
         assert!(!after(&[unsettled(12_000)], &world.world()).is_zero());
     }
 
     #[test]
-    fn a_look_at_the_watches_copy_does_not_come_before_a_pods_turn() {
+    fn a_wait_that_is_about_to_end_in_a_pod_replacement_is_detected() {
         let mut world = Example::three("2.6.2");
         let lags = [Blocker::NotObserved { pool: Pool::Voters }];
         assert!(!ends_in_release(&lags, &world.world()));
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_urgent_reason_decides() {
+    fn the_shortest_recheck_interval_of_all_blockers_is_used() {
         let world = Example::three("2.6.2");
         let pod = name(&world, 1);
         let both = [
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_that_wait_for_green_to_lead_are_not_kept_waiting_by_us() {
+    fn polling_is_fastest_during_the_leader_transfer_of_a_cutover() {
         let mut world = Example::three("2.6.2");
         let revision = |version| Revision::of(version, &image(version), 3);
         world.run.blue_green = Some(blue_green_run(revision("2.6.2"), revision("2.7.2")));
@@ -252,11 +252,11 @@ mod tests {
         }];
         let at = world.now;
         world.history.step_downs.push(StepDown::accepted(node, at));
-        // Until the old leader lets go there is nobody to be sent to.
+        // Until the old leader steps down, there is no new leader to switch the Service to.
         assert_eq!(after(&stepping, &world.world()), TRANSFER_BEGINS);
         world.now = at + TRANSFER_BEGINS;
         assert_eq!(after(&stepping, &world.world()), RECHECK_CUTOVER);
-        // One that failed is tried again only after 15 s.
+        // A failed step-down is retried only after 15 s, so polling slows down.
         world.now = at + STEP_DOWN_IS_SLOW;
         assert_eq!(after(&stepping, &world.world()), RECHECK_LEADER);
     }

@@ -1,4 +1,4 @@
-//! Clients are where the leader is, or ahead of it.
+//! Tests that the Service selects the leader's revision, or the next leader's during a step-down.
 
 use std::time::Duration;
 
@@ -9,9 +9,9 @@ use crate::{
 };
 
 #[test]
-fn clients_follow_the_new_leader_before_anything_else() {
+fn the_service_switches_to_green_right_after_an_unplanned_election() {
     let mut stage = Stage::of("2.6.2");
-    // An election that nobody planned, with blue still voting.
+    // Green wins an unplanned election while the blue servers are still voters.
     let mut promoted = 0;
     stage.go_on(|stage, decision| {
         promoted = stage.voters().len();
@@ -20,7 +20,7 @@ fn clients_follow_the_new_leader_before_anything_else() {
     let heir = stage.green.pod("prod", 1);
     stage.lead(&heir);
     let decision = stage.world.decide();
-    // The newest version that led is recorded first of all.
+    // The run first records the newest version that has been leader.
     let Decision::Act(action @ Action::Record { .. }) = decision else {
         panic!("{decision:?}")
     };
@@ -33,7 +33,7 @@ fn clients_follow_the_new_leader_before_anything_else() {
 }
 
 #[test]
-fn clients_follow_a_new_leader_that_the_others_do_not_name_yet() {
+fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let (blue, heir) = (
@@ -53,7 +53,7 @@ fn clients_follow_a_new_leader_that_the_others_do_not_name_yet() {
         revision: stage.green.clone(),
     });
     assert_eq!(stage.world.decide(), moved);
-    // Not while another says the same of itself.
+    // The Service does not switch while a second server also claims to be leader.
     for (name, node) in &mut stage.world.observed.nodes {
         if let Fact::Known(answer) = &mut node.leader {
             answer.is_self |= *name == blue;
@@ -63,7 +63,7 @@ fn clients_follow_a_new_leader_that_the_others_do_not_name_yet() {
 }
 
 #[test]
-fn clients_go_ahead_of_the_next_leader_once_the_last_one_has_let_go() {
+fn the_service_switches_to_green_once_the_blue_leader_has_stepped_down() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let Decision::Act(step_down) = stage.world.decide() else {
@@ -71,7 +71,7 @@ fn clients_go_ahead_of_the_next_leader_once_the_last_one_has_let_go() {
     };
     let blue = stage.leader().expect("a leader");
     let led = stage.world.observed.clone();
-    // It says that it leads for a moment yet, and is not asked for more.
+    // The blue server briefly still reports that it is leader, so the run only waits.
     let mut at_it = stage.clone();
     at_it.world.history.acted(&step_down, at_it.world.now);
     at_it.world.observed.membership = Fact::Unknown("it steps down".to_owned());
@@ -84,7 +84,7 @@ fn clients_go_ahead_of_the_next_leader_once_the_last_one_has_let_go() {
         }
     }
     observed.membership = Fact::Unknown("nobody leads".to_owned());
-    // Whether it has let go is as unknown as its answer.
+    // If the step-down gets no response, it is unknown whether the leader has stepped down.
     let mut unheard = stage.clone();
     let now = stage.world.now;
     unheard.world.history.unanswered(&step_down, now);
@@ -98,7 +98,7 @@ fn clients_go_ahead_of_the_next_leader_once_the_last_one_has_let_go() {
     assert_eq!(stage.world.decide(), Decision::Act(moved.clone()));
     stage.perform(&moved);
     assert_eq!(codes(&stage.world.decide()), ["SteppingDown"]);
-    // It leads on all the same, and they come back to it.
+    // The blue server remains leader after all, so the Service switches back to blue.
     let parts = stage.world.observed.colour_parts.clone();
     stage.world.observed = led;
     stage.world.observed.colour_parts = parts;

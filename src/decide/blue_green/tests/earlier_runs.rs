@@ -1,4 +1,4 @@
-//! What lies or stands there already: volumes, a configuration, votes.
+//! Tests with existing green state: leftover volumes, a leftover ConfigMap, or promoted servers.
 
 use super::{
     codes, index,
@@ -8,7 +8,7 @@ use crate::decide::Decision;
 use crate::model::{action::Action, blue_green_run::Until, fact::Fact, halt::HaltReason};
 
 #[test]
-fn volumes_that_are_going_are_waited_for_and_not_deleted_again() {
+fn terminating_leftover_volumes_make_the_run_wait() {
     let mut stage = Stage::of("2.6.2");
     stage.run().delete_leftover_volumes = true;
     stage.store();
@@ -23,7 +23,7 @@ fn volumes_that_are_going_are_waited_for_and_not_deleted_again() {
 }
 
 #[test]
-fn volumes_from_before_are_refused_or_deleted_by_consent() {
+fn leftover_volumes_halt_the_run_unless_their_deletion_is_allowed() {
     let mut stage = Stage::of("2.6.2");
     let green = stage.green.clone();
     stage.parts().green_volumes = volumes(&green);
@@ -36,7 +36,7 @@ fn volumes_from_before_are_refused_or_deleted_by_consent() {
 }
 
 #[test]
-fn a_configuration_from_before_that_gives_votes_is_made_anew() {
+fn a_leftover_config_map_that_would_join_green_as_voters_is_recreated() {
     let mut stage = Stage::of("2.6.2");
     stage.parts().green_config = Some(file("green", CONFIG));
     let acts = stage
@@ -50,7 +50,7 @@ fn a_configuration_from_before_that_gives_votes_is_made_anew() {
 }
 
 #[test]
-fn votes_that_somebody_else_gave_green_do_not_open_the_gate() {
+fn until_ready_still_stops_if_another_user_promotes_green() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();

@@ -1,4 +1,4 @@
-//! What each act does to the values.
+//! Applies the effect of each blue/green action to the test fixture.
 
 use super::hook::job;
 use super::stage::{Stage, file, set, volumes};
@@ -16,7 +16,7 @@ use crate::model::{
 };
 
 impl Stage {
-    /// Does what was decided.
+    /// Updates the fixture as the action would update a real cluster.
     pub(super) fn perform(&mut self, action: &Action) {
         let now = self.world.now;
         self.world.history.acted(action, now);
@@ -69,7 +69,7 @@ impl Stage {
                 let name = revision.statefulset("prod");
                 let set = self.set_mut(&name).expect("a StatefulSet");
                 set.replicas = 0;
-                // Two that are not Ready do not go by themselves (`docs/facts/kubernetes.md` K30).
+                // A scale-down stalls if two pods are not Ready (`docs/facts/kubernetes.md` K30).
                 let unready = |pod: &Pod| !pod.ready;
                 let stuck = match set.pods.iter().filter(|pod| unready(pod)).count() {
                     0 | 1 => 0,
@@ -147,7 +147,7 @@ impl Stage {
         }
     }
 
-    /// Blue is being removed, or gone.
+    /// Whether blue is being removed or has been removed.
     pub(super) fn is_cleaning_up(&mut self) -> bool {
         let status = self.world.cluster().status.blue_green.clone();
         let green = self.green.clone();
@@ -176,7 +176,7 @@ impl Stage {
         voters.into_iter().chain(other).find(|set| set.name == name)
     }
 
-    /// The resource names the voters' StatefulSet.
+    /// Makes `observed.voters` the StatefulSet that the OpenBaoCluster's status names as blue.
     fn name_voters(&mut self) {
         let status = self.world.cluster().status.blue_green.clone();
         let blue = status

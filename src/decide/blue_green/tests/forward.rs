@@ -1,4 +1,4 @@
-//! Green comes, is given everything, and blue goes.
+//! Tests of a blue/green upgrade: deploying green, promoting it, the cutover and removing blue.
 
 use super::{
     codes, index,
@@ -20,7 +20,7 @@ use crate::{
 };
 
 #[test]
-fn the_whole_way_in_this_order() {
+fn a_full_upgrade_performs_each_action_once_and_in_order() {
     let mut stage = Stage::of("2.6.2");
     let (blue, green) = (stage.blue.clone(), stage.green.clone());
     let acts = stage.go_on(|_, decision| *decision == Decision::Done);
@@ -62,7 +62,7 @@ fn the_whole_way_in_this_order() {
     );
 }
 
-/// Voters that answer.
+/// The number of voters that respond and are unsealed.
 fn alive(stage: &mut Stage) -> usize {
     let voters = stage.voters();
     let nodes = &stage.world.observed.nodes;
@@ -71,11 +71,11 @@ fn alive(stage: &mut Stage) -> usize {
 }
 
 #[test]
-fn each_membership_on_the_way_bears_the_loss_of_a_node_even_with_one_down() {
+fn every_step_after_promotion_tolerates_a_failure_even_with_a_blue_standby_down() {
     for down in [None, Some(1), Some(2)] {
         let mut stage = Stage::of("2.6.2");
         stage.go_on(|stage, _| stage.voters().len() == 6);
-        // A blue standby dies once green votes: it must not stop the rest.
+        // A blue standby that fails after green's promotion must not block the upgrade.
         if let Some(ordinal) = down {
             let name = stage.blue.pod("prod", ordinal);
             let silent = NodeView::unknown("connection refused");
@@ -84,7 +84,7 @@ fn each_membership_on_the_way_bears_the_loss_of_a_node_even_with_one_down() {
         stage.go_on(|stage, decision| {
             let (voters, alive) = (stage.voters(), alive(stage));
             assert!(alive > quorum(voters.len()), "{down:?}: {voters:?}");
-            // Nobody but the leader of blue may still vote when it steps down.
+            // When the blue leader steps down, it must be the only blue voter.
             if let Decision::Act(Action::StepDown { node }) = decision {
                 let blue = stage.blue.to_string();
                 let blues: Vec<_> = voters.iter().filter(|id| id.contains(&blue)).collect();
@@ -96,10 +96,10 @@ fn each_membership_on_the_way_bears_the_loss_of_a_node_even_with_one_down() {
 }
 
 #[test]
-fn a_pod_is_waited_for_only_once_it_can_be_there() {
+fn a_pod_is_reported_missing_only_once_the_previous_pod_is_ready() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
-    // OrderedReady: the third is made once the second is Ready.
+    // With OrderedReady, the third pod is created only once the second is Ready.
     let Fact::Known(Some(green)) = &mut stage.world.observed.other_colour else {
         panic!("green is there")
     };
@@ -114,7 +114,7 @@ fn a_pod_is_waited_for_only_once_it_can_be_there() {
 }
 
 #[test]
-fn a_batch_takes_one_round_for_all() {
+fn all_three_promotions_complete_in_one_autopilot_round() {
     let mut stage = Stage::of("2.6.2");
     let mut rounds = 0;
     stage.go_on(|stage, decision| {
@@ -127,10 +127,10 @@ fn a_batch_takes_one_round_for_all() {
 }
 
 #[test]
-fn with_a_voter_away_votes_are_asked_for_one_after_the_other_or_not_at_all() {
+fn promotion_waits_if_a_down_voter_would_leave_no_failure_tolerance() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
-    // A blue standby dies: 2 of 3 alive, and 3 of 4 leave no node to lose.
+    // A blue standby fails. After one promotion, 3 of 4 voters would be up: failure tolerance 0.
     let name = stage.blue.pod("prod", 2);
     let silent = NodeView::unknown("connection refused");
     stage.world.observed.nodes.insert(name, silent);
@@ -149,7 +149,7 @@ fn promotes(decision: &Decision) -> bool {
 }
 
 #[test]
-fn until_ready_stops_before_the_first_vote_and_goes_on_when_told() {
+fn until_ready_stops_before_promotion_and_until_cutover_continues() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();
@@ -179,7 +179,7 @@ fn until_ready_stops_before_the_first_vote_and_goes_on_when_told() {
 }
 
 #[test]
-fn green_stays_in_step_for_as_long_as_was_asked_for() {
+fn promotion_waits_for_the_minimum_sync_duration() {
     let mut stage = Stage::of("2.6.2");
     stage.run().min_sync_s = 60;
     stage.store();
@@ -193,7 +193,7 @@ fn green_stays_in_step_for_as_long_as_was_asked_for() {
 }
 
 #[test]
-fn a_green_that_founded_its_own_cluster_is_never_given_a_vote() {
+fn a_green_server_with_another_cluster_id_is_not_promoted() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
     let name = stage.green.pod("prod", 0);
@@ -201,7 +201,7 @@ fn a_green_that_founded_its_own_cluster_is_never_given_a_vote() {
     if let Fact::Known(health) = &mut node.health {
         health.cluster_id = Some("another".to_owned());
     }
-    // It leads that one, which is no dispute about who leads this.
+    // The server leads its own cluster, so it does not count as a second leader of this one.
     if let Fact::Known(leader) = &mut node.leader {
         leader.is_self = true;
     }
@@ -211,7 +211,7 @@ fn a_green_that_founded_its_own_cluster_is_never_given_a_vote() {
 }
 
 #[test]
-fn self_init_content_that_came_back_is_emptied_until_all_have_joined() {
+fn a_restored_self_init_config_is_cleared_only_until_all_green_servers_have_joined() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
     stage.parts().self_init = Some(file("prod-config-init", "initialize \"kv\" {}"));
@@ -228,7 +228,7 @@ fn self_init_content_that_came_back_is_emptied_until_all_have_joined() {
 }
 
 #[test]
-fn a_green_that_is_not_in_the_leaders_list_is_waited_for() {
+fn the_run_waits_for_a_green_server_missing_from_the_raft_configuration() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
     let name = stage.green.pod("prod", 1);
@@ -240,7 +240,7 @@ fn a_green_that_is_not_in_the_leaders_list_is_waited_for() {
 }
 
 #[test]
-fn a_stranger_among_the_voters_stops_every_change_of_votes() {
+fn a_voter_without_a_pod_blocks_promotion() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| promotes(decision));
     stage.members().peers.push(Peer {
@@ -254,7 +254,7 @@ fn a_stranger_among_the_voters_stops_every_change_of_votes() {
 }
 
 #[test]
-fn a_version_that_somebody_put_back_is_not_declared_again() {
+fn a_reverted_spec_version_or_image_halts_the_run() {
     for bend in [
         |spec: &mut ClusterSpec| spec.version = "2.6.2".to_owned(),
         |spec: &mut ClusterSpec| spec.image = Some(image("2.6.2")),
@@ -267,7 +267,7 @@ fn a_version_that_somebody_put_back_is_not_declared_again() {
             matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::TargetChanged),
             "{decision:?}"
         );
-        // Without this line a resumed run would halt for the same.
+        // The advice must include the patch command, or a resumed run would halt again.
         let lines = in_the_way(None, &stage.world.run, &stage.world.observed);
         assert!(
             lines
@@ -278,10 +278,10 @@ fn a_version_that_somebody_put_back_is_not_declared_again() {
     }
 }
 
-/// A pod that was removed by hand would name this leader for ever, and the next one would
-/// stay in dispute.
+/// A server that was manually removed from Raft would keep reporting the old leader, so the servers
+/// would never agree on the new one.
 #[test]
-fn nobody_steps_down_beside_a_pod_that_was_removed_by_hand() {
+fn a_server_manually_removed_from_raft_blocks_the_step_down() {
     let mut stage = Stage::of("2.7.1");
     stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let removed = stage.blue.pod("prod", 2);
@@ -291,7 +291,7 @@ fn nobody_steps_down_beside_a_pod_that_was_removed_by_hand() {
 }
 
 #[test]
-fn the_volumes_of_voters_are_no_leftovers() {
+fn volumes_of_promoted_green_servers_are_not_deleted_as_leftovers() {
     let mut stage = Stage::of("2.7.1");
     stage.run().delete_leftover_volumes = true;
     stage.store();
@@ -300,7 +300,7 @@ fn the_volumes_of_voters_are_no_leftovers() {
         let votes = stage.voters().iter().any(|id| id.contains(&green));
         votes && !matches!(decision, Decision::Act(Action::WritePhase { .. }))
     });
-    // Somebody has deleted it, to have it made anew.
+    // A user deleted the green StatefulSet so that it is recreated.
     stage.world.observed.other_colour = Fact::Known(None);
     let decision = stage.world.decide();
     assert!(
@@ -310,12 +310,12 @@ fn the_volumes_of_voters_are_no_leftovers() {
 }
 
 #[test]
-fn a_vote_that_never_comes_ends_the_run() {
+fn a_promotion_that_never_takes_effect_halts_the_run() {
     let mut stage = Stage::of("2.7.1");
     let mut asked = 0;
     let mut halted = None;
     stage.go_on(|stage, decision| {
-        // No round of autopilot's carries anything out.
+        // Autopilot never applies the requested promotions.
         stage.asked.clear();
         asked += u32::from(promotes(decision));
         if let Decision::Halt(halt) = decision {
@@ -328,7 +328,7 @@ fn a_vote_that_never_comes_ends_the_run() {
 }
 
 #[test]
-fn a_vote_that_is_lost_at_the_very_end_is_given_back_before_success() {
+fn a_green_server_demoted_just_before_completion_is_promoted_again() {
     let mut stage = Stage::of("2.6.2");
     stage.go_on(|_, decision| *decision == Decision::Act(Action::Complete));
     let green = stage.green.clone().pods("prod", 3);
@@ -337,7 +337,7 @@ fn a_vote_that_is_lost_at_the_very_end_is_given_back_before_success() {
         let peer = peers.find(|peer| peer.id == green[1].as_str());
         peer.expect("a member").voter = false;
     }
-    // Another process than the one that had asked for it.
+    // Simulate a new baoctl process, which does not know of the earlier promotion requests.
     stage.world.history.members_asked.clear();
     let next = stage.world.decide();
     let is_given_back = matches!(

@@ -1,4 +1,4 @@
-//! The pre-promotion hook: run once, before green gets its first vote.
+//! Tests of the pre-promotion hook, which runs once before the first green server is promoted.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::model::{
     names::ResourceVersion,
 };
 
-/// The Job of a run, in this state.
+/// A hook Job that belongs to `run` and is in `state`.
 pub(super) fn job(run: &str, state: HookState) -> HookJob {
     HookJob {
         name: "prod-validation-hook".to_owned(),
@@ -34,7 +34,7 @@ fn failed() -> HookState {
     }
 }
 
-/// A cluster with a hook.
+/// A cluster whose spec has a pre-promotion hook.
 fn hooked() -> Stage {
     let mut stage = Stage::of("2.6.2");
     let spec = &mut stage.world.cluster().spec.blue_green_spec;
@@ -47,7 +47,7 @@ fn hooked() -> Stage {
     stage
 }
 
-/// It has come to where the hook is asked about.
+/// A run whose next action is to start the hook.
 fn at_the_hook() -> Stage {
     let mut stage = hooked();
     stage.go_on(|_, decision| is_run(decision));
@@ -59,7 +59,7 @@ fn is_run(decision: &Decision) -> bool {
 }
 
 impl Stage {
-    /// The Job is in this state, as of this run.
+    /// Adds a hook Job that belongs to the current run and is in `state`.
     fn hook(&mut self, state: HookState) -> &mut HookJob {
         let run = self.world.run.id.clone();
         self.world.observed.hook = Fact::Known(Some(job(&run, state)));
@@ -69,7 +69,7 @@ impl Stage {
         }
     }
 
-    /// A running Job completes.
+    /// Marks the hook Job as succeeded if it is running.
     pub(super) fn complete_hook(&mut self) {
         if let Fact::Known(Some(job)) = &mut self.world.observed.hook
             && job.state == HookState::Running
@@ -87,7 +87,7 @@ fn halt(stage: &mut Stage) -> (HaltReason, String) {
 }
 
 #[test]
-fn it_runs_once_after_green_is_in_step_and_before_the_first_vote() {
+fn the_hook_runs_once_after_green_is_in_sync_and_before_promotion() {
     let mut stage = hooked();
     let green = stage.green.clone();
     let acts = stage.go_on(|_, decision| *decision == Decision::Done);
@@ -107,7 +107,7 @@ fn it_runs_once_after_green_is_in_step_and_before_the_first_vote() {
 }
 
 #[test]
-fn it_waits_for_the_time_in_step() {
+fn the_hook_waits_for_the_minimum_sync_duration() {
     let mut stage = hooked();
     stage.run().min_sync_s = 60;
     stage.store();
@@ -121,14 +121,14 @@ fn it_waits_for_the_time_in_step() {
 }
 
 #[test]
-fn what_cannot_be_seen_has_not_passed() {
+fn the_run_waits_if_the_hook_job_cannot_be_read() {
     let mut stage = at_the_hook();
     stage.world.observed.hook = Fact::Unknown("403".to_owned());
     assert_eq!(codes(&stage.world.decide()), ["Unseen"]);
 }
 
 #[test]
-fn while_it_runs_nothing_else_is_done_and_it_says_for_how_long() {
+fn the_run_waits_for_a_running_hook_and_reports_the_elapsed_time() {
     let mut stage = at_the_hook();
     let at = stage.world.observed.at;
     stage.hook(HookState::Running).started_at = Some(at - Duration::from_secs(12));
@@ -142,7 +142,7 @@ fn while_it_runs_nothing_else_is_done_and_it_says_for_how_long() {
 }
 
 #[test]
-fn a_vote_that_somebody_gives_green_does_not_pass_over_it() {
+fn manually_promoting_a_green_server_does_not_skip_the_hook() {
     let mut stage = at_the_hook();
     let green = stage.green.clone().pods("prod", 3);
     if let Fact::Known(membership) = &mut stage.world.observed.membership {
@@ -155,13 +155,13 @@ fn a_vote_that_somebody_gives_green_does_not_pass_over_it() {
 }
 
 #[test]
-fn the_gate_is_held_behind_it_and_its_receipt_outlives_its_job() {
+fn until_ready_runs_the_hook_and_does_not_rerun_it_after_its_job_expires() {
     let mut stage = hooked();
     stage.run().until = Until::Ready;
     stage.store();
     let acts = stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
     index(&acts, "run the pre-promotion hook");
-    // Its time to live is over while the gate is held.
+    // The Job's TTL expires while the run is stopped before promotion.
     stage.world.observed.hook = Fact::Known(None);
     assert_eq!(stage.world.decide(), Decision::Reached(Until::Ready));
     stage.run().until = Until::Done;
@@ -174,7 +174,7 @@ fn the_gate_is_held_behind_it_and_its_receipt_outlives_its_job() {
 }
 
 #[test]
-fn its_failure_stops_the_run_with_the_jobs_own_reason() {
+fn a_failed_hook_halts_the_run_with_the_reason_from_the_job() {
     let mut stage = at_the_hook();
     stage.world.pass(Duration::ZERO);
     stage.hook(failed());
@@ -185,7 +185,7 @@ fn its_failure_stops_the_run_with_the_jobs_own_reason() {
 }
 
 #[test]
-fn one_that_had_failed_before_this_process_began_is_made_anew() {
+fn a_hook_that_failed_before_this_process_started_is_run_again() {
     let mut stage = at_the_hook();
     stage.world.history.hook = crate::decide::observed::hook_seen::HookSeen::default();
     stage.hook(failed());
@@ -198,21 +198,21 @@ fn one_that_had_failed_before_this_process_began_is_made_anew() {
             "run the pre-promotion hook check:1"
         ]
     );
-    // The second failure is this process's own.
+    // This process observes the second failure itself, so the run halts.
     stage.hook(failed()).uid = "another".to_owned();
     stage.world.pass(Duration::ZERO);
     assert_eq!(halt(&mut stage).0, HaltReason::HookFailed);
 }
 
 #[test]
-fn one_that_is_going_is_waited_for() {
+fn the_run_waits_for_a_terminating_hook_job() {
     let mut stage = at_the_hook();
     stage.hook(failed()).terminating = true;
     assert_eq!(codes(&stage.world.decide()), ["HookGoing"]);
 }
 
 #[test]
-fn a_job_of_somebody_elses_is_never_taken_for_it() {
+fn a_hook_job_that_does_not_belong_to_this_run_halts_it() {
     for run in [None, Some("20261122-ffff".to_owned())] {
         let mut stage = at_the_hook();
         stage.hook(HookState::Succeeded).run = run;
@@ -223,7 +223,7 @@ fn a_job_of_somebody_elses_is_never_taken_for_it() {
 }
 
 #[test]
-fn none_runs_on_the_way_back_and_its_job_goes() {
+fn a_rollback_deletes_the_hook_job_and_does_not_run_the_hook() {
     for state in [HookState::Running, HookState::Succeeded, failed()] {
         let mut stage = at_the_hook();
         stage.hook(state);
@@ -238,7 +238,7 @@ fn none_runs_on_the_way_back_and_its_job_goes() {
 }
 
 #[test]
-fn a_job_of_somebody_elses_stays_on_the_way_back() {
+fn a_rollback_keeps_a_hook_job_that_does_not_belong_to_this_run() {
     let mut stage = at_the_hook();
     stage.hook(HookState::Succeeded).run = None;
     stage.turn_back();

@@ -1,4 +1,4 @@
-//! The rules of blue/green, asked step by step.
+//! Tests of the blue/green upgrade logic, one decision at a time.
 
 mod clients;
 mod earlier_runs;
@@ -21,7 +21,7 @@ fn codes(decision: &Decision) -> Vec<&'static str> {
     }
 }
 
-/// Where an act is among those done.
+/// The position of the first performed action that starts with `act`. Panics if there is none.
 fn index(acts: &[String], act: &str) -> usize {
     let found = acts.iter().position(|done| done.starts_with(act));
     found.unwrap_or_else(|| panic!("no {act} in {acts:#?}"))

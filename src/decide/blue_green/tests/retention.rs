@@ -1,4 +1,4 @@
-//! Claims that the StatefulSet controller has not released.
+//! Tests with PersistentVolumeClaims that a StatefulSet still owns.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Abort and rollback: the same steps with the colours exchanged.
+//! Tests of abort and rollback, which use the upgrade's steps with blue and green swapped.
 
 use super::stage::Stage;
 use crate::decide::Decision;
@@ -11,7 +11,7 @@ use crate::model::{
 };
 
 #[test]
-fn before_the_first_vote_green_goes_as_if_it_had_never_been() {
+fn an_abort_before_promotion_removes_green_and_leaves_blue_unchanged() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();
@@ -39,7 +39,7 @@ fn before_the_first_vote_green_goes_as_if_it_had_never_been() {
 }
 
 #[test]
-fn wherever_the_way_forward_stands_the_way_back_ends_with_blue_alone() {
+fn a_rollback_from_any_step_restores_blue_or_halts_if_it_is_too_late() {
     for from in ["2.7.1", "2.6.2"] {
         for stop in 0..60 {
             let mut stage = Stage::of(from);
@@ -93,11 +93,11 @@ fn wherever_the_way_forward_stands_the_way_back_ends_with_blue_alone() {
 }
 
 #[test]
-fn votes_that_the_way_forward_asked_away_are_seen_gone_before_green_loses_any() {
+fn a_rollback_waits_for_pending_blue_demotions_before_demoting_green() {
     let mut stage = Stage::of("2.7.1");
     let demoted = |stage: &Stage| stage.asked.iter().filter(|(_, vote)| !vote).count();
     stage.go_on(|stage, _| demoted(stage) == 2);
-    // Another process turns back before autopilot's round.
+    // A new baoctl process starts the rollback before autopilot applies the demotions.
     stage.turn_back();
     let now = stage.world.now;
     stage.world.history.leader.as_mut().expect("a leader").since = now;
@@ -117,14 +117,14 @@ fn votes_that_the_way_forward_asked_away_are_seen_gone_before_green_loses_any() 
     });
 }
 
-/// It leads with a vote that the next change of leader takes: two voters would be left.
+/// Otherwise the demotion would take effect at the next leader change and leave only two voters.
 #[test]
-fn a_leader_that_is_about_to_lose_its_vote_keeps_it() {
+fn a_rollback_cancels_the_pending_demotion_of_a_blue_leader() {
     let mut stage = Stage::of("2.7.1");
     let old = stage.blue.pod("prod", 0);
     let demoted = (old.clone(), false);
     stage.go_on(|stage, _| stage.asked.contains(&demoted));
-    // Green's leader dies before autopilot's round, and another process turns back.
+    // The green leader fails before autopilot applies the demotion, and a new process rolls back.
     stage.lead(&old);
     stage.turn_back();
     stage.world.history.members_asked.clear();
@@ -134,7 +134,7 @@ fn a_leader_that_is_about_to_lose_its_vote_keeps_it() {
 }
 
 #[test]
-fn the_version_is_put_back_only_once_green_can_be_deleted() {
+fn a_rollback_restores_spec_version_only_after_green_has_no_voters() {
     let mut stage = Stage::of("2.7.1");
     stage.run().until = Until::Cutover;
     stage.store();
@@ -149,10 +149,11 @@ fn the_version_is_put_back_only_once_green_can_be_deleted() {
             assert!(stage.voters().iter().all(|id| !id.contains(&green)));
         }
         if let Decision::Act(Action::ChangeMember { change, member, .. }) = decision {
-            // Blue's are never removed, whatever of them had lost its vote.
+            // Blue servers are never removed from Raft, even if they were demoted.
             assert!(*change != MemberChange::Remove || member.as_str().contains(&green));
         }
-        // An operator that is un-paused sends the clients to green in `DemotingBlue`.
+        // The phase must be idle by now: in `DemotingBlue`, an unpaused operator would switch the
+        // Service to green.
         if let Decision::Act(
             Action::ScaleToNone { .. }
             | Action::ChangeMember {
@@ -169,9 +170,9 @@ fn the_version_is_put_back_only_once_green_can_be_deleted() {
     assert_eq!(declared, 1);
 }
 
-/// That is when it is wanted most.
+/// A rollback is needed most when green is unhealthy.
 #[test]
-fn green_can_be_left_although_one_of_its_voters_is_down() {
+fn a_rollback_promotes_blue_even_if_a_green_voter_is_down() {
     let mut stage = Stage::of("2.7.1");
     stage.run().until = Until::Cutover;
     stage.store();

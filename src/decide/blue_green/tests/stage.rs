@@ -1,5 +1,4 @@
-//! Two colours to decide about: values, on which each act has the effect that
-//! it was measured to have.
+//! An in-memory blue/green fixture. Each action has the effect measured on a real cluster.
 
 use std::time::Duration;
 
@@ -23,17 +22,17 @@ use crate::model::{
     workload::{UpdateStrategy, Workload},
 };
 
-/// The example with colours.
+/// The example cluster with a blue and a green revision.
 #[derive(Debug, Clone)]
 pub(super) struct Stage {
     pub(super) world: Example,
     pub(super) blue: Revision,
     pub(super) green: Revision,
-    /// Changes of votes that wait for autopilot's next round.
+    /// Promotions (`true`) and demotions (`false`) that autopilot has not applied yet.
     pub(super) asked: Vec<(PodName, bool)>,
 }
 
-/// A server's configuration, in the operator's form.
+/// A server configuration in the format that the operator generates.
 pub(super) const CONFIG: &str = r#"storage "raft" {
   path = "/bao/data"
   retry_join {
@@ -42,13 +41,13 @@ pub(super) const CONFIG: &str = r#"storage "raft" {
 }
 "#;
 
-/// The revision of a version.
+/// The revision of a three-replica cluster that runs `version`.
 pub(super) fn revision(version: &str) -> Revision {
     Revision::of(version, &image(version), 3)
 }
 
 impl Stage {
-    /// Three voters of blue at rest, the run under way and nothing done.
+    /// Three healthy blue voters on `from`, with a run that is recorded but has taken no step.
     pub(super) fn of(from: &str) -> Self {
         let (blue, green) = (revision(from), revision("2.7.2"));
         let mut world = Example::under_way(from, Order::LeaderLast);
@@ -104,7 +103,7 @@ impl Stage {
         stage
     }
 
-    /// The run turns back.
+    /// Turns the run into a rollback to its original version.
     pub(super) fn turn_back(&mut self) {
         let run = &mut self.world.run;
         run.abandoned = Some(run.target.version.clone());
@@ -113,7 +112,7 @@ impl Stage {
         self.store();
     }
 
-    /// The record on the resource is what the process knows.
+    /// Copies the in-memory run record to the OpenBaoCluster.
     pub(super) fn store(&mut self) {
         let run = self.world.run.clone();
         self.world.cluster().run = Fact::Known(Some(run));
@@ -137,7 +136,7 @@ impl Stage {
         }
     }
 
-    /// Ids that autopilot gives no vote.
+    /// The server IDs that autopilot keeps as non-voters.
     pub(super) fn non_voters(&mut self) -> &mut Vec<String> {
         let autopilot = self.members().autopilot.as_mut();
         &mut autopilot.expect("autopilot's state").non_voters
@@ -157,7 +156,7 @@ impl Stage {
             .map(|(name, _)| name.clone())
     }
 
-    /// Leadership moves, and every node knows.
+    /// Makes `leader` the leader, as reported by every server.
     pub(super) fn lead(&mut self, leader: &PodName) {
         let now = start() + self.world.now;
         for (name, node) in &mut self.world.observed.nodes {
@@ -170,7 +169,7 @@ impl Stage {
         self.world.pass(Duration::ZERO);
     }
 
-    /// The Service's endpoints are the Ready pods that it selects.
+    /// Sets the Service's endpoints to the Ready pods that it selects.
     pub(super) fn follow(&mut self) {
         let public_service = self.parts().public_service.clone().expect("a Service");
         let selected = public_service
@@ -193,7 +192,8 @@ impl Stage {
             .endpoints = endpoints;
     }
 
-    /// Autopilot's next round. A leader keeps its vote until it leads no more.
+    /// Applies pending promotions and demotions, as one autopilot round does. The leader's demotion
+    /// stays pending until it loses leadership.
     pub(super) fn round(&mut self) {
         let leader = self.leader();
         for (pod, vote) in std::mem::take(&mut self.asked) {
@@ -209,7 +209,7 @@ impl Stage {
         }
     }
 
-    /// Goes on until nothing is left to do or `done` says so; what was done.
+    /// Performs decisions until `done` returns true, and returns the actions performed.
     pub(super) fn go_on(
         &mut self,
         mut done: impl FnMut(&mut Self, &Decision) -> bool,

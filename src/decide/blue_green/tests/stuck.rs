@@ -1,4 +1,4 @@
-//! Colours whose pods do not go by themselves.
+//! Tests with a blue or green StatefulSet whose scale-down stalls.
 
 use super::stage::Stage;
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
 };
 
 #[test]
-fn a_colour_that_cannot_be_scaled_down_goes_with_its_statefulset() {
+fn a_statefulset_whose_scale_down_stalls_is_deleted_after_the_phase_is_idle() {
     for back in [false, true] {
         let mut stage = Stage::of("2.7.1");
         if back {

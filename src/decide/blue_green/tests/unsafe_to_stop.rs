@@ -1,4 +1,4 @@
-//! Where a blue/green run may be left.
+//! Tests of when a blue/green run can be interrupted safely.
 
 use super::stage::Stage;
 use crate::{
@@ -12,7 +12,7 @@ fn safe(stage: &Stage) -> bool {
 }
 
 #[test]
-fn everywhere_but_from_the_step_down_until_clients_and_votes_have_followed() {
+fn stopping_is_unsafe_only_from_the_step_down_until_the_old_leader_is_demoted() {
     let mut stage = Stage::of("2.6.2");
     let mut unsafe_acts = Vec::new();
     stage.go_on(|stage, decision| {
@@ -32,7 +32,7 @@ fn everywhere_but_from_the_step_down_until_clients_and_votes_have_followed() {
 }
 
 #[test]
-fn an_open_step_down_and_parts_that_cannot_be_seen_hold_a_request_to_stop() {
+fn stopping_is_unsafe_during_a_step_down_or_if_the_service_is_unreadable_after_it() {
     let mut stage = Stage::of("2.6.2");
     assert!(safe(&stage));
     let mut step_down = None;

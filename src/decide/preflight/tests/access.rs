@@ -1,4 +1,4 @@
-//! What the caller may do, and how far to what is missing.
+//! Tests of the checks for Kubernetes and OpenBao permissions, and of their remedies.
 
 use super::{Bend, Fine};
 use crate::model::{
@@ -57,7 +57,7 @@ fn clocks_may_differ_by_five_seconds_either_way() {
 }
 
 #[test]
-fn a_verb_that_is_missing_is_named_and_none_asked_about_is_not_all_allowed() {
+fn a_missing_permission_is_named_and_unchecked_permissions_are_unknown() {
     let finding = Fine::new().finding("kube.permissions", |f| {
         f.survey.permissions[0].1 = Fact::Known(false);
     });
@@ -84,7 +84,7 @@ fn a_verb_that_is_missing_is_named_and_none_asked_about_is_not_all_allowed() {
 }
 
 #[test]
-fn a_write_of_the_other_order_may_be_denied() {
+fn a_denied_write_fails_the_check_only_if_the_chosen_pod_order_needs_it() {
     let cases = [
         (
             Order::ReverseOrdinal,
@@ -121,7 +121,7 @@ fn a_write_of_the_other_order_may_be_denied() {
 }
 
 #[test]
-fn a_write_that_is_refused_fails_and_one_that_was_not_tried_is_unknown() {
+fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
     let bends: &[(Bend, Verdict)] = &[
         (
             |f| {
@@ -148,7 +148,7 @@ fn a_write_that_is_refused_fails_and_one_that_was_not_tried_is_unknown() {
 }
 
 #[test]
-fn an_admission_lock_is_named_with_the_ways_through_that_were_not_taken_yet() {
+fn an_admission_denial_names_the_policy_and_the_override_flags_not_yet_used() {
     let locked = |as_operator, maintenance| {
         Fine::new().finding("kube.admission", |f| {
             f.survey.dry_runs[0].1 = denied(Some("openbao-lock"));
@@ -179,7 +179,7 @@ fn an_admission_lock_is_named_with_the_ways_through_that_were_not_taken_yet() {
 }
 
 #[test]
-fn a_login_needs_what_its_run_will_do_and_no_more() {
+fn a_token_needs_only_the_capabilities_that_the_run_uses() {
     const ID: &str = "auth.capabilities";
     const STEP_DOWN: &str = "sys/step-down";
     const STATE: &str = "sys/storage/raft/autopilot/state";
@@ -249,14 +249,14 @@ fn a_root_token_is_refused() {
 }
 
 #[test]
-fn a_step_down_needs_sudo_beside_update() {
+fn a_step_down_needs_both_the_sudo_and_update_capabilities() {
     let update = bent(|login| login.capabilities[0].1 = vec!["update".to_owned()]);
     let verdict = Fine::new().verdict("auth.capabilities", update);
     assert_eq!(verdict, Verdict::Fail);
 }
 
 #[test]
-fn a_token_that_commits_nothing_is_refused_with_the_line_to_add() {
+fn a_token_that_cannot_commit_a_raft_entry_fails_with_the_policy_path_to_add() {
     let finding = Fine::new().finding("auth.idle-entry", |fine| {
         fine.survey.idle_entry = Fact::Known(false);
     });

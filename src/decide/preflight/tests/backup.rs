@@ -1,4 +1,4 @@
-//! What there would be to go back to, and who is kept from voting.
+//! Tests of the checks for backups, snapshots, non-voters and request forwarding.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::{
     model::{cluster::Backup, fact::Fact, finding::Verdict, names::PodName, raft::Autopilot},
 };
 
-/// A daily backup, the last so many hours ago.
+/// Configures a daily backup that last succeeded `hours` ago.
 fn backed_up(f: &mut Fine, hours: u64, failures: u32) {
     let cluster = f.world.cluster();
     cluster.spec.backup_schedule = Some("0 3 * * *".to_owned());
@@ -40,7 +40,7 @@ fn forwards(f: &mut Fine, last: Fact<()>) {
 }
 
 #[test]
-fn a_backup_is_recent_for_a_day_and_told_of_afterwards() {
+fn a_missing_failing_or_over_a_day_old_backup_causes_a_warning() {
     each_is(
         "backup.recent",
         &[
@@ -78,7 +78,7 @@ fn a_run_that_takes_a_snapshot_needs_no_recent_backup() {
 }
 
 #[test]
-fn a_snapshot_has_room_when_a_quarter_more_than_the_last_backup_is_free() {
+fn a_snapshot_needs_free_space_of_125_percent_of_the_last_backup() {
     each_is(
         "backup.space",
         &[
@@ -108,7 +108,7 @@ fn a_snapshot_has_room_when_a_quarter_more_than_the_last_backup_is_free() {
 }
 
 #[test]
-fn a_job_of_the_operators_is_told_of_before_the_run_waits_for_it() {
+fn a_running_operator_job_causes_a_warning() {
     each_is(
         "raft.snapshot-in-progress",
         &[
@@ -126,7 +126,7 @@ fn a_job_of_the_operators_is_told_of_before_the_run_waits_for_it() {
 }
 
 #[test]
-fn a_voter_on_the_list_of_non_voters_fails_and_a_stranger_on_it_warns() {
+fn a_voter_on_the_non_voter_list_fails_and_an_unknown_id_on_it_warns() {
     each_is(
         "raft.non-voter-list",
         &[
@@ -152,7 +152,7 @@ fn a_voter_on_the_list_of_non_voters_fails_and_a_stranger_on_it_warns() {
 }
 
 #[test]
-fn a_standby_that_sends_no_write_on_fails() {
+fn a_standby_that_does_not_forward_writes_fails_the_check() {
     each_is(
         "bao.standby-forwards",
         &[

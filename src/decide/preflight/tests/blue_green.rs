@@ -1,4 +1,4 @@
-//! What a blue/green run needs beside the rest.
+//! Tests of the additional preflight checks for blue/green upgrades.
 
 use std::time::Duration;
 
@@ -17,8 +17,8 @@ use crate::model::{
     volume::Volume,
 };
 
-/// A cluster of blue at rest, and the run that brings green.
-fn coloured(f: &mut Fine) {
+/// Sets up an idle blue cluster and a blue/green run to 2.7.2.
+fn with_blue_green(f: &mut Fine) {
     let blue = Revision::of("2.6.2", &image("2.6.2"), 3);
     let green = Revision::of("2.7.2", &image("2.7.2"), 3);
     f.world.voters_mut().name = blue.statefulset("prod");
@@ -35,7 +35,7 @@ fn coloured(f: &mut Fine) {
 }
 
 fn with_volumes(f: &mut Fine) {
-    coloured(f);
+    with_blue_green(f);
     let green = f.run.blue_green.as_ref().expect("colours").green.clone();
     if let Fact::Known(Some(parts)) = &mut f.world.observed.colour_parts {
         parts.green_volumes = vec![Volume {
@@ -49,26 +49,26 @@ fn with_volumes(f: &mut Fine) {
 }
 
 #[test]
-fn the_strategy_is_the_resources_own() {
+fn a_blue_green_run_requires_the_blue_green_strategy_on_the_cluster() {
     let cases: [(Bend, Verdict); 4] = [
-        (coloured, Verdict::Pass),
+        (with_blue_green, Verdict::Pass),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.world.cluster().spec.blue_green = false;
             },
             Verdict::Fail,
         ),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.world.cluster().status.accepted_strategy = Some("RollingUpdate".to_owned());
             },
             Verdict::Fail,
         ),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.world.cluster().status.accepted_strategy = Some("BlueGreen".to_owned());
             },
             Verdict::Pass,
@@ -78,9 +78,9 @@ fn the_strategy_is_the_resources_own() {
 }
 
 #[test]
-fn volumes_of_greens_name_are_refused_unless_they_are_to_be_deleted() {
+fn leftover_green_volumes_fail_the_check_unless_their_deletion_is_allowed() {
     let cases: [(Bend, Verdict); 4] = [
-        (coloured, Verdict::Pass),
+        (with_blue_green, Verdict::Pass),
         (with_volumes, Verdict::Fail),
         (
             |f| {
@@ -92,7 +92,7 @@ fn volumes_of_greens_name_are_refused_unless_they_are_to_be_deleted() {
         ),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.world.observed.colour_parts = Fact::Unknown("403".to_owned());
             },
             Verdict::Unknown,
@@ -102,12 +102,12 @@ fn volumes_of_greens_name_are_refused_unless_they_are_to_be_deleted() {
 }
 
 #[test]
-fn the_voters_are_those_of_a_colour_of_the_run() {
+fn the_voter_statefulset_must_belong_to_a_revision_of_the_run() {
     let cases: [(Bend, Verdict); 2] = [
-        (coloured, Verdict::Pass),
+        (with_blue_green, Verdict::Pass),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.world.voters_mut().name = "prod".to_owned();
             },
             Verdict::Fail,
@@ -116,9 +116,9 @@ fn the_voters_are_those_of_a_colour_of_the_run() {
     each_is("colours.blue", &cases);
 }
 
-/// A hook, and a Job of its name that another run has left.
+/// Configures a hook, and adds a leftover Job with the same name from another run.
 fn with_hook(f: &mut Fine) {
-    coloured(f);
+    with_blue_green(f);
     f.world.cluster().spec.blue_green_spec.pre_promotion_hook = Some(PromotionHook {
         image: "smoke:1".to_owned(),
         command: Vec::new(),
@@ -138,9 +138,9 @@ fn with_hook(f: &mut Fine) {
 }
 
 #[test]
-fn a_hook_is_run_unless_something_of_its_name_is_in_the_way() {
+fn the_hook_check_fails_if_another_job_has_the_name_of_the_hook() {
     let cases: [(Bend, Verdict); 6] = [
-        (coloured, Verdict::Pass),
+        (with_blue_green, Verdict::Pass),
         (
             |f| {
                 with_hook(f);
@@ -177,9 +177,9 @@ fn a_hook_is_run_unless_something_of_its_name_is_in_the_way() {
 }
 
 #[test]
-fn in_the_middle_blue_may_have_no_votes() {
+fn demoted_blue_servers_are_accepted_only_when_resuming() {
     fn demoted(f: &mut Fine) {
-        coloured(f);
+        with_blue_green(f);
         if let Fact::Known(list) = &mut f.world.observed.membership {
             list.peers.iter_mut().for_each(|peer| peer.voter = false);
         }
@@ -197,9 +197,9 @@ fn in_the_middle_blue_may_have_no_votes() {
     each_is("raft.voters-are-pods", &cases);
 }
 
-/// A quota on pods of which so many are left.
+/// Adds a ResourceQuota on pods, with `left` thousandths of a pod remaining.
 fn with_quota(f: &mut Fine, left: i64, scoped: bool) {
-    coloured(f);
+    with_blue_green(f);
     f.survey.room = Fact::Known(Some(Room {
         quotas: vec![Quota {
             name: "compute".to_owned(),
@@ -216,16 +216,16 @@ fn with_quota(f: &mut Fine, left: i64, scoped: bool) {
 }
 
 #[test]
-fn quotas_have_room_for_green() {
+fn resource_quotas_must_allow_the_green_pods() {
     let cases: [(Bend, Verdict); 5] = [
-        // Where green is made already nothing was read.
-        (coloured, Verdict::Skipped),
+        // Quotas are not read if green already exists.
+        (with_blue_green, Verdict::Skipped),
         (|f| with_quota(f, 3000, false), Verdict::Pass),
         (|f| with_quota(f, 2999, false), Verdict::Fail),
         (|f| with_quota(f, 2999, true), Verdict::Warn),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.survey.room = Fact::Unknown("403".to_owned());
             },
             Verdict::Unknown,
@@ -235,12 +235,12 @@ fn quotas_have_room_for_green() {
 }
 
 #[test]
-fn the_certificate_has_names_for_green() {
+fn the_certificate_must_be_valid_for_the_green_pods() {
     let cases: [(Bend, Verdict); 3] = [
-        (coloured, Verdict::Pass),
+        (with_blue_green, Verdict::Pass),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 if let Fact::Known(certificate) = &mut f.survey.certificate {
                     certificate.not_for = f
                         .run
@@ -255,7 +255,7 @@ fn the_certificate_has_names_for_green() {
         ),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.survey.certificate = Fact::Unknown("nobody leads".to_owned());
             },
             Verdict::Unknown,
@@ -265,12 +265,12 @@ fn the_certificate_has_names_for_green() {
 }
 
 #[test]
-fn members_are_changed_only_with_the_rights_for_it() {
+fn a_blue_green_run_needs_the_capabilities_to_change_raft_membership() {
     let cases: [(Bend, Verdict); 2] = [
-        (coloured, Verdict::Fail),
+        (with_blue_green, Verdict::Fail),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 if let Fact::Known(login) = &mut f.survey.login {
                     for (path, may) in [
                         ("configuration", "read"),
@@ -290,18 +290,18 @@ fn members_are_changed_only_with_the_rights_for_it() {
 }
 
 #[test]
-fn the_door_is_asked_about_by_the_run_that_crosses_it() {
+fn an_irreversible_upgrade_needs_no_consent_if_the_run_stops_before_promotion() {
     let cases: [(Bend, Verdict); 2] = [
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.intent.waivers.clear();
             },
             Verdict::Fail,
         ),
         (
             |f| {
-                coloured(f);
+                with_blue_green(f);
                 f.intent.waivers.clear();
                 f.run.blue_green.as_mut().expect("colours").until = Until::Ready;
             },

@@ -58,7 +58,7 @@ impl Fine {
         servers
     }
 
-    /// Changes the configuration of the new pods.
+    /// Changes the configuration that replacement pods will start with.
     pub(super) fn next(&mut self, change: impl Fn(&mut ServerConfig)) {
         self.servers()
             .iter_mut()
@@ -142,7 +142,8 @@ impl Fine {
     }
 }
 
-/// The ConfigMap was overwritten, or the file is in a Secret.
+/// Makes the configuration unreadable, as if the ConfigMap was overwritten or the file is in a
+/// Secret.
 fn hide(config: &mut ServerConfig) {
     *config = ServerConfig {
         mounts: config.mounts.clone(),
@@ -223,7 +224,7 @@ fn an_unknown_path_stops_the_upgrade_of_fewer_than_three_voters() {
 }
 
 #[test]
-fn the_node_id_must_stay_with_or_without_a_token() {
+fn a_node_id_change_is_detected_with_or_without_a_token() {
     fn generated(config: &mut ServerConfig) {
         config.node_id = None;
     }
@@ -312,7 +313,8 @@ fn a_removed_seal_needs_its_plugin() {
                 |f| f.next(|it| it.disabled_seals.extend(["pkcs11".to_owned()])),
                 Fail,
             ),
-            // Only the server knows its seal.
+            // The configuration has no seal stanza, so only the server's status shows the seal
+            // type.
             (
                 |f| {
                     f.with_seal("awskms");
@@ -421,7 +423,7 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
 }
 
 #[test]
-fn dropped_service_registration_is_announced() {
+fn removing_service_registration_warns_and_fails_with_a_single_voter() {
     fn dropped(f: &mut Fine) {
         f.with_services();
         f.next(|it| it.service_registration = None);
@@ -451,7 +453,7 @@ fn a_service_that_reaches_sealed_pods_is_named_with_its_alternative() {
 }
 
 #[test]
-fn an_uninitialized_server_is_empty_and_not_sealed() {
+fn an_uninitialized_server_is_reported_as_not_initialized() {
     let finding = Fine::new().finding("bao.unsealed", |f| {
         if let Fact::Known(health) = &mut f.world.node(1).health {
             (health.initialized, health.sealed) = (false, true);

@@ -1,5 +1,4 @@
-//! What only a person's own word opens: a door that opens one way, and another
-//! person's pause.
+//! Tests of the checks that need explicit consent: irreversible upgrades and another user's pause.
 
 use super::{Asked, Bend, Fine};
 use crate::{
@@ -8,7 +7,7 @@ use crate::{
 };
 
 #[test]
-fn a_pause_that_somebody_asked_for_is_ended_by_them_or_by_name() {
+fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
     let asked = |by: &str| {
         Some(PauseRequest {
             by: by.to_owned(),
@@ -42,7 +41,7 @@ fn a_pause_that_somebody_asked_for_is_ended_by_them_or_by_name() {
 }
 
 #[test]
-fn a_one_way_door_demands_a_snapshot_until_it_has_been_passed() {
+fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
     let verdict = |bend: Bend| {
         Fine::new().verdict("backup.snapshot", |f| {
             f.intent.waivers = vec![Waiver::AcceptOneWay];
@@ -69,7 +68,7 @@ fn a_one_way_door_demands_a_snapshot_until_it_has_been_passed() {
 }
 
 #[test]
-fn a_one_way_door_is_crossed_only_by_its_own_name_or_by_a_typed_answer() {
+fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let finding = |bend: Bend| {
         Fine::new().finding("version.one-way-pair", |f| {
             f.intent.waivers = vec![Waiver::AllowNoSnapshot];
@@ -102,7 +101,7 @@ fn a_one_way_door_is_crossed_only_by_its_own_name_or_by_a_typed_answer() {
 }
 
 #[test]
-fn a_resumed_run_takes_no_file_from_the_record() {
+fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
     let verdict = |bend: Bend| {
         Fine::new().verdict("backup.snapshot", |f| {
             f.resuming = true;

@@ -56,7 +56,7 @@ impl Fine {
 }
 
 #[test]
-fn a_permanent_non_voter_needs_three_voters_beside_it() {
+fn a_permanent_non_voter_is_accepted_only_if_three_voters_remain() {
     each_is(
         "raft.voters-are-pods",
         &[
@@ -68,7 +68,7 @@ fn a_permanent_non_voter_needs_three_voters_beside_it() {
 }
 
 #[test]
-fn an_address_must_survive_a_restart() {
+fn a_raft_address_based_on_the_pod_ip_fails_unless_there_is_only_one_server() {
     each_is(
         "raft.addresses",
         &[
@@ -88,7 +88,7 @@ fn an_address_must_survive_a_restart() {
 }
 
 #[test]
-fn the_cleanup_of_dead_servers_is_compared_with_the_wait() {
+fn dead_server_cleanup_warns_if_it_could_remove_a_server_before_the_run_times_out() {
     const ID: &str = "raft.dead-servers";
     each_is(
         ID,

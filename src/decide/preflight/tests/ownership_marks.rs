@@ -1,4 +1,4 @@
-//! Resources that others decide about.
+//! Tests with an OpenBaoCluster that a restore, a claim or policy reconciliation controls.
 
 use super::{Fine, each_is};
 use crate::model::{cluster::Condition, fact::Fact, finding::Verdict};
@@ -20,7 +20,7 @@ fn unseen(f: &mut Fine) {
 }
 
 #[test]
-fn what_a_restore_holds_or_made_is_not_ours_to_change() {
+fn a_cluster_locked_or_created_by_a_restore_fails_the_check() {
     each_is(
         "cluster.restore",
         &[
@@ -39,7 +39,7 @@ fn what_a_restore_holds_or_made_is_not_ours_to_change() {
 }
 
 #[test]
-fn a_claim_would_set_the_version_back() {
+fn a_cluster_managed_by_a_claim_fails_the_check() {
     each_is(
         "cluster.claim",
         &[
@@ -54,7 +54,7 @@ fn a_claim_would_set_the_version_back() {
 }
 
 #[test]
-fn policies_are_told_of_only_where_the_operator_takes_edits_back() {
+fn policies_are_checked_only_if_the_operator_reconciles_them() {
     each_is(
         "cluster.policies",
         &[
@@ -68,7 +68,7 @@ fn policies_are_told_of_only_where_the_operator_takes_edits_back() {
 }
 
 #[test]
-fn a_restore_lock_is_released_by_an_acknowledgement() {
+fn the_remedy_for_a_restore_lock_is_the_acknowledge_annotation() {
     let finding = Fine::new().finding("cluster.restore", |f| {
         f.world.cluster().ownership_marks.restore_hold = Some("vault/r1".to_owned());
     });

@@ -1,4 +1,4 @@
-//! The resource and the pair of versions.
+//! Tests of the checks for the OpenBaoCluster and for the current and target versions.
 
 use super::{Bend, Fine, each_is};
 use crate::{
@@ -23,14 +23,14 @@ fn lock(f: &mut Fine, holder: &str) {
     });
 }
 
-/// The operator's own upgrade, half done.
+/// Adds the status of an unfinished upgrade that the operator started.
 fn unfinished(f: &mut Fine) {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     f.world.cluster().status.upgrade = world.cluster().status.upgrade.take();
 }
 
 #[test]
-fn a_lock_of_ours_is_no_obstacle_and_a_foreign_one_only_with_a_take_over() {
+fn a_baoctl_lock_passes_and_an_operator_lock_only_warns_with_take_over() {
     each_is(
         "cluster.operation-lock",
         &[
@@ -60,7 +60,7 @@ fn a_lock_of_ours_is_no_obstacle_and_a_foreign_one_only_with_a_take_over() {
 }
 
 #[test]
-fn an_unfinished_upgrade_is_finished_by_its_own_run_or_by_a_take_over() {
+fn an_unfinished_upgrade_passes_only_with_a_matching_resume_or_a_take_over() {
     each_is(
         "cluster.unfinished-upgrade",
         &[
@@ -102,7 +102,7 @@ fn an_unfinished_upgrade_is_finished_by_its_own_run_or_by_a_take_over() {
 }
 
 #[test]
-fn a_strategy_counts_once_the_operator_has_accepted_it() {
+fn a_rolling_run_fails_if_the_accepted_strategy_is_blue_green() {
     each_is(
         "cluster.strategy",
         &[
@@ -121,7 +121,7 @@ fn a_strategy_counts_once_the_operator_has_accepted_it() {
 }
 
 #[test]
-fn a_pause_of_somebody_else_s_is_warned_of_and_our_own_is_not() {
+fn a_paused_cluster_causes_a_warning_unless_the_run_is_resuming() {
     each_is(
         "cluster.not-paused-by-other",
         &[
@@ -145,7 +145,7 @@ fn a_pause_of_somebody_else_s_is_warned_of_and_our_own_is_not() {
 }
 
 #[test]
-fn each_gitops_tool_is_known_by_the_name_it_writes_under() {
+fn gitops_tools_are_detected_by_their_field_manager_names() {
     for (owner, wanted) in [
         ("argocd-application-controller", Verdict::Warn),
         ("fluxcd", Verdict::Warn),
@@ -162,7 +162,7 @@ fn each_gitops_tool_is_known_by_the_name_it_writes_under() {
 }
 
 #[test]
-fn a_lease_that_somebody_held_last_is_named() {
+fn a_held_lease_causes_a_warning_that_names_the_holder() {
     let finding = Fine::new().finding("cluster.lease", |f| {
         f.survey.lease_holder = Fact::Known(Some("bob@host/x".to_owned()));
     });
@@ -171,7 +171,7 @@ fn a_lease_that_somebody_held_last_is_named() {
 }
 
 #[test]
-fn a_demanded_snapshot_is_taken_was_taken_or_is_waived() {
+fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
     let demand = |f: &mut Fine| f.world.cluster().spec.pre_upgrade_snapshot = true;
     let verdict = |bend: Bend| {
         Fine::new().verdict("backup.snapshot", |f| {
@@ -212,7 +212,7 @@ fn a_demanded_snapshot_is_taken_was_taken_or_is_waived() {
 }
 
 #[test]
-fn minors_and_majors_that_are_skipped_are_warned_of() {
+fn a_skipped_minor_or_new_major_version_warns_and_a_downgrade_fails() {
     let verdict = |id: &str, from: &str, to: &str| {
         Fine::new().verdict(id, |f| {
             f.run.from = from.parse().expect("a version");
@@ -233,7 +233,7 @@ fn minors_and_majors_that_are_skipped_are_warned_of() {
 }
 
 #[test]
-fn a_minor_number_may_be_the_largest_there_is() {
+fn the_largest_possible_minor_version_does_not_overflow() {
     let verdict = Fine::new().verdict("version.skipped-minor", |f| {
         f.run.from = "2.18446744073709551615.0".parse().expect("a version");
     });
@@ -241,7 +241,7 @@ fn a_minor_number_may_be_the_largest_there_is() {
 }
 
 #[test]
-fn going_back_ends_with_the_first_activation_behind_the_door() {
+fn a_rollback_fails_once_a_leader_has_made_the_upgrade_irreversible() {
     let back = |active: &str, to: &str| {
         Fine::new().finding("version.no-downgrade", |f| {
             f.run.from = to.parse().expect("a version");
@@ -275,7 +275,7 @@ fn going_back_ends_with_the_first_activation_behind_the_door() {
 }
 
 #[test]
-fn the_tag_is_read_behind_the_last_slash_and_before_a_digest() {
+fn the_image_tag_is_checked_regardless_of_registry_port_or_digest() {
     let digest = format!("@sha256:{}", "0".repeat(64));
     for (name, wanted) in [
         (image("2.7.2"), Verdict::Pass),
@@ -299,9 +299,9 @@ fn the_tag_is_read_behind_the_last_slash_and_before_a_digest() {
     }
 }
 
-/// After the operator's own upgrade no record tells that the new version leads.
+/// If the operator started the upgrade, no run record shows that the new version is leader.
 #[test]
-fn a_door_that_the_leader_is_beyond_needs_no_consent_and_no_snapshot() {
+fn no_consent_or_snapshot_is_needed_if_the_new_version_is_already_leader() {
     let beyond = |f: &mut Fine| {
         if let Fact::Known(health) = &mut f.world.node(0).health {
             health.version = Some("2.7.2".parse().expect("a version"));

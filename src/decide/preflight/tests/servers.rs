@@ -1,4 +1,4 @@
-//! The nodes and the raft cluster.
+//! Tests of the checks for the OpenBao servers and the Raft cluster.
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ fn autopilot(f: &mut Fine, healthy: Option<bool>) {
     }));
 }
 
-/// The checks of a cluster of so many voters, the last ones down.
+/// The verdict of `raft.quorum-margin` for `replicas` voters, of which the last `silent` are down.
 fn margin(replicas: u32, silent: u32, resuming: bool) -> Verdict {
     Fine::new().verdict("raft.quorum-margin", |f| {
         f.world = crate::decide::example::Example::of("2.6.2", replicas);
@@ -46,7 +46,7 @@ fn margin(replicas: u32, silent: u32, resuming: bool) -> Verdict {
 }
 
 #[test]
-fn one_voter_may_be_missing_where_there_are_three_or_more() {
+fn the_quorum_check_passes_only_if_one_more_voter_can_be_lost() {
     assert_eq!(margin(1, 0, false), Verdict::Skipped);
     assert_eq!(margin(2, 0, false), Verdict::Fail);
     assert_eq!(margin(3, 0, false), Verdict::Pass);
@@ -59,7 +59,7 @@ fn one_voter_may_be_missing_where_there_are_three_or_more() {
 }
 
 #[test]
-fn versions_are_those_of_the_status_or_of_an_unfinished_upgrade() {
+fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
     let two: Bend = |f| version(f, 1, Some("2.7.2"));
     let ahead: Bend = |f| all_versions(f, Some("2.7.2"));
     for (bend, stopped, resumed) in [
@@ -91,7 +91,7 @@ fn versions_are_those_of_the_status_or_of_an_unfinished_upgrade() {
 }
 
 #[test]
-fn a_certificate_lasts_an_hour_at_least() {
+fn the_certificate_must_be_valid_for_at_least_another_hour() {
     let left = |seconds: u64| {
         Fine::new().verdict("bao.tls", |f| {
             f.survey.certificate = certificate(start() + Duration::from_secs(seconds));
@@ -102,7 +102,7 @@ fn a_certificate_lasts_an_hour_at_least() {
 }
 
 #[test]
-fn a_seal_that_needs_a_person_is_no_auto_unseal() {
+fn a_shamir_seal_fails_the_auto_unseal_check() {
     let seal = |kind: &str| {
         Fine::new().verdict("bao.auto-unseal", |f| {
             f.next(|config| config.seal = Some(kind.to_owned()));
@@ -113,7 +113,7 @@ fn a_seal_that_needs_a_person_is_no_auto_unseal() {
 }
 
 #[test]
-fn people_who_unseal_are_waited_for_where_a_sealed_server_is_left_running() {
+fn wait_for_unseal_requires_a_liveness_probe_that_tolerates_a_sealed_server() {
     let left_running = |spares_sealed: Fact<bool>| {
         Fine::new().verdict("bao.auto-unseal", |f| {
             f.next(|config| config.seal = None);
@@ -128,7 +128,7 @@ fn people_who_unseal_are_waited_for_where_a_sealed_server_is_left_running() {
 }
 
 #[test]
-fn a_node_that_is_unsealed_and_silent_elsewhere_belongs_to_no_known_cluster() {
+fn missing_cluster_ids_or_server_responses_give_an_unknown_verdict() {
     each_is(
         "bao.one-cluster-id",
         &[
@@ -152,7 +152,7 @@ fn a_node_that_is_unsealed_and_silent_elsewhere_belongs_to_no_known_cluster() {
 }
 
 #[test]
-fn who_is_ready_and_does_not_answer_is_not_known_to_be_down() {
+fn unresponsive_servers_are_unknown_if_ready_and_fail_the_check_otherwise() {
     for id in ["raft.one-leader", "raft.quorum-margin"] {
         let finding = Fine::new().finding(id, |f| {
             for ordinal in 0..3 {
@@ -174,7 +174,7 @@ fn who_is_ready_and_does_not_answer_is_not_known_to_be_down() {
 }
 
 #[test]
-fn the_leader_is_unknown_when_its_voters_are() {
+fn the_leader_is_unknown_if_the_statefulset_cannot_be_read() {
     let finding = Fine::new().finding("raft.one-leader", |f| {
         f.world.observed.voters = Fact::Unknown("no answer".to_owned());
     });
@@ -182,7 +182,7 @@ fn the_leader_is_unknown_when_its_voters_are() {
 }
 
 #[test]
-fn raft_addresses_lead_out_of_the_pod() {
+fn a_loopback_raft_address_fails_the_check() {
     for address in ["127.0.0.1:8201", "localhost:8201", "[::1]:8201"] {
         let verdict = Fine::new().verdict("raft.addresses", |f| {
             if let Fact::Known(membership) = &mut f.world.observed.membership {
@@ -194,7 +194,7 @@ fn raft_addresses_lead_out_of_the_pod() {
 }
 
 #[test]
-fn standbys_that_name_a_leader_whose_pod_is_gone_do_not_keep_a_run_from_going_on() {
+fn a_stale_leader_address_does_not_stop_a_resumed_run() {
     let verdict = |resuming: bool| {
         Fine::new().verdict("raft.addresses", |f| {
             f.resuming = resuming;
@@ -211,7 +211,7 @@ fn standbys_that_name_a_leader_whose_pod_is_gone_do_not_keep_a_run_from_going_on
 }
 
 #[test]
-fn a_voter_that_is_no_pod_is_named_and_so_is_a_pod_that_does_not_vote() {
+fn voters_without_a_pod_and_pods_removed_from_raft_are_named() {
     let no_orphaned_voters = |bend: Bend| Fine::new().finding("raft.no-strangers", bend);
     let finding = |bend: Bend| Fine::new().finding("raft.voters-are-pods", bend);
     let stranger = no_orphaned_voters(|f| {
@@ -248,7 +248,7 @@ fn a_voter_that_is_no_pod_is_named_and_so_is_a_pod_that_does_not_vote() {
 }
 
 #[test]
-fn a_standby_may_trail_by_a_thousand_entries_in_one_reading() {
+fn a_standby_may_lag_by_at_most_1000_entries() {
     each_is(
         "raft.in-sync",
         &[
@@ -275,7 +275,7 @@ fn a_standby_may_trail_by_a_thousand_entries_in_one_reading() {
 }
 
 #[test]
-fn autopilot_informs_and_never_stops() {
+fn the_autopilot_check_warns_but_never_fails() {
     each_is(
         "raft.autopilot",
         &[
@@ -290,9 +290,9 @@ fn autopilot_informs_and_never_stops() {
     );
 }
 
-/// Every standby would look as if its setup had failed.
+/// With standby reads disabled, every standby would look as if its post-unseal setup had failed.
 #[test]
-fn standbys_that_answer_no_reads_stop_the_upgrade_before_it_begins() {
+fn disabled_standby_reads_stop_a_new_upgrade() {
     each_is(
         "bao.standby-reads",
         &[

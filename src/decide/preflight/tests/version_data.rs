@@ -36,7 +36,7 @@ fn checked(fine: &Fine, versions: &VersionData, id: &str) -> Finding {
 }
 
 #[test]
-fn every_claim_has_a_date_and_a_newer_version_gets_no_assurance() {
+fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
     let data = VersionData::built_in();
     for (to, id, verdict, message) in [
         (
@@ -79,7 +79,7 @@ fn every_claim_has_a_date_and_a_newer_version_gets_no_assurance() {
 }
 
 #[test]
-fn the_facts_of_a_file_reach_the_checks() {
+fn the_checks_use_version_data_from_a_user_file() {
     let data = with_rows(
         "badPairs: [{ to: [2.8.0], problem: broken, source: s }]\n\
          removals: [{ since: 2.8.0, kind: storage, names: [raft], source: s }]",
@@ -94,7 +94,7 @@ fn the_facts_of_a_file_reach_the_checks() {
 }
 
 #[test]
-fn an_irreversible_step_that_only_a_file_knows_cannot_be_waived() {
+fn an_irreversible_step_defined_only_in_a_user_file_cannot_be_waived() {
     const ID: &str = "version.one-way-pair";
     let data = with_rows("irreversible: [{ since: 2.8.0, source: s }]");
     let waived = |from, to, led: Option<&str>| {
@@ -104,7 +104,7 @@ fn an_irreversible_step_that_only_a_file_knows_cannot_be_waived() {
         checked(&fine, &data, ID).verdict
     };
     assert_eq!(waived("2.7.3", "2.8.0", None), Verdict::Fail);
-    // After the step, a run can finish but not roll back.
+    // After the irreversible step, a run can finish but not roll back.
     assert_eq!(waived("2.7.3", "2.8.0", Some("2.8.0")), Verdict::Warn);
     assert_eq!(waived("2.7.3", "2.7.3", Some("2.8.0")), Verdict::Fail);
     // The built-in step at 2.7 already protects this run.

@@ -1,4 +1,4 @@
-//! What a person may waive, and what an unfinished run waits for by itself.
+//! Tests of waivers, and of the checks that only warn on resume because the run waits for them.
 
 use super::{Bend, Fine};
 use crate::{
@@ -11,7 +11,7 @@ fn ignore(id: &str) -> Waiver {
 }
 
 #[test]
-fn a_waiver_is_by_name_and_an_unfinished_run_waits_for_its_nodes() {
+fn a_waiver_covers_only_the_named_check_and_a_resume_tolerates_a_down_server() {
     let verdict = Fine::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
         f.intent.waivers = vec![ignore("raft.in-sync")];
@@ -30,7 +30,7 @@ fn a_waiver_is_by_name_and_an_unfinished_run_waits_for_its_nodes() {
 }
 
 #[test]
-fn a_waiver_of_an_earlier_process_of_the_run_still_counts() {
+fn a_waiver_in_the_run_record_still_applies() {
     let verdict = Fine::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
         f.run.waivers = vec![ignore("raft.one-leader")];
@@ -39,15 +39,14 @@ fn a_waiver_of_an_earlier_process_of_the_run_still_counts() {
 }
 
 #[test]
-fn what_passes_is_not_called_ignored() {
+fn a_waived_check_that_passes_is_reported_as_passed() {
     let verdict = Fine::new().verdict("raft.one-leader", |f| {
         f.intent.waivers = vec![ignore("raft.one-leader")];
     });
     assert_eq!(verdict, Verdict::Pass);
 }
 
-/// What an unfinished run waits for before each step, in every way it can be
-/// amiss.
+/// Faults that a resumed run waits out before each step, each with the check that detects it.
 const WAITED_FOR: &[(&str, Bend)] = &[
     ("raft.one-leader", |f| f.world.claims(0, false)),
     ("raft.in-sync", |f| f.world.silent(0)),
@@ -71,7 +70,7 @@ const WAITED_FOR: &[(&str, Bend)] = &[
 ];
 
 #[test]
-fn nodes_that_are_down_hold_up_a_beginning_and_not_a_resumption_or_a_take_over() {
+fn unhealthy_servers_stop_a_new_run_but_only_warn_on_resume_or_take_over() {
     for (id, bend) in WAITED_FOR {
         assert!(Fine::new().verdict(id, bend).stops(), "{id}");
         let resumed = Fine::new().finding(id, |f| {
@@ -89,7 +88,7 @@ fn nodes_that_are_down_hold_up_a_beginning_and_not_a_resumption_or_a_take_over()
 }
 
 #[test]
-fn what_no_run_waits_for_stops_a_resumption_too() {
+fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
     let bends: &[(&str, Bend)] = &[
         ("kube.reachable", |f| {
             f.survey.server_version = Fact::Unknown("x".to_owned());
@@ -118,7 +117,7 @@ fn what_no_run_waits_for_stops_a_resumption_too() {
 }
 
 #[test]
-fn what_needs_a_login_that_has_to_be_made_first_is_asked_again_later() {
+fn checks_that_need_a_token_are_skipped_if_the_login_is_deferred() {
     let mut fine = Fine::new();
     fine.survey.login_deferred = true;
     fine.survey.login = Fact::Unknown("no account yet".to_owned());

@@ -1,4 +1,4 @@
-//! The StatefulSets and their pods.
+//! Tests of the checks for the StatefulSets and their pods.
 
 use super::{Bend, Fine, each_is};
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// A read replica beside the voters.
+/// Adds a StatefulSet with one read replica.
 fn with_replica(f: &mut Fine) -> &mut Workload {
     let mut workload = f.world.voters().clone();
     workload.name = "prod-read".to_owned();
@@ -30,7 +30,7 @@ fn with_replica(f: &mut Fine) -> &mut Workload {
 }
 
 #[test]
-fn a_statefulset_has_the_shape_that_the_run_counts_on() {
+fn an_unexpected_statefulset_spec_or_generation_fails_or_warns() {
     each_is(
         "workload.statefulset",
         &[
@@ -63,7 +63,7 @@ fn a_statefulset_has_the_shape_that_the_run_counts_on() {
 }
 
 #[test]
-fn every_pod_of_both_sets_is_up_before_one_is_taken_down() {
+fn every_voter_and_read_replica_pod_must_be_ready() {
     each_is(
         "workload.replicas-ready",
         &[
@@ -94,7 +94,7 @@ fn every_pod_of_both_sets_is_up_before_one_is_taken_down() {
 }
 
 #[test]
-fn two_revisions_are_what_an_unfinished_upgrade_has() {
+fn mixed_pod_revisions_are_accepted_on_resume_or_take_over() {
     let odd: Bend = |f| f.world.voters_mut().pods[1].revision = "other".to_owned();
     let unfinished: [Bend; 2] = [|f| f.resuming = true, |f| f.intent.take_over = true];
     for bend in unfinished {
@@ -107,7 +107,7 @@ fn two_revisions_are_what_an_unfinished_upgrade_has() {
 }
 
 #[test]
-fn a_grace_of_thirty_seconds_covers_a_leader_s_exit() {
+fn a_termination_grace_period_under_30_seconds_causes_a_warning() {
     each_is(
         "workload.termination-grace",
         &[
@@ -118,7 +118,7 @@ fn a_grace_of_thirty_seconds_covers_a_leader_s_exit() {
 }
 
 #[test]
-fn the_downtime_of_a_single_voter_is_accepted_by_name() {
+fn a_single_voter_requires_allow_downtime() {
     let verdict = |bend: Bend| {
         Fine::new().verdict("workload.downtime", |f| {
             f.world.voters_mut().replicas = 1;
@@ -137,7 +137,7 @@ fn the_downtime_of_a_single_voter_is_accepted_by_name() {
 }
 
 #[test]
-fn a_budget_that_is_used_up_stops_a_run_that_would_evict() {
+fn an_exhausted_disruption_budget_stops_a_new_run_that_would_evict_pods() {
     each_is(
         "workload.disruption-budget",
         &[
@@ -197,10 +197,10 @@ fn claim(f: &mut Fine, found: Option<(&str, bool)>) {
     }]);
 }
 
-/// The controller holds a claim for as long as its pod is there, so an upgrade
-/// that replaces the pod would be what deletes its data.
+/// Kubernetes keeps a deleted claim while its pod exists, so replacing the pod would delete the
+/// data.
 #[test]
-fn a_volume_that_goes_with_its_pod_stops_the_upgrade() {
+fn a_volume_that_would_not_survive_pod_replacement_stops_the_upgrade() {
     each_is(
         "workload.volumes",
         &[
@@ -224,7 +224,7 @@ fn a_volume_that_goes_with_its_pod_stops_the_upgrade() {
                 },
                 Verdict::Warn,
             ),
-            // There is no other server to get its data from.
+            // A single server has no peer from which to recover its data.
             (
                 |f| {
                     f.resuming = true;
@@ -261,7 +261,7 @@ fn evicted(f: &mut Fine) {
 }
 
 #[test]
-fn an_upgrade_does_not_begin_beside_a_drain() {
+fn an_eviction_or_unready_node_stops_a_new_run_and_a_cordoned_node_warns() {
     each_is(
         "workload.node-drain",
         &[

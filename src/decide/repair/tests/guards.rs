@@ -1,4 +1,4 @@
-//! The checks before the first write, and the changes that halt a repair.
+//! Tests of the checks before a repair's first write, and of the changes that halt a repair.
 
 use super::*;
 use crate::model::{repair::Claim, server_details::PodScript};
@@ -278,7 +278,7 @@ fn a_shamir_join_starts_again_after_a_leader_change() {
 }
 
 #[test]
-fn a_survivor_that_waits_for_a_blocked_pod_is_created() {
+fn baoctl_creates_the_survivor_pod_if_ordered_ready_blocks_it() {
     let mut case = quorum();
     let repair = case.at(|it| matches!(it, Step::Recover { .. }));
     case.world.down(2);
