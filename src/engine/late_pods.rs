@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_as_it_should_be_is_not_asked_about() {
+    fn events_are_not_fetched_for_healthy_or_terminating_pods() {
         let mut example = Example::three("2.6.2");
         assert_eq!(wanted(&example), []);
         if let Fact::Known(set) = &mut example.observed.voters {
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_has_not_begun_is_late_sooner_than_one_that_runs() {
+    fn missing_unstarted_and_unready_pods_each_have_their_own_lateness_threshold() {
         let mut example = Example::three("2.6.2");
         if let Fact::Known(set) = &mut example.observed.voters {
             set.pods[1].ready = false;
@@ -221,7 +221,7 @@ mod tests {
             set.pods[2].container = ContainerState::Absent;
             set.pods.remove(0);
         }
-        // It has not been Ready since then, and its node may be why.
+        // Warnings count from when the pod became unready, because its node could be the cause.
         let voters = example.observed.voters.known().expect("voters");
         let unready = voters.pods[0].ready_since.expect("a time");
         let said = example.observed.at - MAX_WARNING_AGE - CLOCKS_DIFFER;
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warning_from_before_the_want_is_about_an_earlier_one() {
+    fn a_warning_older_than_the_current_problem_is_ignored() {
         let at = |second: i64| Timestamp::from_second(second).expect("a time");
         let warning = |last_seen| Warning {
             reason: "FailedCreate".to_owned(),

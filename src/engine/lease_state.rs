@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn an_act_begins_under_half_a_lease_and_goes_on_under_what_is_left() {
+    fn an_action_starts_only_in_the_first_half_of_the_lease_and_stops_before_it_expires() {
         for (second, begins, goes_on, is_old) in [
             (107, true, true, false),
             (108, false, true, false),
@@ -142,9 +142,9 @@ mod tests {
         assert!(lost.may_be_anothers(now));
     }
 
-    /// A closed laptop is no API server that refuses.
+    /// The time that a laptop is suspended must not count as an outage of the API server.
     #[test]
-    fn time_without_a_try_counts_as_one_failure() {
+    fn a_long_gap_between_renewal_attempts_counts_as_one_failure() {
         let mut state = taken();
         state.failed(Duration::from_secs(3700));
         state.failed(Duration::from_secs(3701));

@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_another_request_is_news() {
+    fn only_a_new_stop_request_wakes_a_waiter() {
         let (stopper, stop) = Stop::new();
         stopper.ask(StopReason::Interrupted);
         let mut news = Box::pin(stop.news());
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_asked_before_an_end_does_not_cut_short_what_follows() {
+    fn an_earlier_stop_request_does_not_interrupt_later_work() {
         let (stopper, stop) = Stop::new();
         stopper.ask(StopReason::Interrupted);
         let before = stop.requested();
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_that_is_closed_never_insists() {
+    fn sighup_never_forces_an_immediate_stop() {
         use StopReason::{HungUp, Terminated};
         for (signals, reason) in [
             ([HungUp, HungUp], HungUp),
@@ -230,9 +230,9 @@ mod tests {
         }
     }
 
-    /// The first of two requests is answered after the machine was suspended.
+    /// The response to the first of two requests arrives after the machine was suspended.
     #[test]
-    fn work_that_may_not_go_on_sends_nothing_more() {
+    fn guarded_work_sends_no_more_requests_once_its_condition_is_false() {
         let (held, sent) = (Cell::new(true), Cell::new(0));
         let (answer, answered) = oneshot::channel();
         let act = async {
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_signal_insists() {
+    fn a_second_stop_request_forces_an_immediate_stop() {
         let (stopper, stop) = Stop::new();
         assert_eq!(stop.asked().now_or_never(), None);
         stopper.ask(StopReason::TimedOut);

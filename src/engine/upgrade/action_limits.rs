@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn acts_that_undo_each_other_come_to_an_end() {
+    fn actions_that_keep_undoing_each_other_halt_the_run() {
         let mut limits = ActionLimits::default();
         for _ in 0..TIMES {
             assert_eq!(limits.done(&hold(Hold::OnDelete)), None);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_cleared_by_nothing_but_the_act_itself() {
+    fn the_refusal_timer_resets_only_when_the_same_action_succeeds() {
         let busy = PortError::TooManyRequests("no budget left".to_owned());
         let mut limits = ActionLimits::default();
         for minute in 1..=11 {
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn no_answer_for_five_minutes_is_no_answer() {
+    fn an_action_without_a_response_for_over_five_minutes_halts_the_run() {
         let gone = PortError::NoAnswer("504 Gateway Timeout".to_owned());
         let mut limits = ActionLimits::default();
         let act = hold(Hold::Partition(3));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_answer_long_ago_does_not_count_when_the_act_is_wanted_again() {
+    fn an_old_failure_does_not_count_toward_the_timeout_of_a_later_attempt() {
         let lost = PortError::NoAnswer("connection reset".to_owned());
         let mut limits = ActionLimits::default();
         let act = hold(Hold::OnDelete);

@@ -295,9 +295,9 @@ mod tests {
     use super::*;
     use crate::{decide::example::Example, model::fact::Fact};
 
-    /// `prod-1` has lost its vote before `prod-0` steps down; what is told once
-    /// `prod-2` says that it leads and nobody else has heard of it.
-    fn told() -> Vec<PodName> {
+    /// The old voters that the `PointOfNoReturn` event lists. `prod-1` is demoted before `prod-0`
+    /// steps down, and `prod-2` then claims leadership before the servers agree on it.
+    fn reported_old_voters() -> Vec<PodName> {
         let mut changes = Changes::default();
         let mut world = Example::three("2.6.2");
         world.replace(2);
@@ -321,12 +321,12 @@ mod tests {
     }
 
     #[test]
-    fn who_has_lost_its_vote_is_no_older_voter_while_the_leader_is_disputed() {
-        assert_eq!(told(), [PodName("prod-0".to_owned())]);
+    fn a_demoted_server_is_not_listed_as_an_old_voter_while_the_leader_is_disputed() {
+        assert_eq!(reported_old_voters(), [PodName("prod-0".to_owned())]);
     }
 
     #[test]
-    fn pods_are_the_same_after_an_outage_of_the_api_server() {
+    fn an_api_server_outage_produces_no_pod_events() {
         let (mut changes, history) = (Changes::default(), History::default());
         let seen = Example::three("2.6.2");
         let mut blind = seen.clone();

@@ -267,7 +267,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_line_with_the_cause_is_shown_wherever_it_stands() {
+    fn the_log_line_with_the_cause_is_shown_once_regardless_of_its_position() {
         let mut log: Vec<String> = (0..9).map(|line| format!("line {line}")).collect();
         log[1] = "error loading configuration".to_owned();
         log[2] = "[ERROR] one".to_owned();

@@ -202,7 +202,7 @@ mod tests {
         }
     }
 
-    /// Replaced after 900 ms, Ready 6 s later, caught up 300 ms after that.
+    /// Times a pod that is replaced after 900 ms, Ready 6 s later, and caught up after 300 ms more.
     fn replace(stopwatch: &mut Stopwatch, ordinal: u32, released: u64) -> PodTimings {
         stopwatch.acted(&release(ordinal), ms(released - 20), ms(released));
         let replaced = EventKind::PodReplaced {
@@ -229,7 +229,8 @@ mod tests {
         assert_eq!(first.own_ms, 60, "{first:?}");
         assert_eq!(first.total_ms(), 7260);
 
-        // Begun at 7100 for the pod that is done at 7300; ends for the next.
+        // The wait starts at 7100 ms, before the first pod completes at 7300 ms. Only the remainder
+        // counts for the second pod.
         let behind = [Blocker::NotCaughtUp {
             pod: pod(2),
             applied: 7,
