@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cause_is_told_once() {
+    fn an_error_message_includes_its_cause_once() {
         let error = Error::new(ExitCode::Unexpected, "reading the token failed")
             .because(io::Error::other("no such file"))
             .hint("check --token-file");
