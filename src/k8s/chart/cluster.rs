@@ -238,7 +238,7 @@ mod tests {
 
     use super::*;
 
-    /// As the chart 0.29.2 renders it, without what is not read here.
+    /// Parses a StatefulSet as chart 0.29.2 renders it, without the fields that are not read.
     fn rendered(bend: impl FnOnce(&mut Value)) -> Option<Cluster> {
         let labels = json!({ "app.kubernetes.io/name": "openbao",
             "app.kubernetes.io/instance": "bao", "component": "server" });
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn the_charts_statefulset_stands_for_the_resource_it_lacks() {
+    fn the_cluster_is_derived_from_the_statefulset_of_the_chart() {
         let cluster = rendered(|_| ()).expect("the chart's");
         let chart = cluster.chart.expect("a chart");
         assert_eq!(
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn another_statefulset_is_not_taken_for_one() {
+    fn an_unrelated_statefulset_is_not_recognized_as_a_chart_cluster() {
         let owned = json!([{ "apiVersion": "openbao.org/v1alpha1", "kind": "OpenBaoCluster",
             "name": "prod", "uid": "2" }]);
         let others: [(&str, Value); 3] = [
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn who_would_write_the_template_again_is_named() {
+    fn flux_and_argo_cd_are_detected_as_template_owners() {
         let owner = |mark: &str| {
             let cluster = rendered(|set| {
                 set["metadata"]["labels"] = json!({ mark: "bao" });

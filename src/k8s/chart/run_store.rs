@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_request_that_was_seen_is_taken_away() {
+    fn a_pause_request_is_removed_only_if_it_matches_the_observed_one() {
         let request =
             |by: &str| pause_of(&format!(r#"{{"by":"{by}","at":"2026-12-01T10:00:00Z"}}"#));
         let text = json!(request("jane")).to_string();

@@ -223,7 +223,7 @@ mod tests {
             fs::write(&file, text).expect("written");
             assert_eq!(selects_no_cluster(&file), falls_back, "{text}");
         }
-        // No user can read these, not even root.
+        // These paths cannot be read as files, even by root.
         assert!(!selects_no_cluster(&directory));
         assert!(!selects_no_cluster(&file.join("config")));
         fs::remove_dir_all(directory).expect("removed");

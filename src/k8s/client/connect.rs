@@ -215,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_this_machine_is_spoken_to_without_tls() {
+    fn only_loopback_addresses_count_as_local() {
         let local = |text: &str| is_local(&text.parse().expect("an address"));
         for address in [
             "http://127.0.0.1:8001",

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_are_told_apart() {
+    fn requests_are_classified_by_kubernetes_verb() {
         let of = |uri: &'static str| verb(&Method::GET, &Uri::from_static(uri));
         assert_eq!(of("/api/v1/namespaces/a/pods/b"), "get");
         assert_eq!(of("/api/v1/namespaces/a/pods?limit=5"), "list");

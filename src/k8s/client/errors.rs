@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn an_admission_policy_is_named_whatever_the_code() {
+    fn an_admission_denial_names_its_policy_regardless_of_status_code() {
         for code in [403, 422] {
             let error = answer(
                 code,
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn authorization_and_admission_plugins_are_told_apart() {
+    fn rbac_denials_are_distinguished_from_admission_denials() {
         assert!(matches!(
             answer(403, "User \"a\" cannot patch resource \"statefulsets\""),
             PortError::Forbidden(_)
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_become_kinds() {
+    fn status_codes_map_to_error_kinds() {
         assert!(matches!(answer(404, "no"), PortError::NotFound(_)));
         assert!(matches!(answer(409, "no"), PortError::Conflict { .. }));
         assert!(matches!(answer(422, "no"), PortError::Invalid(_)));
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_eviction_says_what_the_budget_says() {
+    fn a_refused_eviction_includes_the_cause_from_the_disruption_budget() {
         let mut status = Status::failure("Cannot evict pod", "TooManyRequests").with_code(429);
         status.details = Some(StatusDetails {
             name: String::new(),

@@ -29,7 +29,7 @@ mod tests {
     use crate::k8s::client::errors::{chain, port_error};
 
     #[test]
-    fn a_login_plugin_that_fails_is_not_quoted() {
+    fn the_command_and_output_of_a_failed_login_plugin_are_hidden() {
         let failed = || AuthError::AuthExecRun {
             cmd: "AWS_SECRET_ACCESS_KEY=s3cret aws --token=s3cret".to_owned(),
             out: Box::new(process::Output {

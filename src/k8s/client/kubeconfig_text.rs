@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_names_the_place_and_not_the_value() {
+    fn an_error_gives_the_location_but_not_the_value() {
         for (text, expected) in [
             (
                 "users:\n- user:\n    token: @s3cret\n",

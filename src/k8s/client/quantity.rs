@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_api_server_takes_is_read_exactly() {
+    fn valid_quantities_are_parsed_as_thousandths() {
         for (text, expected) in [
             ("0", 0),
             ("2", 2000),
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_none() {
+    fn invalid_or_out_of_range_quantities_are_rejected() {
         for text in [
             "",
             ".",

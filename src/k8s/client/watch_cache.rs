@@ -237,11 +237,11 @@ mod tests {
     }
 
     #[test]
-    fn a_watched_read_never_goes_behind_a_fresh_one() {
+    fn the_cache_never_returns_an_older_version_than_a_direct_read() {
         let mut copy = synced(&[("a", "5")]);
         copy.saw(Rc::new(pod("a", "9")));
         assert_eq!(versions(&copy), Some(vec!["9".to_owned()]));
-        // A late event from before our read changes nothing.
+        // A delayed watch event that is older than the direct read is ignored.
         copy.apply(Event::Apply(pod("a", "7")));
         assert_eq!(versions(&copy), Some(vec!["9".to_owned()]));
         copy.apply(Event::Apply(pod("a", "11")));
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_comes_late_hides_no_later_event() {
+    fn a_delayed_read_response_does_not_overwrite_a_newer_watch_event() {
         let mut copy = synced(&[("a", "5")]);
         copy.apply(Event::Apply(pod("a", "9")));
         copy.saw(Rc::new(pod("a", "7")));
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listing_begun_after_our_own_replaces_it_although_its_objects_are_old() {
+    fn a_relist_replaces_an_earlier_direct_list_even_if_its_objects_are_older() {
         let mut copy = synced(&[("a", "5"), ("b", "6")]);
         copy.saw_list(
             Some("100"),
@@ -283,21 +283,21 @@ mod tests {
     }
 
     #[test]
-    fn versions_that_are_no_numbers_switch_the_copy_off() {
+    fn a_non_numeric_resource_version_disables_the_cache() {
         let mut copy = synced(&[("a", "5")]);
         copy.apply(Event::Apply(pod("a", "x5")));
         assert_eq!(versions(&copy), None);
     }
 
     #[test]
-    fn what_was_never_held_and_is_not_there_raises_no_doubt() {
+    fn a_not_found_for_an_uncached_object_keeps_the_cache_valid() {
         let mut copy = synced(&[("a", "5")]);
         copy.found_gone("b");
         assert_eq!(copy.get("a").map(|pod| pod.is_some()), Some(true));
     }
 
     #[test]
-    fn an_object_found_gone_is_not_served_until_the_watch_says_so_too() {
+    fn a_deleted_object_bypasses_the_cache_until_the_watch_reports_the_deletion() {
         let mut copy = synced(&[("a", "5")]);
         copy.found_gone("a");
         assert!(copy.get("a").is_none());

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_account_is_found_in_the_policy_among_kubernetes_own() {
+    fn the_operator_account_is_found_in_a_policy_that_also_lists_system_accounts() {
         let text = r#"request.userInfo.username == "system:serviceaccount:kube-system:job-controller" ||
             request.userInfo.username == "system:serviceaccount:openbao-operator-system:openbao-operator-controller""#;
         let account = account_in(text).expect("an account");

@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_resource_does_not_say_is_the_schemas_default() {
+    fn omitted_fields_get_the_crd_defaults() {
         assert_eq!(spec(&Value::Null), BlueGreenSpec::default());
         let said = spec(&json!({
             "autoPromote": false, "maxJobFailures": 2,
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_duration_that_is_none_is_not_zero() {
+    fn an_invalid_duration_is_unknown_instead_of_zero() {
         for text in ["10", "soon", "-5s", "\u{1b}[2J"] {
             assert!(duration(text).known().is_none(), "{text:?}");
         }

@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revision_is_part_of_a_name_and_of_nothing_else() {
+    fn a_revision_that_is_not_valid_in_an_object_name_is_rejected() {
         let revision = |text: &str| {
             cluster(
                 &json!({ "blueGreen": { "blueRevision": text } }),
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn no_text_steers_a_terminal_or_fills_it() {
+    fn status_and_annotation_text_is_sanitized_and_truncated() {
         let found = cluster(
             &json!({ "phase": "\u{1b}[2J", "activeLeader": "x".repeat(9000),
                 "conditions": [{ "type": "A", "status": "True", "message": "a\nb" }] }),
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_and_a_restore_are_read_where_the_operator_puts_them() {
+    fn the_backup_status_and_restore_annotations_are_parsed() {
         let found = cluster(
             &json!({ "backup": {
                 "lastBackupTime": "2026-11-23T03:00:00Z", "lastBackupSize": 1_048_576,

@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_is_of_the_run_that_it_names() {
+    fn a_hook_job_belongs_to_the_run_in_its_annotation() {
         let job = parsed(&json!({ "active": 1, "startTime": "2026-11-23T10:00:00Z" }));
         assert!(job.is_of("20261123-abcd") && !job.is_of("20261123-abce"));
         assert_eq!(job.state, HookState::Running);
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn its_failure_is_told_in_the_controllers_words_on_one_line() {
+    fn a_failed_job_reports_its_reason_and_message_on_one_line() {
         let job = parsed(&json!({
             "failed": 1,
             "conditions": [{

@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_is_the_one_the_operator_was_seen_to_use() {
+    fn the_job_name_matches_names_recorded_from_the_operator() {
         assert_eq!(
             name("prod", "prod-0"),
             "upgrade-prod-rolling-stepdown-leader-9655961317"

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_has_ended_only_when_its_status_says_so() {
+    fn the_job_outcome_is_derived_from_its_counts_and_conditions() {
         assert_eq!(outcome(None), Outcome::Running);
         assert_eq!(
             outcome(Some(&status(json!({ "active": 1 })))),

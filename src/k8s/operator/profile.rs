@@ -232,7 +232,8 @@ mod tests {
         let copy = || found(&json!({ MIGRATED_FROM: "1" }));
         let under_way = Some(Migration::UnderWay);
         let unknown = |group| Some(Migration::NotRuledOut(group));
-        // The old object, the new object, the owner, --api-group, and the result.
+        // Columns: the lookups in the old and new API groups, the StatefulSet's owner,
+        // `--api-group`, and the expected result.
         #[rustfmt::skip]
         let cases = [
             (plain(), Missing, Some(OpenBao), None, (OpenBao, None)),

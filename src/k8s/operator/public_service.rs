@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_in_two_slices_is_one_and_an_address_alone_is_nobodys() {
+    fn endpoints_are_deduplicated_and_named_by_address_if_they_have_no_pod() {
         let pod = json!({ "kind": "Pod", "name": "prod-a-0", "uid": "u0" });
         let found = public_service(&json!([
             { "addresses": ["10.0.0.1"], "targetRef": pod },

@@ -149,7 +149,7 @@ impl<C: Clock + 'static> Kube<C> {
 mod tests {
     use super::*;
 
-    /// A record as this format was first written.
+    /// A repair record in the earliest version of its format.
     const STORED: &str = r#"{"v":3,"run":"{\"v\":1,\"future\":true}","repair":{"id":"0a1b2c3d","user":"ci",
         "startedAt":"2026-12-01T10:00:00Z","goal":{"kind":"member","pod":"prod-2"},"clusterId":"c",
         "volumes":[{"pod":"prod-2","claim":"data-prod-2","directory":"","path":"/openbao/data","hasData":true}],

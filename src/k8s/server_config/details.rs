@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_identified_by_where_its_reference_leads() {
+    fn a_seal_key_is_identified_by_the_secret_or_value_that_it_references() {
         let (file, none) = (
             r#"seal "static" { current_key = "file:///seal/key" }"#,
             json!([]),

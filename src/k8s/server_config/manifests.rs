@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_helm_would_apply_is_read() {
+    fn helm_output_is_parsed_despite_extra_text_and_duplicate_keys() {
         let text = format!(
             "Pulled: chart\n---\n# Source: x\n---\n{SET}---\nkind: Secret\nmetadata: {{name: s}}\ndata: {{a: \"eA\\n==\"}}\nstringData: {{b: z}}"
         );
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn only_another_size_of_a_claim_is_an_immutable_change() {
+    fn a_claim_size_is_an_immutable_change_only_if_its_value_differs() {
         let sized = |size| {
             select(&format!("{SET}  volumeClaimTemplates:\n  - spec:\n      resources:\n        requests:\n          storage: {size}")).expect(size)
         };

@@ -1,4 +1,4 @@
-//! Pod specs and their sources, and the configurations that result.
+//! Tests of deriving a server's configuration from its pod spec, ConfigMaps and Secrets.
 
 use k8s_openapi::api::core::v1::PodSpec;
 use serde_json::{Value, json};
@@ -161,7 +161,7 @@ fn secrets_that_configure_nothing_are_not_read() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_is_a_gap() {
+fn an_unreadable_file_marks_the_configuration_as_incomplete() {
     let gap = |args| Case::new(args).describe().config.gap;
     assert!(matches!(
         gap("-config=/generated/a.hcl"),
@@ -178,7 +178,7 @@ fn a_file_that_cannot_be_read_is_a_gap() {
 }
 
 #[test]
-fn an_overwritten_config_map_says_nothing_about_the_running_server() {
+fn a_config_map_changed_after_startup_is_not_used_as_the_running_configuration() {
     let mut case = Case::new("");
     case.started = at(100);
     assert!(case.describe().changed.is_empty());

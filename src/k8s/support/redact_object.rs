@@ -165,7 +165,7 @@ mod tests {
 
     use super::*;
 
-    /// The object after redaction, and what becomes of a log that quotes `PLANTED-token`.
+    /// Returns the redacted object, and a redacted log line that contained `PLANTED-token`.
     fn redacted(mut object: Value) -> (Value, String) {
         let mut redactor = Redactor::default();
         redact(&mut object, &mut redactor);

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn budgets_count_by_the_labels_that_the_pods_have() {
+    fn the_strictest_budget_that_selects_the_voter_pods_applies() {
         let pods = [
             pod(
                 ("StatefulSet", "prod"),

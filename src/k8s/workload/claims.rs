@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_s_claims_are_those_its_spec_names() {
+    fn claims_are_found_through_the_volumes_in_the_pod_spec() {
         let pod = |name: &str, claim: &str| {
             read::<Pod>(json!({
                 "metadata": { "name": name },

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_probe_of_the_chart_restarts_a_sealed_server_unless_its_path_says_otherwise() {
+    fn an_http_health_probe_restarts_a_sealed_server_unless_sealedcode_is_a_success() {
         assert_eq!(spares_sealed(None), Fact::Known(true));
         assert_eq!(
             path("/v1/sys/health?standbyok=true"),
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_known_where_it_is_one_of_openbaos() {
+    fn only_known_openbao_exec_probes_are_classified() {
         let shell = |text: &str| command(&["/bin/sh", "-ec", text]);
         assert_eq!(shell("bao status -tls-skip-verify"), Fact::Known(false));
         assert_eq!(

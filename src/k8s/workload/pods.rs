@@ -230,9 +230,9 @@ mod tests {
         parse(&pod, "prod", "set", &LabelSelector::default())
     }
 
-    /// As when a StatefulSet is deleted with `--cascade=orphan`, and made anew.
+    /// Pods are orphaned if their StatefulSet is deleted with `--cascade=orphan` and recreated.
     #[test]
-    fn a_pod_that_nobody_owns_is_of_the_set_that_will_take_it_over() {
+    fn an_orphaned_pod_belongs_to_the_statefulset_whose_selector_matches() {
         let selector: LabelSelector =
             serde_json::from_value(json!({ "matchLabels": { "app": "bao" } })).expect("a selector");
         let is_of_the_set = |labels: serde_json::Value, owners: serde_json::Value| {
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_is_of_the_set_by_its_exact_name_only() {
+    fn a_pod_name_must_end_in_a_canonical_ordinal() {
         assert_eq!(pod("prod-1", "a").map(|pod| pod.ordinal), Some(1));
         for name in ["prod-01", "prod-+1", "prod-", "prod-4294967296"] {
             assert_eq!(pod(name, "a"), None, "{name}");
@@ -265,12 +265,12 @@ mod tests {
     }
 
     #[test]
-    fn an_image_cannot_steer_a_terminal() {
+    fn control_characters_in_an_image_are_replaced() {
         let image = pod("prod-1", "a\u{1b}[2J:1").and_then(|pod| pod.image);
         assert_eq!(image.as_deref(), Some("a\u{fffd}[2J:1"));
     }
 
-    /// A pod with this spec and status beside what every pod has.
+    /// Parses a pod that has the fields in `more` in addition to the required ones.
     fn with(mut more: serde_json::Value) -> workload::Pod {
         more["metadata"]["name"] = json!("prod-1");
         more["metadata"]["uid"] = json!("1");
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn containers_that_are_not_openbaos_are_told_when_they_hold_the_pod_back() {
+    fn init_containers_and_sidecars_are_listed_only_if_they_keep_the_pod_unready() {
         let running = json!({ "running": { "startedAt": "2026-11-23T09:00:00Z" } });
         let done = json!({ "terminated": { "exitCode": 0, "reason": "Completed" } });
         let failing = json!({ "waiting": { "reason": "CrashLoopBackOff" } });

@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_counts_with_its_containers_and_its_volumes() {
+    fn quota_usage_includes_the_containers_and_volumes_of_a_pod() {
         let pod: Pod = read(json!({ "spec": {
             "initContainers": [{ "name": "init", "resources": { "requests": { "cpu": "2", "memory": "16Mi" } } }],
             "containers": [
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quota_leaves_what_is_not_used() {
+    fn the_remaining_quota_is_the_hard_limit_minus_usage() {
         let found: ResourceQuota = read(json!({
             "metadata": { "name": "compute" },
             "spec": { "scopes": ["NotTerminating"] },

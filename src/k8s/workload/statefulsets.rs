@@ -286,14 +286,14 @@ mod tests {
     }
 
     #[test]
-    fn a_set_of_two_billion_pods_is_not_gone_through_pod_by_pod() {
+    fn an_excessive_replica_count_is_rejected() {
         assert_eq!(set("prod", 1000).expect("a workload").replicas, 1000);
         let error = set("prod", i32::MAX).expect_err("too many").to_string();
         assert!(error.contains("2147483647 replicas"), "{error}");
     }
 
     #[test]
-    fn a_strategy_that_is_not_known_is_not_taken_for_one_that_is() {
+    fn an_unknown_update_strategy_is_rejected() {
         let with = |kind: &str| {
             let set = json!({
                 "metadata": { "name": "prod", "uid": "1", "resourceVersion": "1" },
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn who_wrote_into_the_template_last_is_told_with_what() {
+    fn the_last_other_manager_of_the_template_is_reported_with_its_fields() {
         let entry = |manager: &str, minute: u32, template: Value| {
             json!({ "manager": manager, "operation": "Update", "time": format!("2026-11-23T10:{minute:02}:00Z"),
                 "fieldsV1": { "f:spec": { "f:template": template } } })
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_a_name_before_it_is_part_of_a_path() {
+    fn a_name_with_path_traversal_is_rejected() {
         assert!(set("prod/../../secrets", 3).is_err());
     }
 }

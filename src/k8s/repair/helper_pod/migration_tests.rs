@@ -8,7 +8,8 @@ use super::{
 };
 use crate::model::repair::Scan;
 
-/// Like `bao operator migrate`, this locks its source. Its database is the list of the source's files.
+/// A stub of `bao operator migrate`. It locks its source like the real command, and writes the list
+/// of source files as its database.
 const BAO: &str = r#"
 bao() {
     [ "$4" != -reset ] || return 0

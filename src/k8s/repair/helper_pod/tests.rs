@@ -100,7 +100,7 @@ fn a_survivor_gets_its_peers_file_only_once() {
     assert_eq!(read(root, "raft/peers.json"), None);
 }
 
-/// What a server does to its Raft path when it starts.
+/// Creates the files that a starting server creates in its Raft path.
 fn start_server(root: &Path) {
     if !root.join("vault.db").exists() {
         fs::write(root.join("vault.db"), "empty").expect("a file");
@@ -160,7 +160,7 @@ fn a_helper_that_starts_after_its_deadline_changes_nothing() {
 }
 
 #[test]
-fn a_withdrawal_reports_whether_the_server_has_read_the_file() {
+fn withdrawing_peers_json_reports_whether_the_server_has_read_it() {
     for is_read in [false, true] {
         let volume = volume("withdrawn");
         run(&volume.0, &["recover"]);

@@ -1,4 +1,4 @@
-//! Random files, and the properties that hold for all of them.
+//! Property tests of the parser with generated configuration files.
 
 use proptest::{
     collection::vec,
@@ -86,7 +86,7 @@ pub(super) fn valid_file() -> impl Strategy<Value = String> {
         prop_oneof![2 => object, 1 => list(value)]
     });
     let json = pick(JSON_SCALARS).prop_recursive(3, 16, 3, |value| {
-        // The dialect has no lists of lists.
+        // HCL's JSON dialect has no nested lists.
         let element = prop_oneof![pick(JSON_SCALARS), json_object(value.clone())];
         prop_oneof![json_object(value), list(element.boxed())]
     });

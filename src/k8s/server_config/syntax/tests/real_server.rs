@@ -56,7 +56,7 @@ fn messages(report: &Value) -> String {
     children.map(messages).chain([own]).collect()
 }
 
-/// The same files in every run.
+/// Generates files with a fixed seed, so that every run tests the same ones.
 fn files(strategy: impl Strategy<Value = String>) -> impl Iterator<Item = String> {
     let count = env::var("BAOCTL_CASES").map_or(300, |count| count.parse().expect("a number"));
     let mut runner = TestRunner::deterministic();
@@ -65,7 +65,7 @@ fn files(strategy: impl Strategy<Value = String>) -> impl Iterator<Item = String
 
 #[test]
 #[ignore = "requires a bao binary"]
-fn both_accept_the_same_files() {
+fn the_parser_and_openbao_accept_the_same_files() {
     let mut differences = Vec::new();
     let (mut accepted, mut rejected) = (0, 0);
     for text in files(prop_oneof![1 => valid_file(), 4 => damaged_file()]) {
@@ -82,7 +82,7 @@ fn both_accept_the_same_files() {
 /// The server quotes a role that it does not know, which shows the value that it has read.
 #[test]
 #[ignore = "requires a bao binary"]
-fn both_read_the_same_value() {
+fn the_parser_and_openbao_read_the_same_value() {
     for text in files(file_with_role()) {
         let error = validate(&text).expect_err(&text);
         let (_, quoted) = error
@@ -101,7 +101,7 @@ fn both_read_the_same_value() {
 
 #[test]
 #[ignore = "requires a bao binary"]
-fn both_apply_the_same_rules_to_backends() {
+fn the_parser_and_openbao_treat_storage_and_seal_keys_the_same() {
     for (block, key) in [("Storage", "disable_clustering"), ("SEAL", "disabled")] {
         for body in [
             "key = \"bad\"",
@@ -123,7 +123,7 @@ fn both_apply_the_same_rules_to_backends() {
 /// The server's error for an invalid setting starts with the block and its type.
 #[test]
 #[ignore = "requires a bao binary"]
-fn both_find_the_same_label() {
+fn the_parser_and_openbao_find_the_same_block_label() {
     for text in [
         r#"seal a b { disabled = "bad" }"#,
         r#"seal = { disabled = "bad" a = {} }"#,
