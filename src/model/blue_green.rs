@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_phase_is_spelt_as_it_was_read() {
+    fn known_and_unknown_phase_names_round_trip() {
         for phase in BlueGreenPhase::KNOWN {
             assert_eq!(BlueGreenPhase::named(phase.as_str()), phase);
         }
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_phase_begins_with_nothing_counted() {
+    fn entering_a_phase_resets_the_start_time_and_job_failures() {
         let now = Timestamp::UNIX_EPOCH;
         let status = BlueGreenStatus {
             green_revision: Revision::named("b"),

@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_port_outranks_the_probed_one_and_that_outranks_tls() {
+    fn listener_selection_prefers_the_default_port_then_the_probed_port_then_tls() {
         let all = [
             (All, 8100, true),
             (All, 8210, false),

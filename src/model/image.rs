@@ -91,7 +91,7 @@ mod tests {
     use super::{is_reference, repository, tag};
 
     #[test]
-    fn a_port_is_no_tag_and_a_digest_takes_none_away() {
+    fn tag_and_repository_are_parsed_despite_a_registry_port_or_digest() {
         assert_eq!(tag("r.io:5000/bao:2.7.2@sha256:0123"), Some("2.7.2"));
         assert_eq!(tag("r.io:5000/bao"), None);
         assert_eq!(tag("r.io/bao@sha256:0123"), None);
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_registries_take_is_a_reference() {
+    fn valid_image_references_are_accepted() {
         let digest = "a".repeat(64);
         for fits in [
             "openbao",
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_kubelet_pulls_is_none() {
+    fn invalid_image_references_are_rejected() {
         for wrong in [
             "",
             "not an image!!",

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kubectl_users_type_gives_what_they_expect() {
+    fn kubectl_style_jsonpath_templates_are_evaluated() {
         assert_eq!(filled("{.outcome}"), "ok");
         assert_eq!(filled(".cluster.name"), "prod");
         assert_eq!(filled("{$.checks[*].id}"), "a b");
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_refused_before_anything_is_done() {
+    fn invalid_templates_are_rejected_at_parse_time() {
         for wrong in ["", "{.a", "{.a[}", "{range .a[*]}", "{\"\\q\"}"] {
             assert!(wrong.parse::<JsonTemplate>().is_err(), "{wrong}");
         }

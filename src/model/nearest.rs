@@ -19,7 +19,7 @@ mod tests {
     use super::nearest;
 
     #[test]
-    fn a_slip_of_the_pen_is_understood_and_nonsense_is_not() {
+    fn only_a_close_misspelling_gets_a_suggestion() {
         let known = ["raft.in-sync", "raft.one-leader", "bao.tls"];
         assert_eq!(nearest("raft.insync", known), Some("raft.in-sync"));
         assert_eq!(nearest("one-leader", known), None);

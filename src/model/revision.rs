@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_is_the_operators() {
+    fn the_revision_hash_matches_the_hash_of_the_operator() {
         for (version, image, hash) in [
             ("1.0.0", "openbao:1.0.0", "9a193fe604dd8ef0"),
             ("2.4.3", "openbao/openbao:2.4.3", "e8983038c519c718"),
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn each_of_the_three_makes_another_revision() {
+    fn version_image_and_replica_count_each_change_the_revision() {
         let base = Revision::of("2.4.4", "i", 3);
         for other in [
             Revision::of("2.4.5", "i", 3),
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_those_of_a_recorded_cluster() {
+    fn object_names_match_those_recorded_from_a_real_cluster() {
         let blue = Revision::of("2.6.2", "docker.io/openbao/openbao:2.6.2", 3);
         assert_eq!(blue.statefulset("prod"), "prod-bfbe65e4bec01d40");
         assert_eq!(blue.config_map("prod"), "prod-config-bfbe65e4bec01d40");
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revision_is_part_of_a_name_and_of_nothing_else() {
+    fn a_revision_that_is_not_valid_in_an_object_name_is_rejected() {
         assert!(Revision::named("bfbe65e4bec01d40").is_some());
         for text in ["", "A", "a/../b", "a?b", "a\n", "-a", "a-", "a.b"] {
             assert_eq!(Revision::named(text), None, "{text:?}");

@@ -61,7 +61,7 @@ mod tests {
     use super::{sanitized, without_escapes};
 
     #[test]
-    fn color_codes_leave_nothing_behind() {
+    fn color_codes_are_removed_completely() {
         assert_eq!(
             without_escapes("\u{1b}[1;31mfailed\u{1b}[0m: [0m"),
             "failed: [0m"
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_hostile_is_replaced() {
+    fn only_control_and_bidi_characters_are_replaced() {
         assert_eq!(sanitized("/tmp/a  b é😀.snap", 99), "/tmp/a  b é😀.snap");
         assert_eq!(
             sanitized("a\u{1b}[2J\u{202e}\n", 99),
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cut_is_within_the_length_and_is_made_once() {
+    fn truncation_respects_the_limit_and_is_idempotent() {
         assert_eq!(sanitized("abc", 3), "abc");
         let cut = sanitized("abcd", 3);
         assert_eq!(cut, "ab…");

@@ -13,7 +13,7 @@ mod tests {
     use super::quoted;
 
     #[test]
-    fn what_a_shell_would_read_otherwise_stands_in_quotes() {
+    fn values_with_shell_metacharacters_are_quoted() {
         assert_eq!(
             quoted("registry.example/bao:2.7.2"),
             "registry.example/bao:2.7.2"

@@ -212,13 +212,13 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_the_text_that_was_given() {
+    fn an_invalid_version_is_quoted_in_the_error() {
         let error = "2.7".parse::<Version>().expect_err("no patch number");
         assert!(error.to_string().contains("\"2.7\""), "{error}");
     }
 
     #[test]
-    fn no_version_is_longer_than_a_tag() {
+    fn a_version_longer_than_an_image_tag_is_rejected() {
         let long = format!("2.7.2-{}", "x".repeat(4 << 20));
         let error = long.parse::<Version>().expect_err("no tag");
         assert!(error.to_string().len() < 300, "{error}");

@@ -181,7 +181,7 @@ service_registration "kubernetes" {
     }
 
     #[test]
-    fn green_joins_blue_alone_and_without_votes() {
+    fn green_joins_only_blue_and_as_a_non_voter() {
         let expected = r#"ui = true
 storage "raft" {
   path                    = "/bao/data"
@@ -212,7 +212,7 @@ service_registration "kubernetes" {
     }
 
     #[test]
-    fn the_voter_configuration_is_the_one_that_green_was_made_from() {
+    fn converting_green_to_a_voter_configuration_restores_the_original() {
         let recorded =
             include_str!("../../../tests/it/fixtures/operator/bg-at-rest-2.6.2/configmaps.yaml");
         let recorded: serde_json::Value = serde_yaml::from_str(recorded).expect("YAML");
@@ -235,7 +235,7 @@ service_registration "kubernetes" {
     }
 
     #[test]
-    fn a_form_that_is_not_the_operators_is_refused() {
+    fn a_configuration_not_in_the_operator_format_is_refused() {
         let with = |from: &str, to: &str| made(&BLUE.replace(from, to));
         assert_eq!(
             with("storage \"raft\"", "storage \"file\""),
@@ -250,7 +250,7 @@ service_registration "kubernetes" {
             with("  node_id", "  election_timeout = \"1s\"\n  node_id"),
             Err(GreenError::Present("election_timeout"))
         );
-        // Green's form, or another cluster's label.
+        // A configuration that is already green's, or that selects another cluster, is refused.
         assert_eq!(
             made(&made(BLUE).expect("green")),
             Err(GreenError::Present("retry_join_as_non_voter"))

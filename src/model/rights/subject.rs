@@ -87,7 +87,7 @@ mod tests {
     use super::Subject;
 
     #[test]
-    fn subjects_are_read_as_they_are_written() {
+    fn valid_subjects_round_trip_and_invalid_ones_are_rejected() {
         for text in [
             "user:jane@example.com",
             "user:system:serviceaccount:ci:baoctl",
