@@ -105,7 +105,7 @@ mod tests {
     use super::*;
     use crate::{event::EventKind, model::exit_code::ExitCode, ui::document::UpgradeResult};
 
-    /// Shows an event only when it is let.
+    /// A renderer that blocks on each event until the test unblocks it.
     struct Held {
         let_go: Receiver<()>,
         shown: Sender<u64>,
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_screen_that_is_held_keeps_nobody_waiting_and_shows_all_in_the_end() {
+    fn a_blocked_renderer_does_not_block_the_caller_and_loses_no_events() {
         let ((mut screen, ended), key, seen) = held();
         for seq in 1..=100 {
             screen.event(&event(seq)).expect("room");
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_reads_no_more_is_told_of_as_gone() {
+    fn a_renderer_that_stays_blocked_causes_a_timeout_error() {
         let ((mut screen, _ended), _key, _seen) = held();
         let full = (0..).find_map(|seq| screen.event(&event(seq)).err());
         assert_eq!(
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_pipe_is_told_by_the_next_event_and_at_the_end() {
+    fn a_closed_pipe_is_reported_on_the_next_event_and_on_exit() {
         let ((mut screen, ended), key, _seen) = held();
         drop(key);
         screen.event(&event(1)).expect("nobody knows yet");

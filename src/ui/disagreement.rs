@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_operators_word_is_held_against_what_the_servers_say() {
+    fn an_operator_status_that_contradicts_server_health_is_reported() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
         status.phase = Some("Running".into());
         status.health = Some(ClusterHealth {

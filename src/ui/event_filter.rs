@@ -106,7 +106,7 @@ mod tests {
         PodName::of("prod", 2)
     }
 
-    fn told(events: &[EventKind]) -> Vec<bool> {
+    fn which_are_printed(events: &[EventKind]) -> Vec<bool> {
         let mut worth = EventFilter::default();
         events
             .iter()
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_is_replaced_as_it_should_be_is_three_lines() {
+    fn a_normal_pod_replacement_prints_only_the_replaced_and_done_events() {
         let events = vec![
             EventKind::PodTerminating {
                 pod: pod(),
@@ -139,15 +139,15 @@ mod tests {
             },
             EventKind::PodUnready { pod: pod() },
         ];
-        // Its release is told as it begins.
+        // `PodTerminating` is hidden because the action that replaces the pod was already printed.
         assert_eq!(
-            told(&events),
+            which_are_printed(&events),
             [false, false, true, false, false, true, true]
         );
     }
 
     #[test]
-    fn only_a_leader_that_was_not_asked_is_missed_at_once() {
+    fn a_lost_leader_is_printed_only_if_no_step_down_was_requested() {
         let asked = EventKind::ActionStarted {
             action: Action::StepDown {
                 node: PodRef {
@@ -157,7 +157,10 @@ mod tests {
             },
         };
         let lost = EventKind::LeaderLost { from: pod() };
-        assert_eq!(told(&[lost.clone(), asked, lost]), [true, true, false]);
+        assert_eq!(
+            which_are_printed(&[lost.clone(), asked, lost]),
+            [true, true, false]
+        );
     }
 
     #[test]
@@ -171,13 +174,13 @@ mod tests {
             error: "changed".to_owned(),
         };
         assert_eq!(
-            told(&[started.clone(), failed, started]),
+            which_are_printed(&[started.clone(), failed, started]),
             [true, false, false]
         );
     }
 
     #[test]
-    fn an_act_that_fails_twice_is_told_of() {
+    fn an_action_failure_is_printed_from_the_second_attempt_and_rate_limited() {
         let failed = || EventKind::ActionFailed {
             action: Action::Complete,
             error: "changed meanwhile".to_owned(),
@@ -187,11 +190,14 @@ mod tests {
             ms: 3,
         };
         assert_eq!(
-            told(&[failed(), done, failed(), failed()]),
+            which_are_printed(&[failed(), done, failed(), failed()]),
             [false, true, false, true]
         );
         let many: Vec<EventKind> = (0..100).map(|_| failed()).collect();
-        let lines = told(&many).into_iter().filter(|told| *told).count();
+        let lines = which_are_printed(&many)
+            .into_iter()
+            .filter(|told| *told)
+            .count();
         assert_eq!(lines, 3, "a hundred failures in two minutes and more");
     }
 }

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_not_judged_is_never_said_to_have_held() {
+    fn unchecked_invariants_are_not_reported_as_held() {
         let one = |id: &str, outcome, checks| Invariant {
             id: id.to_owned(),
             says: "it is so".to_owned(),

@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_forms_say_the_same_whatever_the_names() {
+    fn json_and_yaml_manifests_match_even_for_names_that_need_quoting() {
         for (namespace, name) in [
             ("vault", "prod"),
             ("no", "1.0"),

@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_halt_tells_what_failed_was_seen_stands_now_then_what_to_type() {
+    fn a_halt_prints_cause_evidence_cluster_state_progress_and_next_steps() {
         let mut result = UpgradeResult::new(ExitCode::Halted);
         result.run = Some("r1".into());
         result.recorded = true;
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resumed_run_does_not_take_an_earlier_one_s_work_for_its_own() {
+    fn the_summary_of_a_resumed_run_counts_only_the_work_of_this_command() {
         let at = |second| jiff::Timestamp::from_second(second).expect("in range");
         let mut result = UpgradeResult::new(ExitCode::Ok);
         result.cluster = Some(ClusterRef {

@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn each_change_is_one_stamped_line() {
+    fn an_event_is_printed_as_one_timestamped_line() {
         let pod = PodName("prod-2".into());
         assert_eq!(
             shown(vec![EventKind::PodReady { pod }]),
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_said_once_however_its_numbers_move() {
+    fn a_wait_is_printed_once_even_if_its_numbers_change() {
         let text = shown(vec![
             EventKind::Waiting {
                 blockers: vec![lagging(1)],
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finished_pod_is_rechecked_until_the_wait_is_long() {
+    fn a_wait_for_a_completed_pod_is_shown_as_a_recheck_until_it_takes_long() {
         let waiting = |applied| EventKind::Waiting {
             blockers: vec![lagging(applied)],
         };

@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn findings_stand_by_category_with_what_to_do() {
+    fn findings_are_grouped_by_category_with_their_remedies() {
         let report = PreflightReport::new(
             ExitCode::PreflightFailed,
             vec![

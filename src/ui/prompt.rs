@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn only_yes_is_yes() {
+    fn only_y_or_yes_confirms() {
         for typed in ["y\n", "Yes\n", " YES \n"] {
             assert_eq!(answer(typed), Consent::Given, "{typed:?}");
         }
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn where_a_word_is_asked_for_nothing_else_is_consent() {
+    fn a_prompt_that_requires_a_specific_word_accepts_nothing_else() {
         for (typed, wanted) in [
             ("2.7.2\n", Consent::Given),
             ("y\n", Consent::Declined),
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn given_beforehand_nothing_is_asked() {
+    fn consent_given_in_advance_skips_the_prompt() {
         let consent = consent("?", None, true, Look::default()).expect("not asked");
         assert_eq!(consent, Consent::Given);
     }

@@ -87,7 +87,7 @@ fn check(name: &str, schema: &str) {
 }
 
 #[test]
-fn the_schemas_are_those_of_the_types() {
+fn the_committed_schemas_match_the_rust_types() {
     check("document.json", &text::<Document>());
     check("event.json", &text::<Line>());
     check("fleet-event.json", &text::<FleetLine>());

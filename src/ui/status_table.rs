@@ -360,7 +360,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chart_cluster_has_no_operator_to_be_unpaused() {
+    fn a_chart_cluster_shows_no_operator_pause_state() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
         let record = serde_json::json!({
             "v": 1, "id": "1", "user": "ci", "startedAt": "2026-12-01T10:00:00Z",
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_stand_in_columns_with_a_dash_for_what_is_not_known() {
+    fn pods_are_shown_in_columns_with_a_dash_for_unknown_values() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
         status.spec_version = Some("2.7.2".into());
         status.current_version = Some("2.6.2".into());

@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_of_the_cluster_cannot_steer_the_terminal() {
+    fn control_characters_are_removed_from_printed_text() {
         let look = Look::default();
         assert_eq!(
             look.paint(Tone::Bad, "a\u{1b}[2Jb\r\nc\u{202e}d"),

@@ -350,7 +350,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_s_events_become_its_result() {
+    fn the_result_is_built_from_the_events_of_the_run() {
         let pod = |name: &str| PodName(name.into());
         let timings = PodTimings {
             start_ms: 5000,

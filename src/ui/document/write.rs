@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn both_forms_say_the_same() {
+    fn json_and_yaml_output_have_the_same_content() {
         let documents = [
             Document::PreflightReport(Box::new(PreflightReport::new(
                 ExitCode::Unreachable,
