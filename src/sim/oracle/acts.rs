@@ -5,16 +5,16 @@ use std::time::Duration;
 use super::{FRESH, Oracle, View, WriteEffect};
 use crate::sim::sim_time::SimTime;
 
-/// From the second look before a grave write until it arrives: two requests and
-/// a round of the nodes.
+/// The longest time between the final observation before a disruptive write and the arrival of that
+/// write. It covers two requests and one poll of all servers.
 pub(super) const MAX_TRANSIT_TIME: Duration = Duration::from_millis(250);
 
-/// Between a step-down and the next, and the release of who stepped down (R8).
-/// A little less than the rule: the two arrive with different latencies.
+/// The minimum time from a step-down to the next step-down, or to the replacement of that pod (R8).
+/// Slightly below the rule's 12 s, because the requests arrive with different latencies.
 pub(super) const SETTLE: Duration = Duration::from_millis(11_900);
 
 impl Oracle {
-    /// Judges a write that was done at `now`, by the world just before it.
+    /// Checks a write that took effect at `now` against the cluster state just before the write.
     pub fn wrote(&mut self, effect: &WriteEffect, conditional: bool, before: &View, now: SimTime) {
         self.verdict.judged += 1;
         let text = format!("baoctl: {effect:?}");
@@ -77,7 +77,7 @@ impl Oracle {
         }
     }
 
-    /// A write that arrived a second time changed something again.
+    /// Records a violation of S10: a duplicated write took effect twice.
     pub fn changed_twice(&mut self, what: &str, now: SimTime) {
         self.violated(
             "S10",
@@ -93,7 +93,7 @@ impl Oracle {
             self.intended(before, now);
         }
         if version != self.tag {
-            // Back, and where that is not allowed any more.
+            // The template left the target version. After the point of no return, this violates R6.
             let invariant = if self.door_shut { "R6" } else { "S9" };
             let text = format!("the template changed to {version}");
             self.violated(invariant, now, text);
@@ -133,7 +133,8 @@ impl Oracle {
             self.violated("S2", now, text);
         }
         let older = before.older_voters(&self.tag);
-        // On the way back the others are newer, and R6 judges the door.
+        // Skip this check in a rollback: the other voters are newer, and R6 covers the point of no
+        // return.
         if let Some(node) = node
             && !self.back
             && node.active
@@ -157,7 +158,7 @@ impl Oracle {
         self.stepped_down = Some((pod.to_owned(), now));
     }
 
-    /// The other voters that are elected in vain.
+    /// Returns the voters other than `pod` that would fail to become active if they were elected.
     pub(super) fn barred<'v>(&self, pod: &str, before: &'v View, now: SimTime) -> Vec<&'v str> {
         let others = before.nodes.iter();
         others
@@ -170,8 +171,8 @@ impl Oracle {
             .collect()
     }
 
-    /// Another version stands on the resource, and not only since the write was
-    /// on its way.
+    /// Whether `spec.version` differs from the target. A change made while the write was in flight
+    /// does not count.
     pub(super) fn is_otherwise_declared(&self, before: &View, now: SimTime) -> bool {
         before.declared != self.target
             && self
@@ -179,8 +180,7 @@ impl Oracle {
                 .is_none_or(|since| now.since(since) > MAX_TRANSIT_TIME)
     }
 
-    /// What the run aims at stands on the resource before anything is done
-    /// for it.
+    /// S11: checks that `spec.version` is the target before baoctl changes anything else.
     pub(super) fn intended(&mut self, before: &View, now: SimTime) {
         self.check("S11");
         // A blue/green rollback restores blue first: an operator that finds the old version in
@@ -194,7 +194,7 @@ impl Oracle {
 
     fn declared(&mut self, version: &str, before: &View, now: SimTime) {
         self.check("S9");
-        // Somebody changed what was declared: that stops the run.
+        // baoctl may set `spec.version` only once. If another user changes it, the run must stop.
         if self.declared || version != self.target {
             let text = format!("spec.version went from {} to {version}", before.declared);
             self.violated("S9", now, text);
@@ -212,7 +212,7 @@ impl Oracle {
             let since = self.unfit.get(&pod.name);
             let unfit = since.is_some_and(|since| now.since(*since) > FRESH);
             let unproven = self.unproven(before, now).any(|other| other == pod.name);
-            // Not one that somebody else deleted while the write was on its way.
+            // Ignore a pod that another client deleted while the write was in flight.
             let ours = self.released.get(&pod.name) == Some(&pod.uid);
             let away = self.away.get(&pod.name);
             let long = away.is_some_and(|at| now.since(*at) > MAX_TRANSIT_TIME);
@@ -224,7 +224,7 @@ impl Oracle {
         }
     }
 
-    /// Judges a write of the lease, by who had it before.
+    /// L5: checks that a write of the lease does not take it from a holder whose lease is valid.
     pub fn leased(&mut self, holder: Option<&str>, before: &View, now: SimTime) {
         let Some(holder) = holder else { return };
         self.check("L5");
@@ -236,7 +236,7 @@ impl Oracle {
             self.violated("L5", now, text);
         }
         if self.holder.as_deref() != Some(holder) {
-            // Another process, which knows nothing of this one's.
+            // The limits apply per process, so a new lease holder starts from zero.
             self.times_released.clear();
             self.in_vain = 0;
         }
@@ -244,13 +244,13 @@ impl Oracle {
         self.driver = Some(holder.to_owned());
     }
 
-    /// A process begins: it may write nothing before the lease is its own.
+    /// Records that a new baoctl process started. It must acquire the lease before it writes.
     pub fn begun_again(&mut self) {
         self.driver = None;
         self.halted = false;
     }
 
-    /// The living process has written the lease.
+    /// Whether the current baoctl process has acquired the lease.
     #[must_use]
     pub const fn is_driven(&self) -> bool {
         self.driver.is_some()

@@ -6,7 +6,7 @@ use super::{FRESH, Left, NodeSeen, Oracle, View, WriteEffect, acts::SETTLE};
 use crate::sim::sim_time::SimTime;
 
 impl Oracle {
-    /// Judges a write that only blue/green has, by the world just before it.
+    /// Checks a blue/green write against the cluster state just before the write.
     pub(super) fn coloured(&mut self, effect: &WriteEffect, before: &View, now: SimTime) {
         self.named(effect, now);
         match effect {
@@ -24,8 +24,8 @@ impl Oracle {
             WriteEffect::RemovePeer { pod } => self.removed(pod, before, now),
             WriteEffect::Select { set } => self.selected(set, before, now),
             WriteEffect::Emptied { set } => self.emptied(set, before, now),
-            // Each is the operator's rendering of its revision, and serves or
-            // may have to again.
+            // Each StatefulSet must stay as the operator renders it for its revision, because it
+            // serves clients now or may do so after a rollback.
             WriteEffect::Reshaped { set } => {
                 self.check("G8");
                 self.violated("G8", now, format!("{set} was changed in place"));
@@ -35,7 +35,7 @@ impl Oracle {
         }
     }
 
-    /// S12: an id is the name of a pod there is or was.
+    /// S12: checks that the Raft ID in a membership change is the name of a current or former pod.
     fn named(&mut self, effect: &WriteEffect, now: SimTime) {
         let (WriteEffect::Promote { pod }
         | WriteEffect::Demote { pod }
@@ -50,7 +50,7 @@ impl Oracle {
         }
     }
 
-    /// G6: a member's data stays.
+    /// G6: checks that a deleted volume does not belong to a Raft member.
     fn unclaimed(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G6");
         if before.nodes.iter().any(|node| node.pod == pod) {
@@ -59,14 +59,13 @@ impl Oracle {
         }
     }
 
-    /// Unfit, and not only since the write was on its way.
+    /// Whether a server has been unhealthy long enough for baoctl to have observed it.
     fn is_unfit_for_long(&self, node: &NodeSeen, before: &View, now: SimTime) -> bool {
         let since = self.ailing.get(&node.pod);
         !node.is_fit(before.committed) && since.is_some_and(|since| now.since(*since) > FRESH)
     }
 
-    /// Follows how members without a vote fare, too: the others do not count
-    /// before they carry the quorum.
+    /// Tracks the health of all Raft members, including the non-voters that the quorum checks skip.
     pub(super) fn follow_members(&mut self, view: &View, now: SimTime) {
         for node in &view.nodes {
             if node.is_fit(view.committed) {
@@ -77,16 +76,15 @@ impl Oracle {
         }
     }
 
-    /// The members of a colour that are fit.
+    /// Counts the healthy Raft members of a StatefulSet.
     fn fit_of(&self, set: &str, before: &View, now: SimTime) -> usize {
         let members = before.nodes.iter().filter(|node| colour(&node.pod) == set);
         let fit = members.filter(|node| !self.is_unfit_for_long(node, before, now));
         fit.count()
     }
 
-    /// G1: one that is no member has nothing to be promoted to, a cluster of its
-    /// own included; its whole colour is there first, and the resource's hook has
-    /// had its word.
+    /// G1: checks a promotion. The server must be a member of this Raft cluster, all servers of its
+    /// StatefulSet must be healthy, and the pre-promotion hook must have succeeded.
     fn promoted(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G1");
         if !before.nodes.iter().any(|node| node.pod == pod) {
@@ -107,8 +105,8 @@ impl Oracle {
         }
     }
 
-    /// G3: the other colour votes as a whole. G2: whoever is left carries the
-    /// quorum of all who vote now.
+    /// Checks a demotion. All servers of the other StatefulSet must be voters (G3), and the
+    /// remaining healthy voters must be a quorum of the current voters (G2).
     fn demoted(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G2");
         self.check("G3");
@@ -119,8 +117,8 @@ impl Oracle {
             .collect();
         let others = fit.iter().filter(|node| colour(&node.pod) != colour(pod));
         let others = others.count();
-        // Of two voters each is needed: a cluster of one has no margin to keep, and
-        // the change is decided by those who vote after it.
+        // A single-server cluster has two voters here, and no failure tolerance to preserve. The
+        // voter that remains commits the change alone.
         let quorum = match before.replicas() {
             1 => 1,
             _ => voters.count() / 2 + 1,
@@ -140,7 +138,7 @@ impl Oracle {
         }
     }
 
-    /// G7: leadership goes back to a colour that votes as a whole.
+    /// G7: checks that a rollback moves leadership only to a StatefulSet whose servers all vote.
     pub(super) fn led_back(&mut self, pod: &str, before: &View, now: SimTime) {
         if !self.back || before.selected.is_none() {
             return;
@@ -157,7 +155,7 @@ impl Oracle {
         }
     }
 
-    /// G9: autopilot would take the vote of such a voter in a later round.
+    /// G9: checks that no voter has a pending demotion, which autopilot would apply later.
     pub(super) fn left_to_vote(&mut self, view: &View, now: SimTime) {
         self.check("G9");
         let mut voters = view.nodes.iter().filter(|node| node.voter);
@@ -167,7 +165,8 @@ impl Oracle {
         }
     }
 
-    /// G5: neither a voter nor the leader. G7: nor anybody of the colour that leads.
+    /// Checks that a removed peer is neither a voter nor the leader (G5). In a rollback, it must
+    /// not belong to the leader's StatefulSet either (G7).
     fn removed(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G5");
         let member = before.nodes.iter().find(|node| node.pod == pod);
@@ -188,13 +187,13 @@ impl Oracle {
         }
     }
 
-    /// G4: traffic goes where the leader is, and where everybody is Ready.
+    /// G4: checks that traffic moves only to a StatefulSet that has the leader and is fully Ready.
     fn selected(&mut self, set: &str, before: &View, now: SimTime) {
         self.check("G4");
         let mut leading = before.nodes.iter().filter(|node| node.leads());
         let elsewhere = leading.find(|node| colour(&node.pod) != set);
-        // One that has accepted to step down serves nobody any more, however long a
-        // download keeps it (`docs/facts/openbao.md` O10).
+        // A leader that has accepted a step-down no longer serves clients, even if a download
+        // delays the step-down (`docs/facts/openbao.md` O10).
         let lets_go = |pod: &String, since: SimTime| {
             let asked = self.stepped_down.as_ref();
             asked.is_some_and(|(node, at)| node == pod && *at >= since && now.since(*at) < SETTLE)
@@ -207,10 +206,10 @@ impl Oracle {
                 self.violated("G4", now, text);
             }
         }
-        // Not fit ones: whom the leader does not reach for a moment is Ready all the
-        // same, and clients that stay meet standbys without any leader.
+        // The members need not be in sync. One that the leader briefly cannot reach is still Ready,
+        // and delaying the switch would leave clients on standbys without a leader.
         let members = before.nodes.iter().filter(|node| colour(&node.pod) == set);
-        // Nobody can know of one that has fallen silent since the last look.
+        // baoctl cannot know that a server stopped responding after the last observation.
         let lately = |pod: &String| {
             let since = self.silent.get(pod);
             since.is_none_or(|since| now.since(*since) <= FRESH)
@@ -232,7 +231,7 @@ impl Oracle {
         }
     }
 
-    /// G8: nobody who votes is stopped, nor whom clients are led to.
+    /// Checks that a removed StatefulSet has no voter (G8) and receives no traffic (G4).
     fn emptied(&mut self, set: &str, before: &View, now: SimTime) {
         self.check("G4");
         self.check("G8");
@@ -250,8 +249,8 @@ impl Oracle {
         }
     }
 
-    /// What of the two colours is not as the operator leaves it
-    /// (`docs/facts/operator.md` P6).
+    /// Lists how the final state differs from the state that the operator leaves after its own
+    /// blue/green upgrade (`docs/facts/operator.md` P6).
     pub(super) fn unfinished_colours(view: &View, left: &Left<'_>) -> Vec<String> {
         let mut wrong: Vec<String> = Vec::new();
         let selected = view.selected.as_deref().unwrap_or_default();
@@ -276,13 +275,13 @@ impl Oracle {
         }
         let sets = left.beside.iter();
         wrong.extend(sets.map(|set| format!("{set} still exists")));
-        // Read replicas have no colour.
+        // Read replicas are neither blue nor green.
         let read = selected
             .rsplit_once('-')
             .map(|(cluster, _)| format!("{cluster}-read"));
         let elsewhere =
             |pod: &&str| colour(pod) != selected && Some(colour(pod)) != read.as_deref();
-        // What is named like no pod of a StatefulSet is somebody else's.
+        // Ignore Raft members whose names lack a pod ordinal: baoctl does not manage them.
         let is_pod = |name: &&str| {
             let ordinal = name.rsplit_once('-').map_or("", |(_, ordinal)| ordinal);
             !ordinal.is_empty() && ordinal.bytes().all(|byte| byte.is_ascii_digit())
@@ -297,13 +296,13 @@ impl Oracle {
     }
 }
 
-/// The StatefulSet of a pod.
+/// Returns the name of the StatefulSet that a pod belongs to.
 pub(super) fn colour(pod: &str) -> &str {
     pod.rsplit_once('-').map_or("", |(set, _)| set)
 }
 
 impl View {
-    /// How many there are of each colour.
+    /// The desired number of servers in each of the blue and green StatefulSets.
     fn replicas(&self) -> usize {
         usize::try_from(self.wanted).unwrap_or(usize::MAX)
     }

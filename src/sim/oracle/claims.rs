@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Oracle, WriteEffect, blue_green::colour};
 use crate::sim::sim_time::SimTime;
 
-/// What baoctl has removed, and whose claims it may delete.
+/// Tracks which PersistentVolumeClaims baoctl may delete and which must survive.
 #[derive(Debug, Default)]
 pub(super) struct Claims {
     /// StatefulSets whose claims the run was asked to delete.

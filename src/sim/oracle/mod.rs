@@ -37,29 +37,29 @@ pub use verdict::{Left, Traffic};
 pub use view::{NodeSeen, PodSeen, SetSeen, View};
 pub use write_effect::WriteEffect;
 
-/// How old an observation may be that an act is decided on (S4).
+/// The maximum age of an observation that baoctl may act on (S4).
 const FRESH: Duration = Duration::from_secs(2);
 
-/// At least so far apart are the two readings at which a node must be fit: one
-/// interval of autopilot's own state (`docs/facts/openbao.md` O29).
+/// The minimum time between the two observations that must show a server in sync. It equals
+/// autopilot's state update interval (`docs/facts/openbao.md` O29).
 const BETWEEN_READINGS: Duration = Duration::from_secs(2);
 
-/// Who holds the lease once another run has taken it (F4).
+/// The holder identity of the simulated second run that takes over the lease (F4).
 pub const STRANGER: &str = "baoctl/somebody/other";
 
-/// Most of what happened lately that is kept for the report of a violation.
+/// The number of recent events to include in the report of a violation.
 const LATELY: usize = 12;
 
 /// An invariant that did not hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// Its number.
+    /// The ID of the invariant, such as `S2`.
     pub invariant: &'static str,
-    /// When.
+    /// The simulated time of the violation.
     pub at: SimTime,
-    /// What was seen.
+    /// A description of the violation.
     pub what: String,
-    /// What had happened before, oldest first.
+    /// The events that preceded the violation, oldest first.
     pub lately: Vec<String>,
 }
 
@@ -69,34 +69,33 @@ impl fmt::Display for Violation {
     }
 }
 
-/// What it came to.
+/// The result of checking the invariants over a whole simulation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Verdict {
-    /// How often the world was judged.
+    /// The number of states and writes that were checked.
     pub judged: u64,
-    /// How often each invariant was put to the test.
+    /// The number of checks of each invariant.
     pub checks: BTreeMap<&'static str, u64>,
-    /// What did not hold.
+    /// The first violation of each invariant.
     pub violations: Vec<Violation>,
-    /// Writes the client was told are done.
+    /// The number of client writes that OpenBao acknowledged.
     pub acknowledged: u64,
-    /// The operator was un-paused in one of the moments in which no hold lasts,
-    /// and no baoctl was there that could have taken it back.
+    /// Whether the operator was unpaused while nothing could block its rollout and no baoctl
+    /// process was able to pause it again.
     pub exposed: bool,
-    /// Those of them that are gone.
+    /// The number of acknowledged writes that were lost.
     pub lost: u64,
-    /// The longest time without one, in milliseconds.
+    /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Reads and writes of clients of the public Service that came to nothing
-    /// and were tried again.
+    /// The number of client requests through the public Service that failed and were retried.
     pub failed: u64,
-    /// Those that a server outside of the cluster answered.
+    /// The number of client requests that a server outside the Raft cluster responded to.
     pub misled: u64,
-    /// How often another node became active.
+    /// The number of leader changes.
     pub leader_moves: u32,
 }
 
-/// The judge.
+/// Checks the invariants in every simulated state.
 #[derive(Debug, Default)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -107,61 +106,63 @@ pub struct Oracle {
     lately: VecDeque<String>,
     /// The update strategy that a chart cluster must end with, unless it is `OnDelete`.
     strategy: Option<serde_json::Value>,
-    /// The version to reach, as in images and answers.
+    /// The target version, as it appears in images and server responses.
     target: String,
-    /// The tag of its image: what pods and their servers are told apart by.
+    /// The tag of the target image, which distinguishes upgraded pods and servers from old ones.
     tag: String,
-    /// Who wrote the lease last, of ours.
+    /// The identity of the baoctl process that last wrote the lease.
     holder: Option<String>,
-    /// The same, where the process that lives has written it.
+    /// The lease holder's identity, if the current process has written the lease.
     driver: Option<String>,
-    /// The target was declared.
+    /// Whether the target version has been written to the spec.
     declared: bool,
-    /// The write of the template is what declares it.
+    /// Whether the run sets its target in the pod template instead of `spec.version`.
     by_template: bool,
-    /// Since when another version has stood there, once it was.
+    /// When `spec.version` changed from the target to another version.
     otherwise_declared: Option<SimTime>,
-    /// Nobody is active by its own word, since when.
+    /// The start of the current period in which no server reports itself as active.
     leaderless: Option<SimTime>,
-    /// When each incarnation of a voter, by its UID, was fit for the first time.
+    /// When each voter was first healthy and in sync, by pod UID.
     first_fit: BTreeMap<String, SimTime>,
-    /// Voters that are not fit to carry the quorum, since when.
+    /// When each unhealthy voter stopped counting towards the quorum.
     unfit: BTreeMap<String, SimTime>,
-    /// Members that are not fit, with a vote or without, since when.
+    /// When each unhealthy Raft member, voter or not, became unhealthy.
     ailing: BTreeMap<String, SimTime>,
-    /// Pods that are not Ready, or going, since when.
+    /// When each unavailable pod stopped being Ready or started terminating.
     away: BTreeMap<String, SimTime>,
-    /// Since when a member does not serve.
+    /// When each stopped or sealed Raft member stopped serving.
     silent: BTreeMap<String, SimTime>,
-    /// Voters that could not become active, since when.
+    /// The voters that cannot become active, each with the time at which that began.
     barred: BTreeMap<String, SimTime>,
-    /// Who is active by its own word, since when.
+    /// The server that last reported itself as active, and when it became active.
     active: Option<(String, SimTime)>,
-    /// A version of the target has led.
+    /// Whether a server on the target version has been the leader.
     door_shut: bool,
-    /// The run goes back to where the cluster came from.
+    /// Whether the run is a rollback.
     back: bool,
-    /// The operator finishes the upgrade.
+    /// Whether baoctl handed the upgrade over to the operator.
     handed_over: bool,
-    /// Somebody else has asked for a pause, which is theirs to end.
+    /// Whether another user requested a pause, which the run must leave in place.
     asked_to_pause: bool,
-    /// The run uses no token.
+    /// Whether the run has no OpenBao token.
     tokenless: bool,
-    /// Since when no node from before a one-way door can lead.
+    /// When an irreversible upgrade passed the point of no return, after which old servers cannot
+    /// lead.
     shut_since: Option<SimTime>,
-    /// UIDs of the pods that were there when a restart began.
+    /// The UIDs of the pods that a rolling restart must replace.
     restarts: BTreeSet<String>,
-    /// Pods let go by baoctl (name, UID) that are not back yet.
+    /// The name and UID of each pod that baoctl is replacing and whose replacement is not Ready
+    /// yet.
     released: BTreeMap<String, String>,
-    /// How often the present process let pods of each name go.
+    /// How many times the current process has replaced each pod, by name.
     times_released: BTreeMap<String, u32>,
-    /// Our last step-down: of whom, and when.
+    /// The pod and time of baoctl's last step-down request.
     stepped_down: Option<(String, SimTime)>,
-    /// How often it stepped the same leader down in vain.
+    /// The number of step-down requests since the leader last changed.
     in_vain: u32,
-    /// The present process has said that it halts.
+    /// Whether the current process has reported a halt.
     halted: bool,
-    /// Members whose votes baoctl had taken, and did not give back.
+    /// The members that baoctl demoted and has not promoted or removed since.
     taken: BTreeSet<String>,
     claims: claims::Claims,
     snapshots: safeguard::Snapshots,
@@ -169,14 +170,14 @@ pub struct Oracle {
     has_second_rollout: bool,
     /// Once the last process has exited: the pods that it left for the operator to replace.
     left_to_operator: Option<BTreeSet<String>>,
-    /// Pods there have been.
+    /// The names of all pods seen so far.
     pods: BTreeSet<String>,
-    /// The last thing that went wrong by itself.
+    /// The time of the last injected fault.
     last_fault: Option<SimTime>,
 }
 
 impl Oracle {
-    /// Takes note of something for the report.
+    /// Records an event to show as context if an invariant is violated.
     pub fn note(&mut self, at: SimTime, what: &str) {
         if self.lately.len() == LATELY {
             self.lately.pop_front();
@@ -184,13 +185,13 @@ impl Oracle {
         self.lately.push_back(format!("{at}: {what}"));
     }
 
-    /// Something went wrong by itself.
+    /// Records an injected fault.
     pub fn fault(&mut self, at: SimTime, what: &str) {
         self.last_fault = Some(at);
         self.note(at, what);
     }
 
-    /// Judges the world as it is.
+    /// Checks the current cluster state, and tracks server health and leadership.
     pub fn judge(&mut self, view: &View, now: SimTime) {
         self.verdict.judged += 1;
         if view.door_is_shut {
@@ -213,7 +214,7 @@ impl Oracle {
         });
     }
 
-    /// An invariant is put to the test.
+    /// Counts one check of an invariant.
     fn check(&mut self, invariant: &'static str) {
         *self.verdict.checks.entry(invariant).or_default() += 1;
     }
@@ -221,7 +222,7 @@ impl Oracle {
     fn violated(&mut self, invariant: &'static str, at: SimTime, what: String) {
         self.verdict.checks.entry(invariant).or_insert(1);
         let known = |violation: &Violation| violation.invariant == invariant;
-        // The first of each kind is what there is to learn from.
+        // Keep only the first violation of each invariant, which is the most useful for debugging.
         if !self.verdict.violations.iter().any(known) {
             self.verdict.violations.push(Violation {
                 invariant,
@@ -272,8 +273,8 @@ impl Oracle {
         }
     }
 
-    /// Voters that nobody can have seen fit twice, for they were not fit one
-    /// interval ago. The active node is the measure, and needs no reading.
+    /// Returns the voters that became healthy too recently for baoctl to have observed them in sync
+    /// twice. The leader is exempt, because the others are measured against it.
     fn unproven<'a>(&'a self, view: &'a View, now: SimTime) -> impl Iterator<Item = &'a str> {
         let proven = move |uid: &str| {
             let first = self.first_fit.get(uid);
@@ -315,7 +316,7 @@ impl Oracle {
         }
         let stepped = self.stepped_down.as_ref().map(|(pod, _)| pod.as_str());
         let mut older = view.older_voters(&self.tag);
-        // Every other voter runs it: the one that stepped down comes last.
+        // Exempt the former leader, which is upgraded last. All other voters must run the target.
         older.retain(|pod| Some(pod.as_str()) != stepped);
         if !self.door_shut && !older.is_empty() && self.is_our_doing(now) {
             self.violated(
@@ -332,8 +333,8 @@ impl Oracle {
         self.door_shut = true;
     }
 
-    /// Leadership moved because of us: a step-down of ours, and nothing that
-    /// went wrong since.
+    /// Whether baoctl caused the leader change: it recently requested a step-down, and no fault was
+    /// injected since.
     fn is_our_doing(&self, now: SimTime) -> bool {
         self.stepped_down.as_ref().is_some_and(|(_, at)| {
             now.since(*at) < Duration::from_secs(25)

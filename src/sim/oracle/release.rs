@@ -4,8 +4,8 @@
 use super::{FRESH, NodeSeen, Oracle, PodSeen, View, acts::SETTLE};
 use crate::sim::sim_time::SimTime;
 
-/// How often one process may let pods of one name go: for the upgrade, for what
-/// was lost meanwhile, and once more.
+/// How many times one process may replace the same pod: once for the upgrade, once if that pod is
+/// lost during the run, and once more.
 const MOST_RELEASES: u32 = 3;
 
 impl Oracle {
@@ -19,12 +19,12 @@ impl Oracle {
         self.check("L1");
         let lasting =
             |since: Option<&SimTime>| since.is_some_and(|since| now.since(*since) > FRESH);
-        // It votes for nobody and keeps nobody from leading: where nobody leads,
-        // taking it can only help.
+        // A pod whose server never started takes no part in elections, so replacing it is safe even
+        // without a leader.
         let carries = before.nodes.iter().any(NodeSeen::leads) || !before.never_ran(pod);
         let blocks_election = self.blocks_election(pod, before, now);
         let carries = carries && !blocks_election && !self.is_stranded(before);
-        // S2: all others carry the quorum while this one is away.
+        // S2: all other voters must be healthy, to keep the quorum while this pod is down.
         let unfit: Vec<String> = before
             .nodes
             .iter()
@@ -61,7 +61,7 @@ impl Oracle {
             );
             self.violated("S2", now, text);
         }
-        // S3: one at a time.
+        // S3: baoctl must replace one pod at a time.
         let others: Vec<String> = self
             .released
             .iter()
@@ -75,7 +75,7 @@ impl Oracle {
             );
             self.violated("S3", now, text);
         }
-        // S5: somebody leads.
+        // S5: the cluster must have a leader.
         let leaderless = self.leaderless;
         if carries && leaderless.is_some_and(|since| now.since(since) > FRESH) {
             self.violated(
@@ -84,7 +84,7 @@ impl Oracle {
                 format!("{pod} was released while there was no leader"),
             );
         }
-        // S4, S6: never the active node.
+        // S4, S6: baoctl must not replace the active server's pod.
         let voters = before.voters_that_run();
         let mut others = before.pods.iter().filter(|other| other.name != pod);
         let is_new = |pod: &PodSeen| pod.version == self.tag && !self.restarts.contains(&pod.uid);
@@ -142,7 +142,8 @@ impl Oracle {
         asked && hangs && others().filter(is_up).count() > voters().count() / 2
     }
 
-    /// Whether all voters are up, but leadership can stay among those that can no longer lead.
+    /// Whether all voters are up but none is active, and enough of them run the old version to keep
+    /// winning elections although they can no longer lead.
     fn is_stranded(&self, before: &View) -> bool {
         let voters = || before.nodes.iter().filter(|node| node.voter);
         let old = voters().filter(|node| node.version != self.tag).count();
@@ -158,14 +159,14 @@ impl Oracle {
             .iter()
             .filter(|pod| (to..from).contains(&pod.ordinal) && pod.version != self.tag)
             .count();
-        // One that rises takes back what it had let go and nobody took.
+        // Raising the partition cancels the replacement of pods that are not terminating yet.
         for pod in &before.pods {
             let taken_back = (from..to).contains(&pod.ordinal) && !pod.terminating;
             if taken_back && self.released.get(&pod.name) == Some(&pod.uid) {
                 self.released.remove(&pod.name);
             }
         }
-        // A partition that rises lets nothing go: it may come first.
+        // Raising the partition replaces no pod, so it may precede the write of `spec.version`.
         if to < from {
             self.intended(before, now);
         }
@@ -181,7 +182,8 @@ impl Oracle {
         }
     }
 
-    /// R3: what was let go before runs the target. R4: everybody is Ready.
+    /// Checks a lowered partition: the pods at or above the previous partition must run the target
+    /// (R3), and all pods must be Ready (R4).
     fn falls(&mut self, from: u32, to: u32, before: &View, now: SimTime) {
         for id in ["R2", "R3", "R4"] {
             self.check(id);
@@ -210,20 +212,22 @@ impl Oracle {
         }
     }
 
-    /// Somebody un-pauses the operator while nobody could take it back: baoctl is
-    /// dead, waits for the lease of the one before, or is cut off. Under
-    /// `OnDelete`, which no partition can stand for while a pod is away that must
-    /// come back new, nothing stops what follows (`docs/facts/operator.md` P20).
+    /// Records that a user unpaused the operator while baoctl could not pause it again, because
+    /// baoctl was killed, disconnected or waiting for the previous lease to expire.
+    ///
+    /// Under `OnDelete`, nothing then stops the operator's rollout. A partition cannot replace
+    /// `OnDelete` while a missing pod must be recreated on the new version
+    /// (`docs/facts/operator.md` P20).
     pub fn unpaused_alone(&mut self, view: &View) {
         let old_leads = !view.is_led_by(&self.tag);
-        // No template changes under blue/green: its sets are always so.
+        // Blue/green StatefulSets always use `OnDelete`, but their templates never change, so there
+        // is no rollout to start.
         let coloured = view.selected.is_some();
         self.verdict.exposed |= !coloured && view.set.on_delete && old_leads;
     }
 
-    /// The StatefulSet's controller replaces a pod of its own accord, behind a
-    /// hold that did not last (R7). Before a new node leads, that may be the old
-    /// leader, or one too many.
+    /// R7: checks that the StatefulSet controller replaces only pods that baoctl selected. Until
+    /// the new version leads, any other replacement could take down the leader or break the quorum.
     pub fn taken(&mut self, pod: &str, uid: &str, view: &View, now: SimTime) {
         self.note(now, &format!("the controller replaces {pod}"));
         let ours = self.released.get(pod).is_some_and(|let_go| let_go == uid);

@@ -5,32 +5,32 @@ use std::time::Duration;
 use super::{Oracle, WriteEffect};
 use crate::sim::sim_time::SimTime;
 
-/// How often one process may step the same leader down in vain (L4).
+/// How many times one process may step down the same leader without effect (L4).
 const MOST_IN_VAIN: u32 = 3;
 
-/// Between two of them (L4). A little less than the rule, as they arrive with
-/// different latencies.
+/// The minimum time between two step-downs of the same leader (L4). Slightly below the rule's 15 s,
+/// because the requests arrive with different latencies.
 const BETWEEN: Duration = Duration::from_millis(14_900);
 
 /// How a rehearsal's last process ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ending {
-    /// It said why, and what to type next, or was done.
+    /// The process finished, or halted with a reason and next steps.
     Clean,
-    /// By an error nobody foresaw.
+    /// The process exited with an unexpected error.
     Unexpected,
-    /// It did not.
+    /// The process hung and never exited.
     Never,
 }
 
 impl Oracle {
-    /// The present process has said that it halts.
+    /// Records that the current process has reported a halt.
     pub fn halts(&mut self) {
         self.check("S15");
         self.halted = true;
     }
 
-    /// S15: whoever has halted disturbs nothing until somebody asks again.
+    /// S15: checks that a halted run makes no disruptive write until it is resumed.
     pub(super) fn goes_on(&mut self, effect: &WriteEffect, now: SimTime) {
         let disturbs = matches!(
             effect,
@@ -48,7 +48,7 @@ impl Oracle {
         }
     }
 
-    /// L4: the same leader again, with nobody else having led in between.
+    /// L4: checks the number and spacing of consecutive step-downs of the same leader.
     pub(super) fn steps_down_again(&mut self, pod: &str, now: SimTime) {
         let before = self.stepped_down.as_ref().filter(|(of, _)| of == pod);
         let Some((_, at)) = before.filter(|_| self.in_vain > 0) else {
@@ -73,8 +73,8 @@ impl Oracle {
         }
     }
 
-    /// L1, L2: every process ends by itself, and a run that was killed is gone on
-    /// with.
+    /// Checks that the process exited without intervention (L1), and that a killed run could be
+    /// resumed (L2).
     pub fn ended(&mut self, ending: Ending, killed: bool, now: SimTime) {
         self.check("L1");
         if killed {
@@ -89,7 +89,7 @@ impl Oracle {
                     "baoctl exited unexpectedly after it was killed and run again".to_owned();
                 self.violated("L2", now, text);
             }
-            // No world that can be rehearsed is a reason to end so.
+            // No simulated fault justifies an unexpected error.
             Ending::Unexpected => {
                 self.violated("L1", now, "baoctl exited unexpectedly".to_owned());
             }
@@ -97,8 +97,8 @@ impl Oracle {
         }
     }
 
-    /// S16: `valid` tokens of ours are left. With a fault in between nobody can
-    /// promise to revoke them; they end by themselves.
+    /// S16: checks that none of baoctl's tokens is still valid after the run. Skipped after a fault
+    /// or a crash, when revocation can fail and the tokens are left to expire.
     pub fn tokens_left(&mut self, valid: usize, killed: bool, now: SimTime) {
         if killed || self.last_fault.is_some() {
             return;

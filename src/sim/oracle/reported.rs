@@ -3,7 +3,7 @@
 use super::Oracle;
 
 impl Oracle {
-    /// A judge of an upgrade to this version.
+    /// Creates a checker for an upgrade to version `target`, whose image has the tag `tag`.
     #[must_use]
     pub fn of(target: &str, tag: &str) -> Self {
         Self {
@@ -13,7 +13,7 @@ impl Oracle {
         }
     }
 
-    /// From here on the run is asked to go back to this version.
+    /// Records that the run now rolls back to `version`.
     pub fn turn_back(&mut self, version: &str) {
         version.clone_into(&mut self.target);
         version.clone_into(&mut self.tag);
@@ -22,25 +22,26 @@ impl Oracle {
         self.otherwise_declared = None;
     }
 
-    /// It cannot, and finishes forward: to this version, by an image with this tag.
+    /// Records that the run now upgrades to `version` and the image tag `tag`, for example because
+    /// a rollback was refused.
     pub fn turn_forward(&mut self, version: &str, tag: &str) {
         self.turn_back(version);
         tag.clone_into(&mut self.tag);
         self.back = false;
     }
 
-    /// The target stands by the word of others: the run declares nothing.
+    /// Records that another client has set the target version, so the run must not write it.
     pub const fn declared_by_others(&mut self) {
         self.declared = true;
     }
 
-    /// The run puts the image into the template that nobody else writes, and declares its
-    /// target by that.
+    /// Records that the run sets its target by writing the image to the pod template, which no
+    /// other client manages.
     pub const fn declares_by_template(&mut self) {
         self.by_template = true;
     }
 
-    /// The run uses no token, and can step nobody down.
+    /// Records that the run has no OpenBao token, so it cannot request a step-down.
     pub const fn without_token(&mut self) {
         self.tokenless = true;
     }
@@ -50,22 +51,22 @@ impl Oracle {
         self.back && self.tag == tag
     }
 
-    /// The run is a restart: none of these pods may be left.
+    /// Records that the run is a rolling restart, which must replace the pods with these UIDs.
     pub fn restart(&mut self, uids: impl Iterator<Item = String>) {
         self.restarts = uids.collect();
     }
 
-    /// Somebody else asks for a pause, and nobody ends it.
+    /// Records that another user requested a pause, which must still be in place after the run.
     pub const fn asked_to_pause(&mut self) {
         self.asked_to_pause = true;
     }
 
-    /// baoctl starts now. What the operator did until then is not its responsibility.
+    /// Discards the violations that the operator caused before baoctl started.
     pub(in crate::sim) fn start_after_operator(&mut self) {
         self.verdict.violations.clear();
     }
 
-    /// From here on the upgrade is the operator's to finish.
+    /// Records that baoctl handed the upgrade over to the operator.
     pub const fn hand_over(&mut self) {
         self.handed_over = true;
     }

@@ -13,7 +13,7 @@ impl Oracle {
         self.left_to_operator = Some(pods.into_iter().collect());
     }
 
-    /// The operator released a pod to roll out a template.
+    /// Records that the operator started to replace a pod to roll out its template.
     pub(in crate::sim) fn operator_released(&mut self, pod: &str) {
         if let Some(pods) = &mut self.left_to_operator {
             pods.insert(pod.to_owned());

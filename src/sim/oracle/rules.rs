@@ -1,31 +1,31 @@
 //! The list of invariants, including those that are not checked.
 
-/// One of `docs/invariants.md`.
+/// An invariant from `docs/invariants.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rule {
-    /// Its number.
+    /// The ID of the invariant, such as `S2`.
     pub id: &'static str,
-    /// Which strategy it is about.
+    /// The upgrade strategy that the invariant applies to.
     pub of: Of,
-    /// What the oracle makes of it, in a sentence.
+    /// A one-sentence description of what is checked.
     pub says: &'static str,
-    /// Why it is not judged.
+    /// The reason why the invariant is not checked, or `None` if it is checked.
     pub unjudged: Option<&'static str>,
 }
 
-/// Which strategy an invariant is about.
+/// The upgrade strategy that an invariant applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Of {
-    /// Either.
+    /// Both rolling and blue/green upgrades.
     Both,
-    /// Rolling alone.
+    /// Rolling upgrades only.
     Rolling,
-    /// Blue/green alone.
+    /// Blue/green upgrades only.
     BlueGreen,
 }
 
 impl Rule {
-    /// The invariants of a strategy.
+    /// Returns the invariants for blue/green upgrades or for rolling upgrades.
     pub fn of(blue_green: bool) -> impl Iterator<Item = &'static Self> {
         RULES.iter().filter(move |rule| match rule.of {
             Of::Both => true,
@@ -35,7 +35,7 @@ impl Rule {
     }
 }
 
-/// All of them.
+/// All invariants in `docs/invariants.md`.
 const RULES: &[Rule] = &[
     Rule {
         id: "S1",

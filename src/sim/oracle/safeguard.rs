@@ -3,14 +3,14 @@
 use super::{Oracle, View, WriteEffect};
 use crate::sim::sim_time::SimTime;
 
-/// What stands about a snapshot on the resource, as it is stored.
+/// The snapshot requirement and status, as stored on the `OpenBaoCluster`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SnapshotSeen {
-    /// The resource demands one, or the way is one without return.
+    /// Whether a snapshot is required, by the spec or because the upgrade is irreversible.
     pub demanded: bool,
-    /// The run is recorded to go without.
+    /// Whether the run record waives the snapshot.
     pub waived: bool,
-    /// The index of the one that is recorded.
+    /// The Raft index of the recorded snapshot.
     pub index: Option<u64>,
 }
 
@@ -32,7 +32,8 @@ pub(super) struct Snapshots {
 }
 
 impl Oracle {
-    /// Checks the snapshot in the record of `run` against the ones before it.
+    /// S18: checks that `run` has not dropped its recorded snapshot, or replaced it after the point
+    /// of no return.
     pub(in crate::sim) fn recorded_snapshot(
         &mut self,
         run: &str,
@@ -86,7 +87,7 @@ impl Oracle {
                 | WriteEffect::Demote { .. }
                 | WriteEffect::Select { .. }
         );
-        // The way back needs none.
+        // A rollback does not require a snapshot.
         if !disturbs || self.back {
             return;
         }

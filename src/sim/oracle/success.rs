@@ -5,9 +5,8 @@ use std::time::Duration;
 use super::{FRESH, Oracle, View, acts::MAX_TRANSIT_TIME, blue_green::colour};
 use crate::sim::sim_time::SimTime;
 
-/// A voter that joins is in the list of members that autopilot shows only after
-/// its next look, 2 s apart, and one more where that look was missed: a role
-/// that may not read the configuration sees no other list.
+/// How long a new voter can be missing from autopilot's member list: one 2 s refresh, plus one that
+/// is missed. A role that cannot read the Raft configuration sees only this list.
 const LISTED_LATE: Duration = Duration::from_secs(5);
 
 impl Oracle {
@@ -26,7 +25,7 @@ impl Oracle {
             return;
         }
         self.check("S8");
-        // Under blue/green those that clients are led to are the cluster.
+        // In a blue/green upgrade, only the pods that the public Service selects count.
         let of_cluster = |pod: &str| {
             let selected = before.selected.as_deref();
             selected.is_none_or(|set| colour(pod) == set)
@@ -36,7 +35,7 @@ impl Oracle {
             .iter()
             .filter(|pod| of_cluster(&pod.name))
             .filter(|pod| {
-                // Not one that somebody deleted while the write was on its way.
+                // Ignore a pod that another client deleted while the write was in flight.
                 let away = self.away.get(&pod.name);
                 pod.version != version
                     || self.restarts.contains(&pod.uid)
@@ -60,7 +59,7 @@ impl Oracle {
         if u32::try_from(pods.count()).unwrap_or(u32::MAX) != before.wanted {
             missing.push("a pod".to_owned());
         }
-        // One that fell while the write was on its way led when it was decided on.
+        // Tolerate a leader that failed while the write was in flight: baoctl decided before that.
         if self
             .leaderless
             .is_some_and(|since| now.since(since) > FRESH)

@@ -5,15 +5,14 @@ use serde_json::Value;
 use super::{Oracle, Verdict, View};
 use crate::sim::sim_time::SimTime;
 
-/// The objects as they are at the end.
+/// The Kubernetes objects and tokens that remain after the run.
 #[derive(Debug, Clone, Copy)]
 pub struct Left<'a> {
-    /// The `OpenBaoCluster`; nothing where no operator looks after the cluster.
+    /// The `OpenBaoCluster`, or null if no operator manages the cluster.
     pub cluster: &'a Value,
-    /// The voters' StatefulSet; under blue/green that of the colour clients are
-    /// led to.
+    /// The voters' StatefulSet. For blue/green, the one that the public Service selects.
     pub set: &'a Value,
-    /// StatefulSets of voters that are there beside it.
+    /// The names of any other voter StatefulSets that still exist.
     pub beside: &'a [String],
     /// The lease, if there is one.
     pub lease: Option<&'a Value>,
@@ -22,29 +21,29 @@ pub struct Left<'a> {
     /// Which of the operator's controllers could not write their status, and
     /// why.
     pub refused: &'a [String],
-    /// The OpenBao tokens that logins were given.
+    /// The OpenBao tokens that were issued to logins.
     pub tokens: &'a [String],
 }
 
-/// What the client of the cluster has been told.
+/// The results of the simulated client's requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Writes it was told are done.
+    /// The number of client writes that OpenBao acknowledged.
     pub acknowledged: u64,
-    /// Those of them that are gone.
+    /// The number of acknowledged writes that were lost.
     pub lost: u64,
-    /// The longest time without one, in milliseconds.
+    /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Attempts through the public Service that came to nothing.
+    /// The number of client requests through the public Service that failed.
     pub failed: u64,
-    /// Those that a server outside of the cluster answered.
+    /// The number of client requests that a server outside the Raft cluster responded to.
     pub misled: u64,
 }
 
-/// What a run leaves on nothing.
+/// The annotation that stores the run record. A finished run must remove it.
 const RUN: &str = "baoctl.openbao.org/run";
 
-/// The same, but for a request of somebody else's.
+/// The annotation that requests a pause. A finished run must remove it, unless another user set it.
 const PAUSE_REQUESTED: &str = "baoctl.openbao.org/pause-requested";
 
 impl Oracle {
@@ -53,7 +52,7 @@ impl Oracle {
         self.strategy = Some(strategy);
     }
 
-    /// The verdict. `finished` says that baoctl called the run done.
+    /// Runs the final checks and returns the result. `finished` is whether baoctl reported success.
     pub fn verdict(
         &mut self,
         view: &View,
@@ -96,9 +95,9 @@ impl Oracle {
 
     fn at_rest(&mut self, view: &View, left: &Left<'_>, now: SimTime) {
         let mut wrong = self.left_behind(left);
-        // Whoever asked for another version once the run was over has set the
-        // operator to work: what it does is its own.
-        // Nor does an operator that is paused finish what it was given.
+        // Skip these checks if a user set another version after the run, which starts the
+        // operator's own upgrade. Also skip them after a hand-over to a paused operator, which
+        // cannot finish.
         let waits = self.handed_over && self.asked_to_pause;
         if view.declared == self.target && !waits {
             wrong.extend(self.pending_rollout());
@@ -128,8 +127,7 @@ impl Oracle {
         }
     }
 
-    /// What of the upgrade is not done, or would keep the operator from its
-    /// work.
+    /// Lists the parts of the upgrade that are incomplete or would block the operator.
     fn unfinished(&self, view: &View, left: &Left<'_>) -> Vec<String> {
         let mut wrong = Vec::new();
         let cluster = left.cluster;
@@ -157,7 +155,7 @@ impl Oracle {
             .and_then(Value::as_u64)
             .unwrap_or(0);
         let kind = strategy.and_then(|strategy| strategy["type"].as_str());
-        // A restart keeps the colour.
+        // A restart of a blue/green cluster keeps its StatefulSet, which uses `OnDelete`.
         let has_colours = text("/spec/upgrade/strategy") == Some("BlueGreen");
         let rests = if has_colours {
             kind == Some("OnDelete")
@@ -169,8 +167,9 @@ impl Oracle {
         } else if !rests {
             wrong.push(format!("the StatefulSet is left with {strategy:?}"));
         }
-        // Left so that the operator is refused (`docs/facts/operator.md` P17).
-        // After an upgrade of its own its controllers refuse each other (P28).
+        // The run must not cause the operator's status writes to be rejected
+        // (`docs/facts/operator.md` P17). After the operator's own upgrade, its controllers
+        // conflict with each other anyway (P28).
         if !self.handed_over {
             wrong.extend(left.refused.iter().map(|why| format!("refused: {why}")));
         }
@@ -181,8 +180,8 @@ impl Oracle {
         wrong
     }
 
-    /// The same where others write the template: the pods follow it, and it is as they
-    /// wrote it.
+    /// Lists what is incomplete in a Helm chart cluster: all voters must run the target, and the
+    /// StatefulSet must be as its owner wrote it.
     fn unfinished_template(&self, view: &View, left: &Left<'_>) -> Vec<String> {
         let mut wrong = Vec::new();
         let is_unchanged = self.strategy.as_ref().map_or(view.set.on_delete, |it| {
@@ -199,7 +198,7 @@ impl Oracle {
         wrong
     }
 
-    /// What is left of baoctl itself.
+    /// Lists the annotations, field managers and lease that baoctl failed to clean up.
     fn left_behind(&self, left: &Left<'_>) -> Vec<String> {
         let mut wrong = Vec::new();
         for object in [Some(left.cluster), left.lease].into_iter().flatten() {
@@ -211,7 +210,7 @@ impl Oracle {
                 }
             }
         }
-        // `baoctl pause` leaves one as well.
+        // `baoctl pause` also leaves a `managedFields` entry, which is expected during a pause.
         let managers = managers(left.cluster).filter(|_| !self.asked_to_pause);
         wrong.extend(managers.map(|manager| format!("managedFields has an entry of {manager}")));
         let holder = left
@@ -219,8 +218,8 @@ impl Oracle {
             .and_then(|lease| lease.pointer("/spec/holderIdentity"))
             .and_then(Value::as_str)
             .unwrap_or_default();
-        // Giving the lease back is tried once: where that goes wrong, the next
-        // run waits for the lease to end. Another driver may have it by then.
+        // baoctl tries to release the lease only once, so after a fault the next run may have to
+        // wait for it to expire. Another run may also hold the lease by now.
         let other = holder.starts_with("baoctl/somebody/");
         if !holder.is_empty() && !other && self.last_fault.is_none() {
             wrong.push(format!("the lease is held by {holder}"));
@@ -228,7 +227,7 @@ impl Oracle {
         wrong
     }
 
-    /// Whoever asked for a pause has not ended it.
+    /// L7: checks that a pause that another user requested is still in place.
     fn pause(&mut self, left: &Left<'_>, now: SimTime) {
         let annotations = left.cluster.pointer("/metadata/annotations");
         let stands = annotations.is_some_and(|all| all.get(PAUSE_REQUESTED).is_some());
@@ -238,8 +237,8 @@ impl Oracle {
         }
     }
 
-    /// A request without its receipt is a new one: un-paused, an operator
-    /// since 0.4 would obey it (P21).
+    /// Checks that the retry request is still marked as handled. Otherwise, operator 0.4 or later
+    /// would treat it as new when it is unpaused (P21).
     fn receipts(&mut self, left: &Left<'_>, now: SimTime) {
         let text = |pointer: &str| left.cluster.pointer(pointer).and_then(Value::as_str);
         let asked = text("/spec/upgrade/requests/retry");
@@ -250,7 +249,7 @@ impl Oracle {
         }
     }
 
-    /// No token of the embedded world may stand in an object.
+    /// S16: checks that no simulated token is stored in a Kubernetes object.
     fn secrets(&mut self, left: &Left<'_>, now: SimTime) {
         self.check("S16");
         for object in [Some(left.cluster), Some(left.set), left.lease]
@@ -270,7 +269,7 @@ impl Oracle {
     }
 }
 
-/// baoctl's own entries among the managers of an object's fields.
+/// Returns baoctl's field managers in an object's `managedFields`.
 fn managers(object: &Value) -> impl Iterator<Item = &str> {
     let managers = object.pointer("/metadata/managedFields");
     let managers = managers.and_then(Value::as_array).into_iter().flatten();

@@ -5,11 +5,11 @@ use super::SnapshotSeen;
 /// The voters' StatefulSet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SetSeen {
-    /// Wanted pods.
+    /// The desired number of pods.
     pub replicas: u32,
-    /// Updates are held by `OnDelete`.
+    /// Whether the update strategy is `OnDelete`, which prevents automatic replacements.
     pub on_delete: bool,
-    /// Ordinals at or above it may be replaced.
+    /// The rolling update partition. Pods with this ordinal or a higher one may be replaced.
     pub partition: u32,
     /// The version in the template's image.
     pub version: String,
@@ -17,106 +17,107 @@ pub struct SetSeen {
     pub observed: bool,
 }
 
-/// A pod of it.
+/// A pod of the voters' StatefulSet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PodSeen {
-    /// Name.
+    /// The pod's name.
     pub name: String,
-    /// UID.
+    /// The pod's UID.
     pub uid: String,
-    /// Ordinal.
+    /// The pod's ordinal in its StatefulSet.
     pub ordinal: u32,
-    /// The version in its image.
+    /// The OpenBao version of the pod's image.
     pub version: String,
-    /// Ready.
+    /// Whether the pod is Ready.
     pub ready: bool,
-    /// It has a deletion timestamp.
+    /// Whether the pod has a deletion timestamp.
     pub terminating: bool,
-    /// A server process was started in it.
+    /// Whether a server process ever started in the pod.
     pub ran: bool,
 }
 
-/// A member of the raft configuration, and its server.
+/// A member of the Raft configuration, and the state of its server.
 #[expect(
     clippy::struct_excessive_bools,
     reason = "what is true of a node, each by itself"
 )]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NodeSeen {
-    /// Its pod.
+    /// The name of the server's pod.
     pub pod: String,
-    /// A voter by the leader's configuration.
+    /// Whether the leader's Raft configuration lists the server as a voter.
     pub voter: bool,
     /// The server runs and is unsealed.
     pub serving: bool,
-    /// Its leader has found it since its process began.
+    /// Whether the leader has contacted the server since the server started.
     pub reached: bool,
-    /// Its leader reaches it now, or it leads.
+    /// Whether the server is the leader or is currently reachable from the leader.
     pub in_touch: bool,
-    /// The version that runs, or that ran last.
+    /// The version that the server runs, or last ran.
     pub version: String,
-    /// It is active by its own word.
+    /// Whether the server reports itself as active.
     pub active: bool,
-    /// Its setup has failed, so that it could not become active.
+    /// Whether the server's setup has failed, so that it cannot become active.
     pub cannot_lead: bool,
-    /// It is frozen, or its step-down is blocked.
+    /// Whether the server is frozen or its step-down is blocked.
     pub hangs: bool,
-    /// The index it has applied.
+    /// The server's applied Raft index.
     pub applied: u64,
 }
 
-/// Everything at one moment.
+/// The state of the simulated cluster at one point in time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct View {
     /// The voters' StatefulSet.
     pub set: SetSeen,
-    /// Its pods.
+    /// The server pods.
     pub pods: Vec<PodSeen>,
-    /// The members.
+    /// The Raft members.
     pub nodes: Vec<NodeSeen>,
-    /// The committed index.
+    /// The committed Raft index.
     pub committed: u64,
-    /// Holder of the lease, and the seconds it is still good for.
+    /// The lease holder, and the seconds until the lease expires.
     pub lease: Option<(String, i64)>,
-    /// Voters wanted, of each colour.
+    /// The desired number of voters. For blue/green, the number in each StatefulSet.
     pub wanted: u32,
-    /// Under blue/green, the StatefulSet whose pods clients are led to.
+    /// For blue/green, the StatefulSet that the public Service selects.
     pub selected: Option<String>,
-    /// `spec.version` of the resource.
+    /// `spec.version` of the `OpenBaoCluster`.
     pub declared: String,
-    /// What stands about a snapshot; looked up for writes alone.
+    /// The snapshot requirement and status. Set only when a write is checked.
     pub snapshot: SnapshotSeen,
-    /// The pre-promotion hook has yet to succeed; looked up for writes alone.
+    /// Whether the pre-promotion hook has yet to succeed. Set only when a write is checked.
     pub hook_owed: bool,
-    /// No node of a version before a one-way door can lead any more.
+    /// Whether an irreversible upgrade has passed the point of no return, so old servers cannot
+    /// lead.
     pub door_is_shut: bool,
 }
 
-/// Entries a voter may be behind and still carry the quorum: some seconds of
-/// the client's writes.
+/// How many Raft entries a voter may lag and still count as in sync: a few seconds of client
+/// writes.
 const LAG: u64 = 500;
 
 impl NodeSeen {
-    /// Active, and not only by its own word: one that hangs goes on saying so when
-    /// another leads.
+    /// Whether the server is the actual leader. A hung server keeps reporting itself as active
+    /// after another server has taken over.
     pub(super) const fn leads(&self) -> bool {
         self.active && self.in_touch
     }
 
-    /// Fit to carry the quorum.
+    /// Whether the server is unsealed, reachable and in sync, so that it counts towards the quorum.
     pub(super) const fn is_fit(&self, committed: u64) -> bool {
         self.serving && self.reached && self.in_touch && self.applied + LAG >= committed
     }
 }
 
 impl View {
-    /// The active node, by its own word.
+    /// Returns the first server that reports itself as active.
     #[must_use]
     pub fn active(&self) -> Option<&NodeSeen> {
         self.nodes.iter().find(|node| node.active)
     }
 
-    /// Whether a node of this version leads, whoever hangs and says so besides.
+    /// Whether the actual leader runs `version`. Hung servers that claim to be active are ignored.
     pub(super) fn is_led_by(&self, version: &str) -> bool {
         let mut nodes = self.nodes.iter();
         nodes.any(|node| node.leads() && node.version == version)
@@ -127,7 +128,7 @@ impl View {
         self.pods.iter().any(|seen| seen.name == pod && !seen.ran)
     }
 
-    /// The UID of a pod that is there to stay.
+    /// Returns the UID of a pod, unless the pod is missing or terminating.
     pub(super) fn uid(&self, pod: &str) -> Option<&str> {
         self.pods
             .iter()
@@ -135,16 +136,14 @@ impl View {
             .map(|seen| seen.uid.as_str())
     }
 
-    /// How many voters have a pod or a process: one that has neither can take
-    /// over from nobody.
+    /// Counts the voters that have a pod or a process. Other voters cannot become the leader.
     #[must_use]
     pub fn voters_that_run(&self) -> usize {
         let runs = |node: &&NodeSeen| node.voter && !node.version.is_empty();
         self.nodes.iter().filter(runs).count()
     }
 
-    /// Voters that run, or would run, another version than this. One that is no
-    /// pod runs none.
+    /// Returns the voters whose version differs from `target`. Voters without a pod are ignored.
     #[must_use]
     pub fn older_voters(&self, target: &str) -> Vec<String> {
         self.nodes

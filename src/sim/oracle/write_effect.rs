@@ -1,21 +1,21 @@
 //! The effects that a write by baoctl can have.
 
-/// A write that was done, by what it changed.
+/// The change that a successful write made to the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WriteEffect {
-    /// A pod may now be replaced: the partition fell to its ordinal, or it was
-    /// evicted or deleted.
+    /// A pod may now be replaced: the partition was lowered to its ordinal, or it was evicted or
+    /// deleted.
     Release {
-        /// Which.
+        /// The pod's name.
         pod: String,
-        /// Its UID.
+        /// The pod's UID.
         uid: String,
     },
-    /// The partition changed.
+    /// The StatefulSet's rolling update partition changed.
     Partition {
-        /// From.
+        /// The previous partition.
         from: u32,
-        /// To.
+        /// The new partition.
         to: u32,
     },
     /// The template's image changed.
@@ -25,67 +25,67 @@ pub enum WriteEffect {
     },
     /// `spec.version` was written.
     Declaration {
-        /// To what.
+        /// The new value of `spec.version`.
         version: String,
     },
     /// Pods were recorded as done in `status.upgrade.completedPods`.
     Recorded {
-        /// Those that were not before.
+        /// The ordinals that this write added.
         ordinals: Vec<u32>,
     },
-    /// A node was asked to step down.
+    /// A server was asked to step down.
     StepDown {
-        /// Which.
+        /// The name of the server's pod.
         pod: String,
     },
     /// `status.currentVersion` was written.
     Success {
-        /// To what.
+        /// The new value of `status.currentVersion`.
         version: String,
     },
-    /// A member was given a vote.
+    /// A Raft member was promoted to voter.
     Promote {
-        /// Which.
+        /// The name of the member's pod.
         pod: String,
     },
-    /// A member's vote was taken.
+    /// A Raft member was demoted to non-voter.
     Demote {
-        /// Which.
+        /// The name of the member's pod.
         pod: String,
     },
-    /// A member was removed.
+    /// A member was removed from the Raft configuration.
     RemovePeer {
-        /// Which.
+        /// The name of the member's pod.
         pod: String,
     },
-    /// The public Service leads to another colour.
+    /// The public Service's selector switched between blue and green.
     Select {
-        /// To the pods of this StatefulSet.
+        /// The StatefulSet whose pods are now selected.
         set: String,
     },
-    /// A colour's StatefulSet was changed otherwise than in its size.
+    /// The blue or green StatefulSet was changed in a way other than scaling.
     Reshaped {
-        /// Which.
+        /// The StatefulSet's name.
         set: String,
     },
-    /// A StatefulSet was scaled to nothing, or deleted with its pods.
+    /// A StatefulSet was scaled to zero, or deleted with its pods.
     Emptied {
-        /// Which.
+        /// The StatefulSet's name.
         set: String,
     },
     /// A volume was deleted.
     Unclaimed {
-        /// The pod it is for.
+        /// The pod that the volume belonged to.
         pod: String,
     },
-    /// Something was deleted that is no pod and no Job.
+    /// An object other than a pod or a Job was deleted.
     Deletion {
-        /// What.
+        /// A description of the deleted object.
         what: String,
     },
-    /// Any other write that lasts.
+    /// Any other persistent write.
     Other {
-        /// What.
+        /// A description of the write.
         what: String,
     },
 }

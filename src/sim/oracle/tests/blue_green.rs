@@ -1,4 +1,4 @@
-//! The invariants of blue/green, one broken at a time.
+//! Tests that the checker detects a violation of each blue/green invariant.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ fn member(pod: &str, voter: bool, active: bool) -> NodeSeen {
     }
 }
 
-/// Blue votes and leads; green has joined.
+/// A cluster in which blue has the voters and the leader, and green has joined as non-voters.
 fn synced() -> View {
     let mut view = View {
         committed: 100,
@@ -54,7 +54,7 @@ fn promoted() -> View {
     view
 }
 
-/// What is wrong with an effect in a world that has been as it is for a while.
+/// Returns the invariants that `effect` violates in a cluster that has been stable for a minute.
 fn wrong(effect: &WriteEffect, view: &View) -> Vec<&'static str> {
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.judge(view, SimTime::START);
@@ -70,7 +70,7 @@ fn pod(name: &str) -> String {
 }
 
 #[test]
-fn votes_are_given_to_whole_colours_of_members() {
+fn promotion_requires_raft_membership_a_healthy_statefulset_and_a_passed_hook() {
     let promote = |name: &str| WriteEffect::Promote { pod: pod(name) };
     assert!(wrong(&promote("prod-g-0"), &synced()).is_empty());
     assert_eq!(wrong(&promote("prod-x-0"), &synced()), ["S12", "G1"]);
@@ -85,7 +85,7 @@ fn votes_are_given_to_whole_colours_of_members() {
 }
 
 #[test]
-fn votes_are_taken_when_the_other_colour_has_them() {
+fn demotion_requires_healthy_voters_in_the_other_statefulset() {
     let demote = |name: &str| WriteEffect::Demote { pod: pod(name) };
     assert!(wrong(&demote("prod-b-1"), &promoted()).is_empty());
     assert_eq!(wrong(&demote("prod-b-1"), &synced()), ["G3"]);
@@ -97,16 +97,15 @@ fn votes_are_taken_when_the_other_colour_has_them() {
 }
 
 #[test]
-fn neither_voters_nor_the_leader_are_removed() {
+fn removing_a_voter_or_the_leader_is_a_violation() {
     let remove = |name: &str| WriteEffect::RemovePeer { pod: pod(name) };
     assert!(wrong(&remove("prod-g-1"), &synced()).is_empty());
     assert_eq!(wrong(&remove("prod-b-1"), &synced()), ["G5"]);
     assert_eq!(wrong(&remove("prod-b-0"), &synced()), ["G5"]);
 }
 
-/// By nothing that only looks like the name of a pod.
 #[test]
-fn members_are_meant_by_the_exact_names_of_pods() {
+fn removing_a_peer_whose_id_is_not_an_exact_pod_name_is_a_violation() {
     let mut view = synced();
     view.nodes.push(member("prod-g-0.prod-g", false, false));
     let remove = |name: &str| WriteEffect::RemovePeer { pod: pod(name) };
@@ -115,7 +114,7 @@ fn members_are_meant_by_the_exact_names_of_pods() {
 }
 
 #[test]
-fn traffic_follows_the_leader() {
+fn traffic_may_move_only_to_a_ready_statefulset_that_has_the_leader() {
     let select = WriteEffect::Select { set: pod("prod-g") };
     assert_eq!(wrong(&select, &promoted()), ["G4"]);
     let mut led = promoted();
@@ -128,7 +127,7 @@ fn traffic_follows_the_leader() {
     let mut hung = led.clone();
     hung.nodes[4].serving = false;
     assert_eq!(wrong(&select, &hung), ["G4"]);
-    // It hangs in the very moment of the write: nobody could have known.
+    // A server that hangs at the moment of the write is tolerated: baoctl cannot have observed it.
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.judge(&led, SimTime::START);
     oracle.coloured(&select, &hung, SimTime::START + Duration::from_secs(60));
@@ -141,7 +140,7 @@ fn traffic_follows_the_leader() {
 }
 
 #[test]
-fn nothing_that_is_needed_is_taken_away() {
+fn deleting_a_statefulset_or_volume_that_is_in_use_is_a_violation() {
     let set = pod("prod-b");
     assert_eq!(
         wrong(&WriteEffect::Emptied { set }, &promoted()),
@@ -159,7 +158,7 @@ fn nothing_that_is_needed_is_taken_away() {
     assert!(wrong(&other, &synced()).is_empty());
 }
 
-/// What is wrong on the way back.
+/// Returns the invariants that the closure's writes violate during a rollback.
 fn back(judge: impl FnOnce(&mut Oracle, SimTime)) -> Vec<&'static str> {
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.turn_back("2.6.2");
@@ -170,7 +169,7 @@ fn back(judge: impl FnOnce(&mut Oracle, SimTime)) -> Vec<&'static str> {
 }
 
 #[test]
-fn leadership_goes_back_to_a_colour_that_votes_and_members_after_it() {
+fn a_rollback_must_restore_voters_then_move_the_leader_then_remove_peers() {
     assert!(back(|oracle, now| oracle.led_back("prod-b-0", &promoted(), now)).is_empty());
     let early = back(|oracle, now| oracle.led_back("prod-b-0", &synced(), now));
     assert_eq!(early, ["G7"]);
@@ -186,7 +185,7 @@ fn leadership_goes_back_to_a_colour_that_votes_and_members_after_it() {
 }
 
 #[test]
-fn nobody_votes_in_the_end_whose_vote_is_to_be_taken() {
+fn a_voter_with_a_pending_demotion_after_the_run_is_a_violation() {
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.judge(&promoted(), SimTime::START);
     let demote = WriteEffect::Demote {

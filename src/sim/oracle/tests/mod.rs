@@ -1,4 +1,4 @@
-//! What the judge calls wrong.
+//! Tests that the invariant checker detects violations.
 
 mod blue_green;
 mod partition;

@@ -1,4 +1,4 @@
-//! A partition that falls: what was let go before, and who is Ready (R3, R4).
+//! Tests the invariants for lowering the partition and replacing pods (R2, R3, R4, R7).
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use crate::sim::{
     sim_time::SimTime,
 };
 
-/// Pods by the version of each, all of them Ready.
+/// A cluster of three Ready pods with the given versions.
 pub(super) fn pods(versions: [&str; 3]) -> View {
     let mut view = View {
         wanted: 3,
@@ -27,8 +27,8 @@ pub(super) fn pods(versions: [&str; 3]) -> View {
     view
 }
 
-/// What is wrong with a partition that falls in a world that has been as it is
-/// for a while.
+/// Returns the invariants that a partition change violates in a cluster that has been stable for a
+/// minute.
 fn wrong(from: u32, to: u32, view: &View) -> Vec<&'static str> {
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.target = String::new();
@@ -41,7 +41,7 @@ fn wrong(from: u32, to: u32, view: &View) -> Vec<&'static str> {
 }
 
 #[test]
-fn it_falls_by_one_when_all_above_it_run_the_target() {
+fn the_partition_may_drop_only_by_one_and_only_if_higher_pods_are_upgraded() {
     let sound = pods(["2.6.2", "2.6.2", "2.7.2"]);
     assert!(wrong(2, 1, &sound).is_empty());
     assert_eq!(wrong(2, 0, &sound), ["R2"]);
@@ -50,17 +50,17 @@ fn it_falls_by_one_when_all_above_it_run_the_target() {
 }
 
 #[test]
-fn it_falls_when_everybody_is_ready() {
+fn lowering_the_partition_to_replace_a_pod_requires_all_pods_to_be_ready() {
     let mut view = pods(["2.6.2", "2.6.2", "2.7.2"]);
     view.pods[0].ready = false;
     assert_eq!(wrong(2, 1, &view), ["R4"]);
-    // Where nothing is let go nobody has to be.
+    // Readiness is not required if the lower partition replaces no pod.
     view.pods[1].version = "2.7.2".to_owned();
     assert!(wrong(2, 1, &view).is_empty());
 }
 
 #[test]
-fn a_pod_is_replaced_when_it_was_let_go() {
+fn replacing_a_pod_that_baoctl_did_not_select_is_a_violation() {
     let view = pods(["2.6.2", "2.6.2", "2.6.2"]);
     let mut oracle = Oracle::of("2.7.2", "2.7.2");
     oracle.declared = true;
@@ -73,7 +73,7 @@ fn a_pod_is_replaced_when_it_was_let_go() {
     assert_eq!(oracle.verdict.violations[0].invariant, "R7");
 }
 
-/// One that says that it leads, heard by the others or not.
+/// A server that reports itself as active. `in_touch` is whether the other servers can reach it.
 pub(super) fn active(pod: &str, version: &str, in_touch: bool) -> NodeSeen {
     NodeSeen {
         pod: pod.to_owned(),
@@ -89,10 +89,10 @@ pub(super) fn active(pod: &str, version: &str, in_touch: bool) -> NodeSeen {
     }
 }
 
-/// Past the door an operator's roll takes no leader; an old one that is lost with
-/// its node goes on saying that it leads.
+/// Once the new version leads, the operator's rollout cannot take down the leader. An old leader on
+/// a lost node keeps reporting itself as active, which must not confuse the checker.
 #[test]
-fn a_lost_leader_does_not_hide_that_a_new_node_leads() {
+fn an_unplanned_replacement_is_allowed_only_if_the_reachable_leader_is_upgraded() {
     let taken = |in_touch: bool| {
         let mut view = pods(["2.7.2", "2.6.2", "2.7.2"]);
         view.nodes = vec![

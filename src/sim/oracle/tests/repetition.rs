@@ -1,4 +1,4 @@
-//! What is done again: after a halt, in vain, after a death.
+//! Tests the invariants for halts, repeated step-downs and killed processes.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ fn at(seconds: u64) -> SimTime {
 }
 
 #[test]
-fn whoever_has_halted_disturbs_nothing_until_somebody_asks_again() {
+fn a_disruptive_write_after_a_halt_is_a_violation_unless_the_run_was_resumed() {
     let release = WriteEffect::Release {
         pod: "prod-1".to_owned(),
         uid: "uid-1".to_owned(),
@@ -38,7 +38,7 @@ fn whoever_has_halted_disturbs_nothing_until_somebody_asks_again() {
     assert!(broken(&oracle).is_empty());
 }
 
-/// Steps down these pods at these seconds.
+/// Steps down each pod at the given second, and returns the violated invariants.
 fn stepped_down(times: &[(&str, u64)]) -> Vec<&'static str> {
     let mut oracle = Oracle::default();
     for (pod, seconds) in times {
@@ -49,7 +49,7 @@ fn stepped_down(times: &[(&str, u64)]) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_leader_that_comes_back_is_stepped_down_three_times_with_pauses() {
+fn the_same_leader_may_be_stepped_down_at_most_three_times_15_seconds_apart() {
     assert!(stepped_down(&[("a", 0), ("a", 15), ("a", 30)]).is_empty());
     assert_eq!(
         stepped_down(&[("a", 0), ("a", 15), ("a", 30), ("a", 45)]),
@@ -60,7 +60,7 @@ fn a_leader_that_comes_back_is_stepped_down_three_times_with_pauses() {
 }
 
 #[test]
-fn a_process_ends_by_itself_and_one_after_a_death_ends_foreseen() {
+fn a_hang_or_an_unexpected_exit_is_a_violation() {
     let ended = |ending, killed| {
         let mut oracle = Oracle::default();
         oracle.ended(ending, killed, at(9));

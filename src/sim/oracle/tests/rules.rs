@@ -1,10 +1,10 @@
-//! The catalogue says of each invariant what the oracle does with it.
+//! Tests that the list of invariants matches the checks in the code.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
 use crate::sim::oracle::Rule;
 
-/// The numbers that the code puts to the test or finds violated.
+/// Returns the invariant IDs that appear as string literals in the checker's source files.
 fn judged() -> BTreeSet<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/sim/oracle");
     let mut found = BTreeSet::new();
@@ -28,7 +28,7 @@ fn judged() -> BTreeSet<String> {
 }
 
 #[test]
-fn what_is_judged_is_in_the_catalogue_and_the_other_way_round() {
+fn the_invariant_list_matches_the_invariants_that_the_code_checks() {
     let judged = judged();
     let rules = || Rule::of(false).chain(Rule::of(true));
     for rule in rules() {

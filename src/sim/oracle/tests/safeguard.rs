@@ -1,4 +1,4 @@
-//! The snapshot that is demanded comes before anything is disturbed (S14).
+//! Tests that a required snapshot precedes any disruptive step (S14) and is preserved (S18).
 
 use crate::sim::{
     oracle::{Oracle, SavedSnapshot, SnapshotSeen, View, WriteEffect},
@@ -21,7 +21,7 @@ fn wrong(snapshot: SnapshotSeen) -> Vec<&'static str> {
 }
 
 #[test]
-fn it_is_recorded_or_waived_where_it_is_demanded() {
+fn a_required_snapshot_must_be_recorded_or_waived_before_a_step_down() {
     let seen = |demanded, waived, index| SnapshotSeen {
         demanded,
         waived,
@@ -31,7 +31,7 @@ fn it_is_recorded_or_waived_where_it_is_demanded() {
     assert!(wrong(seen(true, true, None)).is_empty());
     assert!(wrong(seen(true, false, Some(90))).is_empty());
     assert_eq!(wrong(seen(true, false, None)), ["S14"]);
-    // One that is empty, and one of a time to come.
+    // A snapshot is invalid if its index is 0 or above the committed index.
     assert_eq!(wrong(seen(true, false, Some(0))), ["S14"]);
     assert_eq!(wrong(seen(false, false, Some(101))), ["S14"]);
 }

@@ -1,11 +1,11 @@
-//! Success that is written although something is missing (S8).
+//! Tests that the checker detects a success that is reported too early (S8, S19).
 
 use std::time::Duration;
 
 use super::partition::{active, pods};
 use crate::sim::{oracle::Oracle, sim_time::SimTime};
 
-/// Whether it is called wrong that success is written so long after the leader fell.
+/// Whether recording success this long after the loss of the leader is a violation.
 fn lacks_a_leader(since: Duration) -> bool {
     let mut view = pods(["2.7.2"; 3]);
     view.nodes = vec![active("prod-1", "2.7.2", true)];
@@ -20,7 +20,7 @@ fn lacks_a_leader(since: Duration) -> bool {
 }
 
 #[test]
-fn a_leader_may_fall_while_the_write_is_on_its_way_and_no_earlier() {
+fn recording_success_without_a_leader_is_allowed_only_just_after_its_loss() {
     assert!(!lacks_a_leader(Duration::from_millis(500)));
     assert!(lacks_a_leader(Duration::from_secs(3)));
 }
