@@ -1,5 +1,5 @@
-//! The model as `stateright` explores it, its properties, and the fair run that
-//! shows that every state leads to an end.
+//! The rolling upgrade model and the properties that `stateright` checks. Termination is checked by
+//! continuing from every state without further faults (a fair run).
 
 use std::{
     collections::{HashMap, HashSet},
@@ -23,42 +23,42 @@ use crate::{
     world::{Step, World},
 };
 
-/// One configuration.
+/// The cluster and the faults for one model-checking run.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Config {
     pub n: u8,
     pub order: Order,
     pub one_way: bool,
-    /// Who leads at first.
+    /// The index of the initial leader.
     pub leader: u8,
     pub budget: Budget,
-    /// A second process tries to drive.
+    /// Whether a second baoctl process competes for the lease.
     pub second: bool,
-    /// The watches lag behind.
+    /// Whether Kubernetes watches can return stale objects.
     pub lag: bool,
 }
 
-/// What can happen.
+/// A state transition, caused by baoctl or by the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Move {
     Start(u8),
     Pass(u8),
-    /// A pass whose write is answered in an unlucky way.
+    /// An iteration of the upgrade loop whose write is affected by a fault.
     Unlucky(u8, Answer),
-    /// The look of a pass, and its write later.
+    /// baoctl observes and decides, but sends the write in a later transition.
     Look(u8),
     Write(u8),
     Crash(u8),
     Leave(u8),
     Suspend(u8),
     Wake(u8),
-    /// The wait has lasted too long.
+    /// baoctl's current wait times out.
     Patience(u8),
     World(Step),
 }
 
-/// A move with the state it leads to, so that one decision serves all moves
-/// that depend on it.
+/// A transition and its resulting state. Storing the state lets several transitions share one call
+/// of `decide`.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Taken {
     pub what: Move,
@@ -75,14 +75,13 @@ pub(crate) struct Checked {
     pub config: Config,
     drive: Drive,
     world: World,
-    /// States whose fair run is known to end.
+    /// Hashes of the states from which the run is known to terminate without further faults.
     ends: Mutex<HashSet<u64>>,
-    /// Thoughts that were had already: what faults may still come does not
-    /// enter a decision.
+    /// Cached decisions. The key omits the fault budget, which does not affect a decision.
     thoughts: Mutex<HashMap<State, Thought>>,
 }
 
-/// Thoughts kept at most: about one gigabyte.
+/// The maximum number of cached decisions, which take about one gigabyte.
 const THOUGHTS: usize = 1_000_000;
 
 impl Checked {
@@ -102,11 +101,12 @@ impl Checked {
         }
     }
 
-    /// Looks and decides, once for all budgets.
+    /// Returns baoctl's decision for a state, from a cache that all fault budgets share.
     fn think(&self, s: &State, d: usize) -> Thought {
         let key = State {
             budget: Budget {
-                // Tells the drivers apart.
+                // Reuse this field for the process index, so that each process has its own cache
+                // entries.
                 crashes: small(d),
                 ..Budget::default()
             },
@@ -179,7 +179,7 @@ impl Checked {
         state
     }
 
-    /// Carries a thought out with an answer.
+    /// Applies a decision, with `answer` as the outcome of its write.
     fn carry_out(&self, thought: &Thought, d: usize, answer: Answer) -> Option<State> {
         let s = &thought.state;
         match thought.kind {
@@ -231,7 +231,7 @@ impl Checked {
             s.budget.crashes -= 1;
             crash(&mut s, d);
             add(Move::Crash(id), Some(s));
-            // A process that leaves at once gives its lease back.
+            // Also model an immediate exit, which releases the lease, unlike a crash.
             s.lease = s.lease.filter(|holder| *holder != id);
             add(Move::Leave(id), Some(s));
         }
@@ -278,8 +278,8 @@ impl Checked {
                 s.budget.slow -= 1;
                 add(Move::Patience(id), self.patience(&s, d));
             }
-            // A driver looks four times a second: a wait lasts only where looking
-            // again shows nothing else.
+            // baoctl polls four times a second, so a wait times out only if further polls show no
+            // change.
             Kind::Wait(_)
                 if self.carry_out(&thought, d, Answer::Heard) == Some(*s)
                     && self.stands_still(s) =>
@@ -290,13 +290,13 @@ impl Checked {
         }
     }
 
-    /// Whatever is waited for has been waited for too long.
+    /// Returns the state after the current wait of process `d` times out.
     fn patience(&self, s: &State, d: usize) -> Option<State> {
         let thought = self.drive.think(s, d, true);
         self.carry_out(&thought, d, Answer::Heard)
     }
 
-    /// Nothing happens by itself any more, time included.
+    /// Whether neither an automatic step nor the passage of time changes the state.
     fn stands_still(&self, s: &State) -> bool {
         let mut steps = Vec::new();
         self.world.natural(s, &mut steps);
@@ -306,7 +306,7 @@ impl Checked {
             .all(|step| self.world.after(s, step).is_none())
     }
 
-    /// The next state when nothing more goes wrong.
+    /// Returns the next state if no further fault occurs.
     fn fairly(&self, s: &State) -> Option<State> {
         let mut steps = Vec::new();
         self.world.natural(s, &mut steps);
@@ -333,15 +333,15 @@ impl Checked {
             .or_else(|| self.patience(s, d).filter(|next| next != s))
     }
 
-    /// Whether nobody drives any more and nobody has to.
+    /// Whether a baoctl process has finished or halted, and none is still running.
     fn at_an_end(s: &State) -> bool {
         let running = |driver: &Driver| matches!(driver.life, Life::Running | Life::Suspended);
         let over = |driver: &Driver| matches!(driver.life, Life::Done | Life::Halted(_));
         !s.drivers.iter().any(running) && s.drivers.iter().any(over)
     }
 
-    /// A halt is an answer only where something is wrong that the driver may
-    /// not mend.
+    /// Whether the run ended acceptably. A halt is acceptable only for a problem that baoctl must
+    /// not fix automatically.
     fn rightly_ended(s: &State, spent: &Budget) -> bool {
         let halted = s.drivers.iter().find_map(|driver| match driver.life {
             Life::Halted(Why(reason)) => Some(reason),
@@ -363,7 +363,7 @@ impl Checked {
             )
     }
 
-    /// Whether the fair run from a state ends, and rightly.
+    /// Whether the run terminates acceptably from this state if no further fault occurs.
     fn leads_to_an_end(&self, from: &State) -> bool {
         let key = |s: &State| {
             let mut hasher = DefaultHasher::new();
@@ -393,7 +393,7 @@ impl Checked {
                 }
                 break;
             }
-            // A run of this length goes round in circles.
+            // A run of more than 400 steps is treated as an infinite loop.
             if run.len() > 400 {
                 return false;
             }
@@ -450,7 +450,7 @@ impl Model for Checked {
         let mut steps = vec![Step::Tick];
         self.world.natural(s, &mut steps);
         self.world.misfortune(s, &mut steps);
-        // Once nobody drives, what the world does is no concern of the rules.
+        // Once all baoctl processes have exited, further cluster changes are irrelevant.
         if !s
             .drivers
             .iter()

@@ -1,5 +1,4 @@
-//! The driver: the engine's pass over abstract states, around the real
-//! `decide`.
+//! Models baoctl's upgrade loop: calls the real `decide` on model states and applies its actions.
 
 use baoctl::{
     decide::{
@@ -24,37 +23,37 @@ use crate::{
     view::{Fixed, NOW, mask, small},
 };
 
-/// A write may be sent for so long after the last renewal (half of 15 s).
+/// The number of ticks after a lease renewal in which baoctl may write (half of the 15 s lease).
 const FENCED: u8 = 2;
 
-/// How the answer to a write comes back.
+/// The outcome of a write request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Answer {
     Heard,
-    /// Applied, and the answer lost.
+    /// The write is applied, but its response is lost.
     Lost,
-    /// Never arrived.
+    /// The write never arrives.
     Dropped,
-    /// Applied, and the process dies.
+    /// The write is applied, and then the process dies.
     Crash,
-    /// The first half of a write in two parts is applied, and the process dies.
+    /// The process dies between the two parts of a two-part write.
     HalfCrash,
 }
 
-/// What a look comes to.
+/// The result of observing the cluster and deciding on the next step.
 #[derive(Debug, Clone)]
 pub(crate) struct Thought {
-    /// The state with what was learned by looking.
+    /// The state after the observation has updated the process's history.
     pub state: State,
     pub kind: Kind,
 }
 
 #[derive(Debug, Clone)]
 pub(crate) enum Kind {
-    /// What was seen changed while it was looked at: look again.
+    /// A fresh observation led to a different action, so baoctl observes again.
     Again,
     Act(Pending),
-    /// Whether an entry is made to see who follows.
+    /// baoctl waits. If the flag is set, it also commits a Raft entry to test replication.
     Wait(bool),
     Done,
     Halt(HaltReason),
@@ -67,8 +66,8 @@ pub(crate) struct Drive {
 }
 
 impl Drive {
-    /// Looks and decides. With `patience` whatever is waited for has been
-    /// waited for too long.
+    /// Observes the model state and decides on the next step. If `patience` is set, every wait is
+    /// treated as timed out.
     pub(crate) fn think(&self, last: &State, d: usize, patience: bool) -> Thought {
         let mut state = *last;
         let view = state.view.unwrap_or_else(|| state.present());
@@ -88,7 +87,8 @@ impl Drive {
             decision = again;
         }
         if state.drivers[d].mem.quiet {
-            // It matters no more whether the operator has said so.
+            // Once the operator is known to be idle, its acknowledgement of the pause is
+            // irrelevant.
             state.cr.acknowledged = true;
             if let Some(view) = &mut state.view {
                 view.cr.acknowledged = true;
@@ -158,7 +158,7 @@ impl Drive {
                 .iter()
                 .map(|blocker| (blocker.clone(), std::time::Duration::ZERO))
                 .collect();
-            // So has whatever is broken been.
+            // Also treat each failing pod as having failed for longer than its timeout.
             history.broken = Broken::default();
             if let Some(voters) = observed.voters.known() {
                 let pods = voters.pods.iter();
@@ -218,7 +218,7 @@ impl Drive {
         }
     }
 
-    /// The acts whose success or loss a process remembers.
+    /// Converts a model action to an `Action`. Returns `None` if `History` does not track it.
     fn large(&self, pending: &Pending) -> Option<Action> {
         let pool = Pool::Voters;
         let fixed = &self.fixed;
@@ -253,8 +253,8 @@ impl Drive {
         })
     }
 
-    /// Sends a write and takes in its answer; `None` where that answer is
-    /// impossible.
+    /// Sends a write and handles its outcome. Returns `None` if `answer` is impossible in this
+    /// state.
     pub(crate) fn send(
         &self,
         last: &State,
@@ -334,7 +334,7 @@ impl Drive {
         (mem.still, mem.fingerprint) = kept;
     }
 
-    /// What a write does to the world.
+    /// Applies a write to the model state, unless the write is rejected.
     fn apply(&self, s: &mut State, d: usize, pending: &Pending, half: bool) -> Sent {
         let n = self.fixed.n;
         if s.lease != Some(small(d)) {
@@ -382,7 +382,7 @@ impl Drive {
             Act::Relinquish => give_back(s),
         }
         if let Some(view) = &mut s.view {
-            // The answer carries the object as it is now.
+            // The response contains the current object, which refreshes the watch cache.
             if about_set {
                 (view.set, view.controller) = (s.set, s.controller);
             } else if !about_pod {
@@ -392,7 +392,7 @@ impl Drive {
         Sent::Applied
     }
 
-    /// An entry is committed: whoever is sent entries applies it.
+    /// Commits a Raft entry. Servers that the leader does not replicate to fall behind.
     pub(crate) fn commit(&self, s: &mut State) {
         for pod in &mut s.pods[..usize::from(self.fixed.n)] {
             pod.behind |= pod.phase == Phase::Up && !pod.synced;
@@ -406,7 +406,7 @@ impl Drive {
         }
     }
 
-    /// A process begins, if the lease lets it.
+    /// Starts a baoctl process. Returns `None` if the lease is held and has not expired.
     pub(crate) fn start(last: &State, d: usize) -> Option<State> {
         if last.lease.is_some() && last.unrenewed < OLDEST {
             return None;
@@ -454,7 +454,7 @@ fn evict(n: u8, s: &mut State, pod: u8, outlived: bool) -> Sent {
     if phase == Phase::Terminating {
         return Sent::Applied;
     }
-    // The disruption budget: nobody else may be away.
+    // The PodDisruptionBudget rejects the eviction while any other pod is down.
     let others = (0..n).all(|i| i == pod || s.up(n, i));
     if n > 1 && phase == Phase::Up && !others {
         return Sent::TooMany;
@@ -473,7 +473,7 @@ fn give_back(s: &mut State) {
     s.cr.acknowledged = false;
 }
 
-/// The process dies: its lease stays.
+/// Kills a process without releasing its lease.
 pub(crate) fn crash(s: &mut State, d: usize) {
     s.drivers[d] = Driver {
         life: Life::Away,
@@ -482,7 +482,7 @@ pub(crate) fn crash(s: &mut State, d: usize) {
     };
 }
 
-/// The process ends by its own decision: its lease goes.
+/// Returns the state after a process exits normally and releases its lease.
 pub(crate) fn ended(last: &State, d: usize, life: Life) -> State {
     let mut s = *last;
     let begun = s.drivers[d].mem.begun;

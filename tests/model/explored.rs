@@ -1,26 +1,25 @@
-//! How a model is explored and its traces are told.
+//! Runs the model checker and prints counterexamples.
 
 use std::{fmt::Debug, hash::Hash, time::Instant};
 
 use stateright::{Checker, HasDiscoveries, Model};
 
-/// The one property that should be found: a run that reaches its end.
+/// The name of the only property for which the checker must find an example: a finished run.
 pub(crate) const DONE: &str = "done";
 
-/// A model whose traces can be told.
+/// A model whose traces can be printed.
 pub(crate) trait Told: Model + Send + Sync + Sized + 'static
 where
     Self::State: Clone + Debug + Hash + Send + Sync + 'static,
 {
-    /// A state in one line.
+    /// Formats the state as one line of a trace.
     fn brief(&self, state: &Self::State) -> String;
 
-    /// The fair run from a state, for the trace of a failure.
+    /// Returns the states that follow if no further fault occurs, for the trace of a failure.
     fn fair_run(&self, from: &Self::State) -> Vec<Self::State>;
 }
 
-/// Explores a model to its end: how many states it has, and whether every
-/// property holds.
+/// Explores all reachable states. Returns their number, and whether every property holds.
 pub(crate) fn explore<M: Told>(name: &str, model: M) -> (usize, bool)
 where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
@@ -48,7 +47,8 @@ where
     (states, found.len() == 1 && found.contains_key(DONE))
 }
 
-/// The properties that a wrong model violates, and after how many states.
+/// Returns the properties that a model with an injected bug violates, and the number of states
+/// explored.
 pub(crate) fn violated<M: Told>(model: M) -> (Vec<&'static str>, usize)
 where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
@@ -65,7 +65,7 @@ where
     (violated, checker.unique_state_count())
 }
 
-/// The end of a trace, and what would follow if nothing more went wrong.
+/// Prints the end of a counterexample, and the states that follow if no further fault occurs.
 fn tell<M: Told>(property: &str, model: &M, path: &[(M::State, Option<M::Action>)])
 where
     M::State: Clone + Debug + Hash + Send + Sync + 'static,

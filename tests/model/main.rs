@@ -1,22 +1,22 @@
-//! The rules of `decide`, checked in every reachable state of a small world.
+//! Checks the decisions of `decide` in every reachable state of a small cluster model.
 //!
-//! `cargo test --test model` explores a part; `BAOCTL_MODEL=full cargo test
-//! --release --test model -- --nocapture` explores all configurations.
+//! `cargo test --test model` checks a subset of the configurations. To check all of them, run
+//! `BAOCTL_MODEL=full cargo test --release --test model -- --nocapture`.
 
 #![expect(
     clippy::print_stdout,
     reason = "the numbers of states are what a run of it is read for"
 )]
 
-mod blue_green; // the same for two colours
-mod checked; // the model, its properties, and the fair run to an end
-mod drive; // the engine's pass around the real `decide`
-mod explored; // how a model is explored and its traces are told
-mod mutants; // wrong rules that must be caught
-mod rules; // the invariants, judged by the truth
-mod state; // the abstract world as a value
-mod view; // the state as the observation and the history that `decide` is given
-mod world; // what happens without the driver
+mod blue_green; // the model of blue/green upgrades
+mod checked; // the model, its properties and the termination check
+mod drive; // the upgrade loop, which calls the real `decide`
+mod explored; // runs the checker and prints counterexamples
+mod mutants; // injected bugs that the checker must detect
+mod rules; // the invariants, checked against the actual state
+mod state; // the model state
+mod view; // converts the model state to the inputs of `decide`
+mod world; // state transitions that baoctl does not cause
 
 use baoctl::model::intent::Order;
 
@@ -37,7 +37,8 @@ fn base(n: u8, order: Order) -> Config {
     }
 }
 
-/// One fault at a time, with what a person may do about it.
+/// Named fault budgets, each of which allows at most one fault. Some also let the user rerun
+/// baoctl.
 fn faults() -> Vec<(&'static str, Budget)> {
     let none = Budget::default();
     let (crashes, answers, races, reruns) = (1, 1, 1, 1);
@@ -80,7 +81,7 @@ fn faults() -> Vec<(&'static str, Budget)> {
 
 const ORDERS: [Order; 2] = [Order::ReverseOrdinal, Order::LeaderLast];
 
-/// The part that is explored every time.
+/// The configurations that are checked by default.
 fn ordinary() -> Vec<(String, Config)> {
     let mut all = Vec::new();
     for order in ORDERS {
@@ -115,13 +116,14 @@ fn ordinary() -> Vec<(String, Config)> {
     all
 }
 
-/// All configurations, the small ones first.
+/// The configurations for `BAOCTL_MODEL=full`, smallest first.
 fn full() -> Vec<(String, Config)> {
     let mut all = ordinary();
     for order in ORDERS {
         for (name, budget) in faults() {
             for (one_way, leader) in [(true, 0), (false, 0), (true, 2)] {
-                // Bringing the leader to ordinal 0 first multiplies everything.
+                // Moving the leader to ordinal 0 first multiplies the number of states, so skip the
+                // most expensive faults.
                 let steered = leader != 0 && order == Order::ReverseOrdinal;
                 if steered && (budget.deaths > 0 || budget.failovers > 0) {
                     continue;
@@ -207,7 +209,7 @@ fn full() -> Vec<(String, Config)> {
 }
 
 #[test]
-fn the_rules_hold_in_every_state() {
+fn rolling_upgrade_invariants_hold_in_every_reachable_state() {
     let wanted = std::env::var("BAOCTL_MODEL").unwrap_or_default();
     let configs = match wanted.as_str() {
         "" => ordinary(),
@@ -229,9 +231,9 @@ fn the_rules_hold_in_every_state() {
     assert!(wrong.is_empty(), "violated in: {wrong:#?}");
 }
 
-/// A check that cannot fail proves nothing: each of these wrong rules is caught.
+/// Shows that the model checker can fail: each injected bug must violate the expected invariant.
 #[test]
-fn wrong_rules_are_caught() {
+fn the_model_checker_detects_each_injected_rolling_upgrade_bug() {
     let [partition, delete] = ORDERS;
     let none = Budget::default();
     let foreign = Budget { foreign: 1, ..none };
@@ -259,7 +261,7 @@ fn wrong_rules_are_caught() {
         let config = Config {
             budget,
             second: mutant == Mutant::IgnoresTheLease,
-            // Nothing else leaves a hold that is not a partition of 0.
+            // With leader 0, the run ends at partition 0 and has no update strategy to restore.
             leader: u8::from(mutant == Mutant::NeverUnholds),
             ..base(n, order)
         };

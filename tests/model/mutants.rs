@@ -1,5 +1,5 @@
-//! Wrong rules, each of which the check must catch: the real `decide` with its
-//! facts or its answer bent.
+//! Injected bugs that the model checker must detect. Each alters the input or the output of the
+//! real `decide`.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use baoctl::{
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mutant {
-    /// The rules as they are.
+    /// No bug is injected.
     None,
     IgnoresCatchUp,
     ReleasesTwo,
@@ -35,19 +35,20 @@ pub(crate) enum Mutant {
 }
 
 impl Mutant {
-    /// Writes without asking whether the lease is still its own.
+    /// Whether the injected bug makes baoctl write without checking that it still holds the lease.
     pub(crate) fn is_unfenced(self) -> bool {
         self == Self::IgnoresTheLease
     }
 
-    /// Bends what is observed before it is folded into memory.
+    /// Alters the observation before it is added to the history, according to the injected bug.
     pub(crate) fn bend_look(self, observed: &mut Observation) {
         if self == Self::TakesSilenceForHealth {
             fill_in(observed);
         }
     }
 
-    /// Bends what the rules are asked about.
+    /// Alters the observation and the history that `decide` receives, according to the injected
+    /// bug.
     pub(crate) fn bend_facts(self, observed: &mut Observation, history: &mut History) {
         match self {
             Self::IgnoresCatchUp => {
@@ -74,7 +75,7 @@ impl Mutant {
         }
     }
 
-    /// Bends the answer.
+    /// Alters the result of `decide`, according to the injected bug.
     pub(crate) fn bend_decision(
         self,
         decision: Decision,
@@ -167,7 +168,7 @@ fn step_down(pod: &Pod) -> Decision {
     })
 }
 
-/// Takes a pod that says nothing for a healthy standby.
+/// Makes each unresponsive server look like a healthy standby.
 fn fill_in(observed: &mut Observation) {
     let healthy = observed
         .nodes

@@ -1,10 +1,9 @@
-//! What must hold, judged by the truth of the abstract world and by nothing of
-//! `decide`.
+//! The invariants, checked against the model's actual state and independently of `decide`.
 
 use crate::state::{Act, Cr, Life, Lock, Phase, Rule, State, Strategy};
 
-/// Judges an act at the moment it was decided on a fresh look. `seen` is the
-/// resource as the driver saw it.
+/// Returns the invariant that an action violates at the time of the decision, if any. `seen` is the
+/// `OpenBaoCluster` as baoctl observed it.
 pub(crate) fn judge(
     (n, one_way): (u8, bool),
     s: &State,
@@ -12,7 +11,7 @@ pub(crate) fn judge(
     begun: bool,
     act: Act,
 ) -> Option<Rule> {
-    // What holds the pods and the operator is written whoever un-paused it.
+    // After a user unpauses the operator, baoctl may still block the rollout and pause it again.
     let guards = matches!(act, Act::Begin | Act::HoldPartition(_) | Act::HoldOnDelete);
     let foreign = seen.lock == Lock::Foreign || (begun && !seen.paused && !guards);
     if foreign && act != Act::TakeLock {
@@ -54,7 +53,7 @@ fn fine(n: u8, s: &State, i: u8) -> bool {
     s.up(n, i) && s.pod(i).synced
 }
 
-/// S2 and S15: nothing else may be wrong when a pod goes.
+/// S2, S15: checks that the rest of the cluster is healthy when a pod is replaced.
 fn disturbs(n: u8, s: &State, pod: u8) -> Option<Rule> {
     let mut others = (0..n).filter(|i| *i != pod);
     if others.clone().any(|i| s.pod(i).phase == Phase::Broken) {
@@ -65,7 +64,7 @@ fn disturbs(n: u8, s: &State, pod: u8) -> Option<Rule> {
     (!itself || !led || !others.all(|i| fine(n, s, i))).then_some(Rule::S2)
 }
 
-/// S4 and R8: never the active node, never one that has just stepped down.
+/// S4, R8: checks that the replaced server is not active and has not just stepped down.
 fn takes(n: u8, s: &State, pod: u8) -> Option<Rule> {
     if n > 1 && s.leader == Some(pod) {
         return Some(Rule::S4);
@@ -74,7 +73,7 @@ fn takes(n: u8, s: &State, pod: u8) -> Option<Rule> {
     s.stepped.is_some_and(just).then_some(Rule::R8)
 }
 
-/// S6, S2, R5, R8: what a step-down may not do.
+/// S6, S2, R5, R8: checks that a step-down is safe.
 fn moves(n: u8, s: &State, pod: u8) -> Option<Rule> {
     let old = (0..n).any(|i| s.pod(i).phase.exists() && !s.pod(i).new);
     let new = (0..n).any(|i| s.pod(i).new);
@@ -92,7 +91,7 @@ fn moves(n: u8, s: &State, pod: u8) -> Option<Rule> {
     }
 }
 
-/// S3: at most one pod is away because of the driver.
+/// S3: whether baoctl has taken down at most one pod.
 pub(crate) fn one_at_a_time(n: u8, s: &State) -> bool {
     s.pods[..usize::from(n)]
         .iter()
@@ -101,8 +100,9 @@ pub(crate) fn one_at_a_time(n: u8, s: &State) -> bool {
         <= 1
 }
 
-/// R3: beyond the door nobody is let go while a new pod that is lost would come
-/// back old, below the partition. Before it, a pod that was passed over may.
+/// R3: after the point of no return, no pod may be replaced while an upgraded pod is below the
+/// partition, because that pod would be recreated on the old version. Before that point, this is
+/// allowed.
 fn divides(n: u8, s: &State, one_way: bool) -> Option<Rule> {
     let below = match s.controller.strategy {
         Strategy::Partition(partition) => partition.min(n),
@@ -112,7 +112,7 @@ fn divides(n: u8, s: &State, one_way: bool) -> Option<Rule> {
     (one_way && s.ever_new && old).then_some(Rule::R3)
 }
 
-/// S8: what counts as done is done.
+/// S8: if baoctl reported success, all pods must be upgraded and the run must be cleaned up.
 pub(crate) fn done_is_done(n: u8, s: &State) -> bool {
     let done = s.drivers.iter().any(|driver| driver.life == Life::Done);
     let all_new = s.pods[..usize::from(n)]

@@ -1,22 +1,21 @@
-//! The abstract world: one small value per state.
+//! The state of the rolling upgrade model.
 //!
-//! Time is counted in ticks of four seconds and only as ages, each clamped where
-//! no rule can tell the difference any more, so the space is finite. Pods need
-//! no incarnation numbers: whatever remembers an earlier incarnation is marked
-//! as outlived when the pod is made anew.
+//! Time is stored only as ages, in ticks of four seconds. Each age is capped at the largest value
+//! that affects a decision, so the state space is finite. Pods have no UIDs: when a pod is
+//! recreated, references to the previous pod are marked as `outlived`.
 
 use baoctl::model::halt::HaltReason;
 
-/// The most voters that are modelled.
+/// The maximum number of voters in the model.
 pub(crate) const MOST: usize = 5;
 
-/// Every age stops here: 16 s are more than every rule counts (15 s).
+/// The cap on all ages, in ticks. 16 s exceeds the longest interval that `decide` measures (15 s).
 pub(crate) const OLDEST: u8 = 4;
 
-/// Three ticks: the 12 s of rule R8.
+/// The 12 s that must pass after a step-down (R8), in ticks.
 pub(crate) const SETTLED: u8 = 3;
 
-/// Where a pod is in its life.
+/// The lifecycle phase of a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Phase {
     Gone,
@@ -27,7 +26,7 @@ pub(crate) enum Phase {
     Terminating,
 }
 
-/// One pod and the node in it.
+/// A pod and its OpenBao server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -35,13 +34,13 @@ pub(crate) enum Phase {
 )]
 pub(crate) struct Pod {
     pub phase: Phase,
-    /// It is of the target's revision and runs the target's version.
+    /// Whether the pod has the target revision and runs the target version.
     pub new: bool,
-    /// The leader sends it entries and it has applied them all.
+    /// Whether the server receives Raft entries from the leader and has applied all of them.
     pub synced: bool,
-    /// Entries were committed since it last applied one.
+    /// Whether there are committed Raft entries that the server has not applied.
     pub behind: bool,
-    /// It is away, or not yet caught up again, because the driver let it go.
+    /// Whether the pod is down or still catching up because baoctl replaced it.
     pub ours: bool,
 }
 
@@ -61,9 +60,9 @@ pub(crate) struct Set {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Lock {
     Free,
-    /// The present run's.
+    /// The current run holds the operation lock.
     Ours,
-    /// A run's that died before it wrote its record.
+    /// The operation lock belongs to a run that died before it wrote its record.
     Dead,
     Foreign,
 }
@@ -72,31 +71,31 @@ pub(crate) enum Lock {
 pub(crate) enum Declared {
     Old,
     Target,
-    /// Somebody else's wish.
+    /// Another user set `spec.version` to a third version.
     Other,
 }
 
-/// The resource.
+/// The modeled fields of the `OpenBaoCluster`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Cr {
     pub paused: bool,
     pub lock: Lock,
-    /// The run record; whether it knows that the target was active.
+    /// The run record, if any, reduced to whether the target version has been the leader.
     pub record: Option<bool>,
     pub version: Declared,
-    /// `status.upgrade`: partition and completed pods as a mask.
+    /// `status.upgrade`: the partition, and a bitmask of the completed pods.
     pub upgrade: Option<(u8, u8)>,
     /// `currentVersion` is the target.
     pub current_new: bool,
-    /// The operator said that it is paused.
+    /// Whether the operator has reported that it is paused.
     pub acknowledged: bool,
 }
 
-/// What the watches have brought so far, where they may lag.
+/// The Kubernetes objects in baoctl's watch cache, which can be stale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct View {
     pub pods: [Pod; MOST],
-    /// Pods that have been made anew since.
+    /// A bitmask of the pods that were recreated since the cache was updated.
     pub outlived: u8,
     pub set: Set,
     pub controller: Set,
@@ -107,7 +106,7 @@ pub(crate) struct View {
 pub(crate) struct Reading {
     pub mark: Mark,
     pub count: u8,
-    /// The last one that counted is a reading interval ago.
+    /// Whether enough time has passed since the last in-sync observation for another one to count.
     pub old: bool,
 }
 
@@ -115,9 +114,9 @@ pub(crate) struct Reading {
 pub(crate) enum Mark {
     #[default]
     Unset,
-    /// The next index to be committed.
+    /// To count as in sync, the server must apply an index that is not committed yet.
     Next,
-    /// An index that is committed.
+    /// The index that the server must apply has been committed.
     Reached,
 }
 
@@ -134,7 +133,7 @@ pub(crate) struct Down {
     pub pod: u8,
     pub outlived: bool,
     pub age: u8,
-    /// It has let go of leadership, and nobody leads yet.
+    /// Whether the server has stepped down and no new leader is elected yet.
     pub left: bool,
     pub settled: bool,
 }
@@ -146,14 +145,14 @@ pub(crate) struct Refused {
     pub conflict: bool,
 }
 
-/// What a driver's process knows.
+/// The in-memory state of a baoctl process, which is lost on a restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 #[expect(
     clippy::struct_excessive_bools,
     reason = "facts that vary on their own"
 )]
 pub(crate) struct Mem {
-    /// Its copy of the record knows that the target was active.
+    /// Whether the process's copy of the run record states that the target version has led.
     pub newest: bool,
     pub begun: bool,
     pub quiet: bool,
@@ -162,24 +161,24 @@ pub(crate) struct Mem {
     pub leader_since: Option<LeaderSince>,
     pub readings: [Reading; MOST],
     pub down: Option<Down>,
-    /// Step-downs asked of the present incarnation.
+    /// The number of step-down requests to each pod since it was last created.
     pub tries: [u8; MOST],
-    /// Step-downs asked of any.
+    /// The total number of step-down requests.
     pub all_tries: u8,
-    /// Present incarnations it has released.
+    /// A bitmask of the existing pods whose replacement the process has requested.
     pub released: u8,
     pub refused: Option<Refused>,
-    /// It saw that somebody un-paused the operator.
+    /// Whether the process observed that another user unpaused the operator.
     pub unpaused: bool,
-    /// How often it evicted a pod of each name, up to the number that halts.
+    /// How many times the process evicted each pod, capped at the count that halts the run.
     pub evicted: [u8; MOST],
-    /// How long what it saw has held still, and what that was; only until the
-    /// operator counts as quiet.
+    /// The number of ticks for which the observed objects, hashed in `fingerprint`, have not
+    /// changed. Tracked only until the operator is considered idle.
     pub still: u8,
     pub fingerprint: u64,
 }
 
-/// An act as small as a state needs it.
+/// A compact form of `Action` that can be stored in a state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Act {
     TakeLock,
@@ -192,7 +191,7 @@ pub(crate) enum Act {
     SetImage,
     StepDown(u8),
     Evict(u8),
-    /// Release this pod by a partition at that ordinal.
+    /// Replaces a pod (first field) by lowering the partition to an ordinal (second field).
     Lower(u8, u8),
     Unhold,
     Complete,
@@ -203,7 +202,7 @@ pub(crate) enum Act {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Pending {
     pub act: Act,
-    /// The pod it is about is another one by now.
+    /// Whether the pod that the write targets has been recreated since the decision.
     pub outlived: bool,
     pub cr: Cr,
     pub set: Set,
@@ -211,16 +210,16 @@ pub(crate) struct Pending {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Life {
-    /// No process.
+    /// The process has not started, or has crashed.
     Away,
     Running,
-    /// The process stands still and its clock goes on.
+    /// The process is suspended while time continues to pass.
     Suspended,
     Done,
     Halted(Why),
 }
 
-/// A halt's reason, hashable.
+/// Wraps `HaltReason` to make it hashable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Why(pub HaltReason);
 
@@ -240,31 +239,31 @@ pub(crate) struct Driver {
 /// How many more faults of each kind may happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Budget {
-    /// The driver's process dies.
+    /// The baoctl process dies.
     pub crashes: u8,
-    /// A person runs it again after a halt.
+    /// A user runs baoctl again after a halt.
     pub reruns: u8,
-    /// A write is applied and its answer lost, or never arrives.
+    /// A write request or its response is lost.
     pub answers: u8,
-    /// The world moves between a decision and its write.
+    /// The cluster changes between baoctl's decision and its write.
     pub races: u8,
-    /// A pod dies by itself.
+    /// A pod is lost unexpectedly.
     pub deaths: u8,
-    /// Leadership moves by itself, or a step-down is forgotten.
+    /// The leader changes unexpectedly, or an accepted step-down has no effect.
     pub failovers: u8,
-    /// A pod comes up broken.
+    /// A new pod fails to start.
     pub broken: u8,
-    /// A pod comes up sealed.
+    /// A new pod's server starts sealed.
     pub sealed: u8,
-    /// Somebody edits the resource.
+    /// Another user edits the `OpenBaoCluster`.
     pub foreign: u8,
-    /// A process stands still for longer than its lease.
+    /// A baoctl process is suspended for longer than its lease duration.
     pub suspensions: u8,
-    /// Something takes longer than the driver's patience.
+    /// One of baoctl's waits times out.
     pub slow: u8,
 }
 
-/// The truth about the last step-down that moved leadership.
+/// The last step-down that took effect, whether or not baoctl observed it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Stepped {
     pub pod: u8,
@@ -272,7 +271,7 @@ pub(crate) struct Stepped {
     pub age: u8,
 }
 
-/// A rule of `docs/invariants.md` that was broken.
+/// A violated invariant from `docs/invariants.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Rule {
     S1,
@@ -292,40 +291,40 @@ pub(crate) enum Rule {
 pub(crate) struct State {
     pub pods: [Pod; MOST],
     pub set: Set,
-    /// What the StatefulSet's controller has acted on.
+    /// The spec that the StatefulSet controller last observed.
     pub controller: Set,
     pub cr: Cr,
     pub leader: Option<u8>,
-    /// How long the leader has led.
+    /// The number of ticks since the leader was elected.
     pub led: u8,
-    /// Every standby names the leader.
+    /// Whether all standbys report the current leader.
     pub agreed: bool,
     /// The leader has accepted a step-down.
     pub stepping: bool,
-    /// Leadership is between two nodes because the driver asked: the one it
-    /// leaves, and whether that runs the target's version.
+    /// During an election that baoctl caused: the former leader, and whether it runs the target
+    /// version.
     pub asked: Option<(u8, bool)>,
     pub stepped: Option<Stepped>,
-    /// A node of the target has been active.
+    /// Whether a server on the target version has been active.
     pub ever_new: bool,
     pub view: Option<View>,
     pub drivers: [Driver; 2],
     pub lease: Option<u8>,
-    /// Since its holder last renewed it.
+    /// The number of ticks since the lease was last renewed.
     pub unrenewed: u8,
     pub budget: Budget,
     pub wrong: Option<Rule>,
 }
 
 impl Phase {
-    /// Whether there is a pod.
+    /// Whether the pod object exists.
     pub(crate) const fn exists(self) -> bool {
         !matches!(self, Self::Gone)
     }
 }
 
 impl Mem {
-    /// The pod of an ordinal was made anew.
+    /// Invalidates what the process knows about a pod, after the pod was recreated.
     pub(crate) fn outlive(&mut self, ordinal: u8) {
         let at = usize::from(ordinal);
         self.readings[at] = Reading::default();
@@ -348,7 +347,7 @@ impl Mem {
 }
 
 impl State {
-    /// The state in one line, for traces.
+    /// Formats the state as one line of a trace.
     pub(crate) fn brief(&self, n: u8) -> String {
         let pods: Vec<String> = self.pods[..usize::from(n)]
             .iter()
@@ -404,7 +403,7 @@ impl State {
         )
     }
 
-    /// The pods of a cluster of this size.
+    /// Whether the pod with this ordinal is up, in a cluster of `n` pods.
     pub(crate) fn up(&self, n: u8, ordinal: u8) -> bool {
         ordinal < n && self.pods[usize::from(ordinal)].phase == Phase::Up
     }
@@ -414,7 +413,7 @@ impl State {
         &self.pods[usize::from(ordinal)]
     }
 
-    /// What the watches show now.
+    /// Returns the contents of an up-to-date watch cache.
     pub(crate) fn present(&self) -> View {
         View {
             pods: self.pods,
@@ -425,7 +424,7 @@ impl State {
         }
     }
 
-    /// The watches have caught up.
+    /// Brings the watch cache up to date.
     pub(crate) fn deliver(&mut self) {
         let Some(view) = self.view else { return };
         for ordinal in (0..8).filter(|ordinal| view.outlived & (1 << ordinal) != 0) {
@@ -436,7 +435,7 @@ impl State {
         self.view = Some(self.present());
     }
 
-    /// The pod of an ordinal is made anew.
+    /// Marks the references to a pod as stale, after the pod was recreated.
     pub(crate) fn made_anew(&mut self, ordinal: u8) {
         if let Some(view) = &mut self.view {
             view.outlived |= 1 << ordinal;

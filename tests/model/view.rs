@@ -1,5 +1,4 @@
-//! What a driver observes: the abstract state as a `Observation`, its memory as a
-//! `History`, and both ways back.
+//! Converts between the model state and the `Observation` and `History` that `decide` uses.
 
 use std::{
     collections::BTreeMap,
@@ -37,16 +36,16 @@ use crate::state::{
     SETTLED, State, Strategy, View,
 };
 
-/// One tick.
+/// The duration of one step of the model's clock.
 pub(crate) const TICK: Duration = Duration::from_secs(4);
 
-/// Now, always: only ages are part of a state.
+/// The current time. It is constant, because states store only ages.
 pub(crate) const NOW: Duration = Duration::from_secs(10_000);
 
-/// The committed index, always: only distances to it are part of a state.
+/// The committed Raft index. It is constant, because states store only the lag behind it.
 const COMMITTED: u64 = 100;
 
-/// What does not change within one configuration.
+/// The inputs of `decide` that are constant for one model configuration.
 #[derive(Debug)]
 pub(crate) struct Fixed {
     pub n: u8,
@@ -177,7 +176,7 @@ impl Fixed {
         }
     }
 
-    /// The run record as a process has it.
+    /// Builds the run record. `newest` is whether the target version has been the leader.
     pub(crate) fn run(&self, newest: bool) -> RunRecord {
         RunRecord {
             newest_active: Some(self.version(newest).clone()),
@@ -189,7 +188,8 @@ impl Fixed {
         if new { &self.new } else { &self.old }
     }
 
-    /// The pod a memory or an observation means.
+    /// Returns a reference to the pod with this ordinal, or to its predecessor if `outlived` is
+    /// set.
     pub(crate) fn pod_ref(&self, ordinal: u8, outlived: bool) -> PodRef {
         PodRef {
             name: self.names[usize::from(ordinal)].clone(),
@@ -204,7 +204,8 @@ impl Fixed {
             .expect("a pod of this cluster")
     }
 
-    /// One observation: Kubernetes by `view`, the nodes as they are.
+    /// Builds an observation from the cached Kubernetes objects in `view` and the servers' actual
+    /// state.
     pub(crate) fn observed(&self, state: &State, view: &View, quiet: bool) -> Observation {
         let mut observed = self.blank.clone();
         if let Fact::Known(cluster) = &mut observed.cluster {
@@ -334,7 +335,7 @@ impl Fixed {
         let leader = if sealed {
             Fact::Unknown("sealed".to_owned())
         } else if active && state.stepping {
-            // A node that is stepping down does not answer (`rules`).
+            // A server that is stepping down does not respond to leader queries (see `rules`).
             Fact::Unknown("no answer".to_owned())
         } else {
             let named = state.leader.map(|leader| {
@@ -359,7 +360,7 @@ impl Fixed {
         }
     }
 
-    /// A driver's memory as the rules know it.
+    /// Builds the `History` from the process's in-memory state.
     pub(crate) fn history(&self, driver: &Driver) -> History {
         let mem = &driver.mem;
         let mut history = History {
@@ -369,8 +370,8 @@ impl Fixed {
             published: mem
                 .published
                 .map(|(partition, mask)| (u32::from(partition), ordinals(mask))),
-            // Once the operator is quiet nobody here answers our writes, so the
-            // wait before the resource is completed only takes time.
+            // In the model, an idle operator never reacts to baoctl's writes, so skip the wait
+            // before the upgrade is marked as complete.
             still_since: ago(if mem.quiet {
                 crate::state::OLDEST
             } else {
@@ -391,8 +392,8 @@ impl Fixed {
                     std::iter::repeat_n(self.names[usize::from(i)].clone(), times)
                 })
                 .collect(),
-            // Time goes by in ticks that are longer than any look is apart: what a
-            // node has applied of the present index is what it follows.
+            // A tick is longer than the polling interval, so a server is in sync exactly if it has
+            // applied the current index.
             commits: Commits {
                 looks: vec![NOW; 2],
                 last: Some((COMMITTED, NOW)),
@@ -433,8 +434,8 @@ impl Fixed {
         history.step_downs = self.step_downs(mem);
         history.refused = mem.refused.map(|refused| Refusal {
             pod: self.pod_ref(refused.pod, false),
-            // The two minutes after a conflict pass in three ticks: less is
-            // waited than in truth, which only adds behaviour.
+            // Compress the two-minute wait after a conflict into three ticks. A shorter wait only
+            // adds behaviors to check.
             at: ago(refused.age * if refused.conflict { 10 } else { 1 }),
             why: String::new(),
             conflict: refused.conflict,
@@ -474,7 +475,7 @@ impl Fixed {
         all
     }
 
-    /// What the rules left in the memory.
+    /// Stores the updated `History` in the model's process state.
     pub(crate) fn remember(&self, history: &History, mem: &mut Mem, view: &View) {
         mem.begun = history.begun;
         mem.quiet = history.operator_quiet;
@@ -506,7 +507,7 @@ impl Fixed {
                     Some(_) => Mark::Reached,
                 },
                 count: reading.count,
-                // Only the step from one to two asks for it.
+                // The age matters only between the first and the second in-sync observation.
                 old: reading.count != 1 || age(reading.last) > 0,
             };
         }
@@ -599,12 +600,12 @@ fn ordinals(mask: u8) -> Vec<u32> {
     (0..8).filter(|i| mask & (1 << i) != 0).collect()
 }
 
-/// Ordinals as a mask.
+/// Converts pod ordinals to a bitmask.
 pub(crate) fn mask(ordinals: &[u32]) -> u8 {
     ordinals.iter().fold(0, |mask, i| mask | (1 << i))
 }
 
-/// A number that is known to be small.
+/// Converts a number to `u8`, or to `u8::MAX` if it does not fit.
 pub(crate) fn small(number: impl TryInto<u8>) -> u8 {
     number.try_into().unwrap_or(u8::MAX)
 }

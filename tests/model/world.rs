@@ -1,16 +1,16 @@
-//! What happens without the driver: controller, kubelet, raft, operator, time,
-//! and bad luck as far as the budget goes.
+//! The state transitions that baoctl does not cause: the StatefulSet controller, the kubelet, Raft,
+//! the operator, time and faults.
 
 use crate::state::{Act, Declared, Life, Lock, OLDEST, Phase, Pod, SETTLED, State, Strategy};
 
-/// One step of the world.
+/// A state transition that baoctl does not cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Step {
     /// The StatefulSet's controller has acted on the latest spec.
     Observe,
-    /// It deletes the pod that is next.
+    /// The StatefulSet controller deletes the next outdated pod.
     Delete(u8),
-    /// It makes the pod that is missing.
+    /// The StatefulSet controller creates a missing pod.
     Create(u8),
     Exit(u8),
     Ready(u8),
@@ -23,13 +23,13 @@ pub(crate) enum Step {
     Acknowledge,
     Deliver,
     Tick,
-    // From here on: bad luck, or a person.
+    // The remaining steps are faults and user actions.
     Unseal(u8),
     Die(u8),
     BreakStart(u8),
     SealStart(u8),
     Failover,
-    /// The step-down that was accepted is forgotten.
+    /// An accepted step-down has no effect.
     Forget,
     Foreign(Edit),
 }
@@ -41,7 +41,7 @@ pub(crate) enum Edit {
     Lock,
 }
 
-/// The size of the cluster and what its pair of versions allows.
+/// The size of the cluster, and whether the upgrade is irreversible.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct World {
     pub n: u8,
@@ -49,7 +49,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Steps that happen by themselves, in a fair order.
+    /// Adds the steps that the cluster takes automatically, in an order that starves none of them.
     pub(crate) fn natural(self, s: &State, steps: &mut Vec<Step>) {
         if s.set != s.controller {
             steps.push(Step::Observe);
@@ -90,7 +90,7 @@ impl World {
         }
     }
 
-    /// Steps that are nobody's duty.
+    /// Adds the faults and user actions that the fault budget still allows.
     pub(crate) fn misfortune(self, s: &State, steps: &mut Vec<Step>) {
         let budget = &s.budget;
         for i in 0..self.n {
@@ -120,7 +120,7 @@ impl World {
         }
     }
 
-    /// A majority answers.
+    /// Whether a majority of the voters responds.
     pub(crate) fn quorum(self, s: &State) -> bool {
         let up = (0..self.n).filter(|i| s.up(self.n, *i)).count();
         up > usize::from(self.n) / 2
@@ -129,7 +129,7 @@ impl World {
     fn electable(self, s: &State, i: u8) -> bool {
         let pod = s.pod(i);
         let complete = |pod: &Pod| pod.phase == Phase::Up && pod.synced;
-        // Without a complete one the rest decides among itself.
+        // If no running server is in sync, a lagging server can win the election.
         let nobody = !s.pods[..usize::from(self.n)].iter().any(complete);
         self.quorum(s)
             && pod.phase == Phase::Up
@@ -159,7 +159,7 @@ impl World {
         next.into_iter()
     }
 
-    /// The world after a step; `None` where it changes nothing.
+    /// Returns the state after a step, or `None` if the step changes nothing.
     pub(crate) fn after(self, last: &State, step: Step) -> Option<State> {
         let mut s = *last;
         match step {
@@ -277,10 +277,10 @@ fn lead_nobody(s: &mut State) {
     s.stepping = false;
 }
 
-/// Four seconds pass.
+/// Advances the clock by four seconds. Returns `None` if time cannot pass in this state.
 fn tick(s: &mut State) -> Option<()> {
-    // Between the second look at a grave act and its write there is no time to
-    // speak of: the write is refused by its own deadline otherwise.
+    // No tick can pass between the final observation and a disruptive write, because the write
+    // would exceed its deadline.
     let grave = |act: Act| matches!(act, Act::StepDown(_) | Act::Evict(_) | Act::Lower(..));
     let waits = |driver: &crate::state::Driver| {
         driver.life == Life::Running && driver.pending.is_some_and(|pending| grave(pending.act))

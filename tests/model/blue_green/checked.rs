@@ -1,5 +1,5 @@
-//! The model as `stateright` explores it, its properties, and the fair run that
-//! shows that every state leads to an end.
+//! The blue/green model and the properties that `stateright` checks. Termination is checked by
+//! continuing from every state without further faults (a fair run).
 
 use std::{
     collections::{HashMap, HashSet},
@@ -25,30 +25,30 @@ use crate::{
     state::Why,
 };
 
-/// One configuration.
+/// The cluster and the faults for one model-checking run.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Config {
     pub world: World,
-    /// Who leads at first.
+    /// The index of the initial leader.
     pub leader: u8,
     pub budget: Budget,
 }
 
-/// What can happen.
+/// A state transition, caused by baoctl or by the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Move {
     Pass,
-    /// A pass whose write is answered in an unlucky way.
+    /// An iteration of the upgrade loop whose write is affected by a fault.
     Unlucky(Answer),
-    /// The look of a pass, and its write later.
+    /// baoctl observes and decides, but sends the write in a later transition.
     Look,
     Write,
-    /// The process dies and another one goes on.
+    /// The baoctl process dies, and a new one resumes the run.
     Restart,
     World(Step),
 }
 
-/// A move with the state it leads to.
+/// A transition and its resulting state.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Taken {
     what: Move,
@@ -64,14 +64,13 @@ impl std::fmt::Debug for Taken {
 pub(crate) struct Checked {
     config: Config,
     drive: Drive,
-    /// States whose fair run is known to end.
+    /// Hashes of the states from which the run is known to terminate without further faults.
     ends: Mutex<HashSet<u64>>,
-    /// Thoughts that were had already: what faults may still come does not
-    /// enter a decision.
+    /// Cached decisions. The key omits the fault budget, which does not affect a decision.
     thoughts: Mutex<HashMap<State, Thought>>,
 }
 
-/// Thoughts kept at most: about one gigabyte.
+/// The maximum number of cached decisions, which take about one gigabyte.
 const THOUGHTS: usize = 1_000_000;
 
 impl Checked {
@@ -84,7 +83,7 @@ impl Checked {
         }
     }
 
-    /// Looks and decides, once for all budgets.
+    /// Returns baoctl's decision for a state, from a cache that all fault budgets share.
     fn think(&self, s: &State) -> Thought {
         let key = State {
             budget: Budget::default(),
@@ -102,7 +101,7 @@ impl Checked {
         thought
     }
 
-    /// Green is ready, in the list and without votes.
+    /// The initial state: green's servers are ready and have joined as non-voters.
     fn initial(&self) -> State {
         let nobody = Node {
             phase: Phase::Gone,
@@ -160,7 +159,7 @@ impl Checked {
         }
     }
 
-    /// Carries a thought out with an answer.
+    /// Applies a decision, with `answer` as the outcome of its write.
     fn carry_out(&self, thought: &Thought, answer: Answer) -> Option<State> {
         let s = &thought.state;
         let ended = |end| State {
@@ -190,7 +189,8 @@ impl Checked {
         let Kind::Act(act) = thought.kind else {
             return;
         };
-        // What only the resource knows is written under its version.
+        // Only these actions can race. Writes to the `OpenBaoCluster` are conditional on its
+        // `resourceVersion`.
         let races = matches!(
             act,
             Act::Change(..) | Act::StepDown(_) | Act::MoveService(_) | Act::Scale(_)
@@ -209,7 +209,7 @@ impl Checked {
         }
     }
 
-    /// The next state when nothing more goes wrong.
+    /// Returns the next state if no further fault occurs.
     fn fairly(&self, s: &State) -> Option<State> {
         let world = self.config.world;
         let mut steps = Vec::new();
@@ -225,8 +225,8 @@ impl Checked {
             .or_else(|| world.after(s, Step::Tick))
     }
 
-    /// A halt is an answer only where something is wrong that the driver may
-    /// not mend.
+    /// Whether the run ended acceptably. A halt is acceptable only for a problem that baoctl must
+    /// not fix automatically.
     fn rightly_ended(&self, s: &State, end: End) -> bool {
         let End::Halted(Why(reason)) = end else {
             return true;
@@ -236,7 +236,8 @@ impl Checked {
             HaltReason::NoWayBack => {
                 back && (s.status.phase == CLEANUP || s.status.blue == Colour::Green)
             }
-            // By the record it was asked to, whether it has or not.
+            // The record is written before green is asked to lead, so baoctl must assume that green
+            // has led.
             HaltReason::BeyondTheDoor => {
                 let may_have = s.green_led || s.record.is_some_and(|record| record.newest);
                 back && self.config.world.one_way && may_have
@@ -246,7 +247,7 @@ impl Checked {
         }
     }
 
-    /// Whether the fair run from a state ends, and rightly.
+    /// Whether the run terminates acceptably from this state if no further fault occurs.
     fn leads_to_an_end(&self, from: &State) -> bool {
         let key = |s: &State| {
             let mut hasher = DefaultHasher::new();
@@ -267,7 +268,7 @@ impl Checked {
                 }
                 break;
             }
-            // A run of this length goes round in circles.
+            // A run of more than 400 steps is treated as an infinite loop.
             if s.wrong.is_some() || run.len() > 400 {
                 return false;
             }

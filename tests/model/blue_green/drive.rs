@@ -1,5 +1,4 @@
-//! The driver: the engine's pass over abstract states, around the real
-//! `decide`.
+//! Models baoctl's upgrade loop: calls the real `decide` on model states and applies its actions.
 
 use baoctl::{
     decide::{Decision, limits::START_TIMEOUT, rolling, world::World as Given},
@@ -18,20 +17,20 @@ use super::{
 };
 use crate::view::NOW;
 
-/// How the answer to a write comes back.
+/// The outcome of a write request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Answer {
     Heard,
-    /// Applied, and the answer lost.
+    /// The write is applied, but its response is lost.
     Lost,
-    /// Never arrived, and taken as lost.
+    /// The write never arrives, which baoctl cannot distinguish from a lost response.
     Dropped,
 }
 
-/// What a look comes to.
+/// The result of observing the cluster and deciding on the next step.
 #[derive(Debug, Clone)]
 pub(crate) struct Thought {
-    /// The state with what was learned by looking.
+    /// The state after the observation has updated the process's history.
     pub state: State,
     pub kind: Kind,
 }
@@ -60,7 +59,7 @@ impl Drive {
         }
     }
 
-    /// Looks and decides.
+    /// Observes the model state and decides on the next step.
     pub(crate) fn think(&self, last: &State) -> Thought {
         let mut state = *last;
         let decision = self.look(&mut state);
@@ -84,7 +83,7 @@ impl Drive {
         history.observe(&observed, NOW);
         self.fixed.remember(&history, &mut state.mem);
         self.mutant.bend_facts(&mut observed, &mut history);
-        // Once the record is gone its process still knows its own.
+        // The process keeps its in-memory copy of the run record after the stored one is removed.
         let record = state.record.unwrap_or(super::state::Record {
             newest: state.green_led,
             cut_over: true,
@@ -132,8 +131,8 @@ impl Drive {
         }
     }
 
-    /// Sends a write and takes in its answer; `None` where that answer is
-    /// impossible.
+    /// Sends a write and handles its outcome. Returns `None` if `answer` is impossible in this
+    /// state.
     pub(crate) fn send(&self, last: &State, act: Act, answer: Answer) -> Option<State> {
         let mut s = *last;
         s.pending = None;
@@ -141,14 +140,14 @@ impl Drive {
         if answer == Answer::Lost && !applied {
             return None;
         }
-        // A lost answer is taken for a yes where asking again could do harm.
+        // Without a response, baoctl assumes that the write succeeded if a retry could do harm.
         if applied || answer == Answer::Dropped {
             note(&mut s, act, answer == Answer::Heard);
         }
         Some(s)
     }
 
-    /// What a write does to the world; false where it is refused.
+    /// Applies a write to the model state. Returns false if the write is rejected.
     fn apply(&self, s: &mut State, act: Act) -> bool {
         match act {
             Act::Record { newest, cut_over } => {
@@ -190,7 +189,7 @@ impl Drive {
     }
 
     fn change(s: &mut State, i: u8, change: MemberChange) -> bool {
-        // Whoever is asked forwards it to the leader.
+        // Servers forward membership changes to the leader, so the request fails without one.
         if s.leader.is_none() || s.stepping {
             return false;
         }
@@ -202,7 +201,7 @@ impl Drive {
                 node.asked = false;
                 true
             }
-            // It is on the list, or off it, already: an error.
+            // OpenBao returns an error if autopilot's non-voter list already reflects the change.
             MemberChange::Promote | MemberChange::Demote
                 if listed == (change == MemberChange::Demote) =>
             {
@@ -216,7 +215,7 @@ impl Drive {
     }
 }
 
-/// What the process remembers of an act, as `History::acted` does.
+/// Records an action in the process's history, as `History::acted` does.
 fn note(s: &mut State, act: Act, accepted: bool) {
     match act {
         Act::Change(i, change) if change != MemberChange::Remove => {

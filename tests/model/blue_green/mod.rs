@@ -1,17 +1,16 @@
-//! The membership sequence of a blue/green upgrade and of the way back, from
-//! green that is ready and without votes to an end.
+//! Model-checks the Raft membership changes of a blue/green upgrade and its rollback, starting when
+//! green has joined as non-voters.
 //!
-//! A world of its own: two colours, autopilot that makes the changes it was
-//! asked for one at a time in any order, and a driver that may lose its memory
-//! between any two steps.
+//! In this model, autopilot applies requested changes one at a time in any order, and baoctl can
+//! restart between any two steps.
 
-mod checked; // the model, its properties, and the fair run to an end
-mod drive; // the engine's pass around the real `decide`
-mod mutants; // wrong rules that must be caught
-mod rules; // the invariants, judged by the truth
-mod state; // the abstract world as a value
-mod view; // the state as the observation and the history that `decide` is given
-mod world; // what happens without the driver
+mod checked; // the model, its properties and the termination check
+mod drive; // the upgrade loop, which calls the real `decide`
+mod mutants; // injected bugs that the checker must detect
+mod rules; // the invariants, checked against the actual state
+mod state; // the model state
+mod view; // converts the model state to the inputs of `decide`
+mod world; // state transitions that baoctl does not cause
 
 use checked::{Checked, Config};
 use mutants::Mutant;
@@ -32,7 +31,7 @@ fn base(n: u8, one_way: bool) -> Config {
     }
 }
 
-/// One fault at a time.
+/// Named fault budgets, each of which allows at most one fault.
 fn faults() -> [(&'static str, Budget); 6] {
     let none = Budget::default();
     let (deaths, failovers, lost, answers, races) = (1, 1, 1, 1, 1);
@@ -58,20 +57,20 @@ fn configs(n: u8, one_way: bool, turns: u8) -> impl Iterator<Item = (String, Con
     })
 }
 
-/// The same where autopilot's state lags behind.
+/// Changes a configuration so that autopilot reports stale state.
 fn late((name, mut config): (String, Config)) -> (String, Config) {
     config.world.late_state = true;
     (format!("{name}, a late state"), config)
 }
 
-/// The part that is explored every time.
+/// The configurations that are checked by default.
 fn ordinary() -> Vec<(String, Config)> {
     let back = || configs(3, false, 1).take(1);
     let three = configs(3, true, 0).chain(back()).chain(back().map(late));
     three.chain(configs(5, true, 0).take(1)).collect()
 }
 
-/// All configurations, the small ones first.
+/// The configurations for `BAOCTL_MODEL=full`, smallest first.
 fn full() -> Vec<(String, Config)> {
     let mut all = ordinary();
     all.extend(configs(3, false, 1).skip(1));
@@ -134,7 +133,7 @@ fn full() -> Vec<(String, Config)> {
 }
 
 #[test]
-fn the_rules_of_two_colours_hold_in_every_state() {
+fn blue_green_invariants_hold_in_every_reachable_state() {
     let wanted = std::env::var("BAOCTL_MODEL").unwrap_or_default();
     let configs = match wanted.as_str() {
         "" => ordinary(),
@@ -156,9 +155,9 @@ fn the_rules_of_two_colours_hold_in_every_state() {
     assert!(wrong.is_empty(), "violated in: {wrong:#?}");
 }
 
-/// A check that cannot fail proves nothing: each of these wrong rules is caught.
+/// Shows that the model checker can fail: each injected bug must violate the expected invariant.
 #[test]
-fn wrong_rules_of_two_colours_are_caught() {
+fn the_model_checker_detects_each_injected_blue_green_bug() {
     let none = Budget::default();
     let deaths = Budget { deaths: 1, ..none };
     let turns = Budget { turns: 1, ..none };
@@ -183,7 +182,8 @@ fn wrong_rules_of_two_colours_are_caught() {
             budget,
             ..base(3, one_way)
         };
-        // Else what an earlier process asked for is seen.
+        // This bug requires stale autopilot state. Otherwise, baoctl observes the requests of the
+        // previous process.
         config.world.late_state = mutant == Mutant::ForgetsEarlierVotes;
         let (caught, states) = violated(Checked::new(config, mutant));
         println!("{mutant:?}: {caught:?} after {states} states");

@@ -1,5 +1,5 @@
-//! Wrong rules, each of which the check must catch: the real `decide` with its
-//! facts or its answer bent.
+//! Injected bugs that the model checker must detect. Each alters the input or the output of the
+//! real `decide`.
 
 use std::time::Duration;
 
@@ -22,36 +22,36 @@ use super::{
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mutant {
-    /// The rules as they are.
+    /// No bug is injected.
     None,
-    /// A green that lacks entries is in step.
+    /// Treats a lagging green server as in sync.
     IgnoresCatchUp,
-    /// Who does not answer is well.
+    /// Treats an unresponsive server as healthy.
     TakesSilenceForHealth,
-    /// What an earlier process asked for is no matter.
+    /// Ignores the pending promotions and demotions of a previous process.
     ForgetsEarlierVotes,
-    /// Blue's votes go with green's first one.
+    /// Demotes blue as soon as the first green server is a voter.
     DemotesEarly,
-    /// The leader is asked before the other blues have lost their votes.
+    /// Steps down the leader before the other blue servers are demoted.
     StepsDownEarly,
-    /// Clients are sent to green as soon as it votes.
+    /// Switches client traffic to green as soon as green is promoted.
     MovesServiceEarly,
-    /// A member is removed that still votes.
+    /// Removes a Raft member that is still a voter.
     RemovesVoters,
-    /// The way back removes blue's members.
+    /// Removes blue's Raft members during a rollback.
     RemovesBlue,
-    /// A colour is scaled away before its members are removed.
+    /// Scales a StatefulSet to zero before its Raft members are removed.
     ScalesEarly,
-    /// The way back leads through a door that is shut.
+    /// Rolls back after the point of no return.
     IgnoresTheDoor,
-    /// Done is written before blue is gone.
+    /// Records the upgrade as complete before blue is removed.
     CompletesEarly,
-    /// Clients stay where they are.
+    /// Never switches client traffic.
     NeverMovesService,
 }
 
 impl Mutant {
-    /// The world as the rules take it to be.
+    /// Alters the cluster parameters that `decide` sees, according to the injected bug.
     pub(crate) fn bend_world(self, world: World) -> World {
         World {
             one_way: world.one_way && self != Self::IgnoresTheDoor,
@@ -59,7 +59,8 @@ impl Mutant {
         }
     }
 
-    /// Bends the facts that the rules are asked about.
+    /// Alters the observation and the history that `decide` receives, according to the injected
+    /// bug.
     pub(crate) fn bend_facts(self, observed: &mut Observation, history: &mut History) {
         match self {
             Self::IgnoresCatchUp => {
@@ -93,7 +94,7 @@ impl Mutant {
         }
     }
 
-    /// Bends the answer.
+    /// Alters the result of `decide`, according to the injected bug.
     pub(crate) fn bend_decision(
         self,
         decision: Decision,

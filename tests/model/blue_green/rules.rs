@@ -1,5 +1,4 @@
-//! What must hold, judged by the truth of the abstract world and by nothing of
-//! `decide`.
+//! The invariants, checked against the model's actual state and independently of `decide`.
 
 use baoctl::model::{action::MemberChange, blue_green::Colour, raft::quorum};
 
@@ -9,7 +8,7 @@ use super::{
     world::World,
 };
 
-/// Judges an act.
+/// Returns the invariant that an action violates, if any.
 pub(crate) fn judge(world: World, s: &State, act: Act) -> Option<Rule> {
     let record = s.record?;
     let rising = record.rising();
@@ -40,7 +39,7 @@ pub(crate) fn judge(world: World, s: &State, act: Act) -> Option<Rule> {
             (world.colour(i) == rising || heirs || early).then_some(Rule::Heir)
         }
         Act::MoveService(colour) => {
-            // One that steps down serves nobody any more.
+            // A leader that is stepping down no longer serves clients.
             let serves = s.leader.filter(|_| !s.stepping);
             let leads = serves.map(|leader| world.colour(leader) == colour);
             let follows = || {
@@ -74,8 +73,8 @@ pub(crate) fn judge(world: World, s: &State, act: Act) -> Option<Rule> {
     }
 }
 
-/// G5. A vote that was asked for before the run was turned back may still come
-/// between the look and the write; the quorum is judged with it.
+/// G5: checks the removal of a member. A promotion requested before a rollback can still take
+/// effect between the observation and the write. The quorum check covers that case.
 fn leaves(world: World, s: &State, record: Record, i: u8) -> Option<Rule> {
     let wrong = world.colour(i) == record.rising() || s.node(i).votes() || s.leader == Some(i);
     wrong.then_some(Rule::Remove)
@@ -90,8 +89,8 @@ fn voters(world: World, s: &State, colour: Colour) -> usize {
     world.of(colour).filter(|i| s.node(*i).votes()).count()
 }
 
-/// The voters are this colour's, as are the members, the clients and the names;
-/// nobody's vote is still to be taken.
+/// Whether the Raft configuration, the Service, the spec and the status refer only to this
+/// StatefulSet, and no demotion is pending.
 fn is_alone(world: World, s: &State, colour: Colour) -> bool {
     let stays = world
         .of(colour)
@@ -103,11 +102,10 @@ fn is_alone(world: World, s: &State, colour: Colour) -> bool {
     stays && gone && named && s.front == colour && s.declared == colour
 }
 
-/// G2: whichever of the changes that autopilot has still to make it makes first,
-/// with this one a majority of the voters is left when one of them fails; or
-/// this one makes it no worse.
+/// G2: checks that promoting or demoting server `i` leaves a failure tolerance of at least one, or
+/// does not reduce it. This must hold whichever pending changes autopilot applies first.
 fn margin(world: World, s: &State, i: u8) -> Option<Rule> {
-    // Asked for before: it is made anyhow.
+    // The change is already pending, so autopilot applies it regardless of this request.
     if s.node(i).asked {
         return None;
     }
@@ -130,7 +128,8 @@ fn margin(world: World, s: &State, i: u8) -> Option<Rule> {
     (0..1 << open.len()).any(worsens).then_some(Rule::Margin)
 }
 
-/// The quorum of the voter list answers; without anybody down one more may fail.
+/// Whether a quorum of voters responds. If all voters are up, the cluster must also tolerate one
+/// failure.
 pub(crate) fn keeps_quorum(world: World, s: &State) -> bool {
     let nodes = (0..2 * world.n).map(|i| s.node(i));
     let voters = nodes.filter(|node| node.votes());
@@ -140,7 +139,7 @@ pub(crate) fn keeps_quorum(world: World, s: &State) -> bool {
     count > 0 && alive >= quorum(count) && (!all || alive > quorum(count))
 }
 
-/// Somebody who can lead is among the voters, whoever has led.
+/// Whether at least one voter runs a version that can still lead.
 pub(crate) fn can_be_led(world: World, s: &State) -> bool {
     let could = |i: u8| world.may_lead(s, i) && s.node(i).votes();
     (0..2 * world.n).any(could)

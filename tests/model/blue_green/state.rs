@@ -1,25 +1,25 @@
-//! The abstract world of two colours as a value.
+//! The state of the blue/green model.
 
 use baoctl::model::{action::MemberChange, blue_green::Colour};
 
 use crate::state::Why;
 
-/// Five nodes of each colour at most.
+/// The maximum number of servers: five blue and five green.
 pub(crate) const MOST: usize = 10;
 
-/// What a node does.
+/// The health of a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Phase {
-    /// Its pod was scaled away.
+    /// The server's StatefulSet was scaled to zero.
     Gone,
-    /// It does not answer.
+    /// The server does not respond.
     Down,
-    /// It answers, and lacks entries.
+    /// The server responds, but lags behind the leader.
     Behind,
     Up,
 }
 
-/// What a node is in the leader's list.
+/// A server's role in the Raft configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Member {
     Out,
@@ -31,7 +31,7 @@ pub(crate) enum Member {
 pub(crate) struct Node {
     pub phase: Phase,
     pub member: Member,
-    /// The other vote was acknowledged and waits for autopilot's next round.
+    /// Whether a promotion or demotion was accepted and waits for autopilot to apply it.
     pub asked: bool,
 }
 
@@ -40,18 +40,18 @@ impl Node {
         self.member == Member::Voter
     }
 
-    /// It stands on autopilot's list of those that are not to vote.
+    /// Whether the server is on autopilot's list of permanent non-voters.
     pub(crate) fn is_permanent_non_voter(self) -> bool {
         self.votes() == self.asked
     }
 
-    /// It answers, unsealed.
+    /// Whether the server responds and is unsealed.
     pub(crate) fn alive(self) -> bool {
         matches!(self.phase, Phase::Up | Phase::Behind)
     }
 }
 
-/// A StatefulSet.
+/// Whether a StatefulSet is at full size, scaled to zero or deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Set {
     Full,
@@ -59,7 +59,7 @@ pub(crate) enum Set {
     Gone,
 }
 
-/// What belongs to one colour.
+/// The StatefulSet, ConfigMap and volumes of blue or green.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Parts {
     pub set: Set,
@@ -67,7 +67,7 @@ pub(crate) struct Parts {
     pub volumes: bool,
 }
 
-/// A phase by its place in `view::PHASES`, and the colours beside it.
+/// `status.blueGreen`: the phase as an index into `view::PHASES`, and the revisions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Status {
     pub phase: u8,
@@ -75,10 +75,10 @@ pub(crate) struct Status {
     pub green: bool,
 }
 
-/// What the run record adds to what never changes.
+/// The fields of the run record that change during a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Record {
-    /// A green node is recorded to have led.
+    /// Whether the record states that a green server has been the leader.
     pub newest: bool,
     pub cut_over: bool,
     pub abandoned: bool,
@@ -94,7 +94,7 @@ impl Record {
     }
 }
 
-/// The leader that was seen last.
+/// The leader that baoctl last observed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct LeaderSince {
     pub node: u8,
@@ -102,7 +102,7 @@ pub(crate) struct LeaderSince {
     pub witnessed: bool,
 }
 
-/// The last step-down asked for.
+/// baoctl's last step-down request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -110,19 +110,19 @@ pub(crate) struct LeaderSince {
 )]
 pub(crate) struct Down {
     pub node: u8,
-    /// It said that it accepts.
+    /// Whether the server accepted the request.
     pub accepted: bool,
-    /// It has let go of leadership, and nobody leads yet.
+    /// Whether the server has stepped down and no new leader is elected yet.
     pub left: bool,
     pub settled: bool,
     pub old: bool,
 }
 
-/// What a process remembers; one that starts again remembers nothing.
+/// The in-memory state of a baoctl process, which is lost on a restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Mem {
-    /// The votes asked for that are still to be seen, and whether it was more
-    /// than 15 s ago.
+    /// For each server's pending membership change: whether it is a promotion, and whether it was
+    /// requested more than 15 s ago.
     pub asked: [Option<(bool, bool)>; MOST],
     pub leader_since: Option<LeaderSince>,
     pub down: Option<Down>,
@@ -150,44 +150,44 @@ pub(crate) enum Act {
     Relinquish,
 }
 
-/// What may still go wrong.
+/// How many more faults of each kind may occur.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Budget {
-    /// A node dies and comes back.
+    /// A server crashes and restarts.
     pub deaths: u8,
-    /// Leadership moves by itself, or a step-down is forgotten.
+    /// The leader changes unexpectedly, or an accepted step-down has no effect.
     pub failovers: u8,
-    /// A change of votes is acknowledged and never carried out.
+    /// A promotion or demotion is acknowledged but never applied.
     pub lost: u8,
-    /// An answer does not come back, or a write does not arrive.
+    /// A write request or its response is lost.
     pub answers: u8,
-    /// The world moves between a look and its write.
+    /// The cluster changes between baoctl's decision and its write.
     pub races: u8,
-    /// Somebody turns the run back.
+    /// A user starts a rollback.
     pub turns: u8,
 }
 
-/// What was broken.
+/// A violated invariant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Rule {
-    /// G1: a vote is given only to a colour that is in step as a whole.
+    /// G1: a server is promoted only if all servers of its StatefulSet are in sync.
     InStep,
-    /// G2: one more voter may fail in every membership on the way.
+    /// G2: every intermediate Raft configuration tolerates the failure of one more voter.
     Margin,
-    /// G3: nobody loses a vote before all who rise have theirs.
+    /// G3: no server is demoted until all servers of the target StatefulSet are voters.
     Order,
-    /// Whoever takes over from a step-down is of the colour that rises.
+    /// After a step-down, the new leader belongs to the target StatefulSet.
     Heir,
-    /// G4: clients are where the leader is, or who alone can follow it, and all of
-    /// that colour is Ready.
+    /// G4: traffic moves only to a fully Ready StatefulSet that has the leader, or is the only one
+    /// that can provide the next leader.
     Selector,
-    /// G5: a member that goes neither votes nor leads.
+    /// G5: a removed member is neither a voter nor the leader.
     Remove,
-    /// G8: nothing of a colour goes before its members have.
+    /// G8: a StatefulSet and its objects are deleted only after its Raft members are removed.
     Delete,
-    /// S6: no way back once green has led across a one-way door.
+    /// S6: an irreversible upgrade is not rolled back once a green server has been the leader.
     OneWay,
-    /// S8: done is written when all is.
+    /// S8: success is recorded only when the upgrade is complete.
     Done,
 }
 
@@ -203,20 +203,20 @@ pub(crate) enum End {
     reason = "each is a fact of the world by itself"
 )]
 pub(crate) struct State {
-    /// Blue's, then green's.
+    /// The blue servers, followed by the green servers.
     pub nodes: [Node; MOST],
     pub leader: Option<u8>,
-    /// It has led for 15 s.
+    /// Whether the leader has been stable for 15 s.
     pub settled: bool,
     /// The leader has accepted a step-down.
     pub stepping: bool,
-    /// Who stepped down within the last 15 s and does not stand for election.
+    /// The server that stepped down in the last 15 s, and therefore cannot be elected.
     pub rests: Option<u8>,
-    /// Who stepped down when asked and has no successor yet.
+    /// The server that baoctl stepped down, until a new leader is elected.
     pub after: Option<u8>,
-    /// A green node has led.
+    /// Whether a green server has been the leader.
     pub green_led: bool,
-    /// Whom the Service selects, and whom its endpoints are.
+    /// The StatefulSet that the Service selects. `endpoints` follows it with a delay.
     pub front: Colour,
     pub endpoints: Colour,
     pub parts: [Parts; 2],
@@ -233,7 +233,7 @@ pub(crate) struct State {
     pub end: Option<End>,
 }
 
-/// The place of a colour in an array.
+/// Returns the array index for blue (0) or green (1).
 pub(crate) fn at(colour: Colour) -> usize {
     usize::from(colour == Colour::Green)
 }
@@ -251,13 +251,13 @@ impl State {
         &mut self.parts[at(colour)]
     }
 
-    /// The process dies, or another one takes its place.
+    /// Clears the process's in-memory state, as a crash or a restart does.
     pub(crate) fn forget(&mut self) {
         self.mem = Mem::default();
         self.pending = None;
     }
 
-    /// One line of a trace.
+    /// Formats the state as one line of a trace.
     pub(crate) fn brief(&self, n: u8) -> String {
         let mark = |i: u8| {
             let node = self.node(i);

@@ -1,5 +1,4 @@
-//! What a driver observes: the abstract state as the observation, the run and the
-//! history that `decide` is given, and the way back.
+//! Converts between the model state and the observation, run record and history that `decide` uses.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -37,13 +36,13 @@ use super::{
 };
 use crate::view::{NOW, cluster, image, small, start};
 
-/// Longer than anything is remembered.
+/// An age that exceeds the 15 s for which a request or a leader counts as recent.
 const LONG: Duration = Duration::from_secs(20);
 
-/// The committed index, always.
+/// The committed Raft index, which is constant in the model.
 const COMMITTED: u64 = 100;
 
-/// The phases by their places.
+/// The blue/green phases, indexed by `Status::phase`.
 pub(crate) const PHASES: [BlueGreenPhase; 7] = [
     BlueGreenPhase::Idle,
     BlueGreenPhase::DeployingGreen,
@@ -57,7 +56,7 @@ pub(crate) const IDLE: u8 = 0;
 pub(crate) const SYNCING: u8 = 3;
 pub(crate) const CLEANUP: u8 = 6;
 
-/// What does not change within one configuration.
+/// The inputs of `decide` that are constant for one model configuration.
 #[derive(Debug)]
 pub(crate) struct Fixed {
     world: World,
@@ -103,7 +102,7 @@ impl Fixed {
         self.revision(colour).clone()
     }
 
-    /// The colour of a revision.
+    /// Returns whether a revision is blue or green.
     pub(crate) fn colour(&self, revision: &Revision) -> Colour {
         if *revision == self.revisions[1] {
             Colour::Green
@@ -112,7 +111,7 @@ impl Fixed {
         }
     }
 
-    /// The node of a pod.
+    /// Returns the model's server index for a pod.
     pub(crate) fn index(&self, pod: &PodName) -> u8 {
         let mut names = self.names.iter();
         small(names.position(|name| name == pod).expect("a pod of ours"))
@@ -126,7 +125,7 @@ impl Fixed {
         }
     }
 
-    /// The run record, as the process knows it and the resource has it.
+    /// Builds the full run record from the model's reduced record.
     pub(crate) fn run(&self, record: Record) -> RunRecord {
         let [old, new] = &self.versions;
         let target = self.version(record.rising());
@@ -175,7 +174,8 @@ impl Fixed {
         }
     }
 
-    /// What is to be remembered of a record that is to be written.
+    /// Extracts the two flags that the model keeps from a run record: whether green has led, and
+    /// whether the cutover has happened.
     pub(crate) fn learned(&self, record: &RunRecord) -> (bool, bool) {
         let colours = record.blue_green.as_ref();
         (
@@ -184,7 +184,7 @@ impl Fixed {
         )
     }
 
-    /// A version's colour.
+    /// Returns whether a version is blue's or green's.
     pub(crate) fn declared(&self, version: &Version) -> Colour {
         if *version == self.versions[1] {
             Colour::Green
@@ -203,7 +203,7 @@ impl Fixed {
         }
     }
 
-    /// One observation.
+    /// Builds the observation that baoctl would make in this state.
     pub(crate) fn observed(&self, s: &State) -> Observation {
         let mut observed = Observation {
             at: start() + NOW,
@@ -387,7 +387,7 @@ impl Fixed {
             format!("https://{name}.prod.vault.svc:8200")
         };
         let leader = if active && s.stepping {
-            // A node that is stepping down does not answer (`rules`).
+            // A server that is stepping down does not respond to leader queries (see `rules`).
             Fact::Unknown("no answer".to_owned())
         } else {
             Fact::Known(LeaderAnswer {
@@ -415,8 +415,8 @@ impl Fixed {
         }
     }
 
-    /// A driver's memory as the rules know it. Whoever is up has been seen to
-    /// follow twice: how that is seen is checked with the rolling upgrade.
+    /// Builds the `History` from the process's in-memory state. Each healthy server counts as
+    /// observed in sync twice, because the rolling upgrade model covers that logic.
     pub(crate) fn history(&self, s: &State, observed: &Observation) -> History {
         let mem = &s.mem;
         let ago = |old: bool| if old { NOW.saturating_sub(LONG) } else { NOW };
@@ -477,7 +477,7 @@ impl Fixed {
         history
     }
 
-    /// What a look left in the memory.
+    /// Stores the updated `History` in the model's process state.
     pub(crate) fn remember(&self, history: &History, mem: &mut Mem) {
         mem.leader_since = history.leader.as_ref().map(|leader_since| LeaderSince {
             node: self.index(&leader_since.pod.name),

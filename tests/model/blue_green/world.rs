@@ -1,4 +1,4 @@
-//! What happens without the driver.
+//! The state transitions that baoctl does not cause: Raft, autopilot, time and faults.
 
 use baoctl::model::{blue_green::Colour, raft::quorum};
 
@@ -11,30 +11,30 @@ use super::{
 pub(crate) enum Step {
     Revive(u8),
     Sync(u8),
-    /// Autopilot makes one of the changes that it was asked for.
+    /// Autopilot applies one pending promotion or demotion.
     CarryOut(u8),
     /// The leader steps down.
     Yield,
     Elect(u8),
     LoseQuorum,
-    /// The endpoints follow the selector.
+    /// The Service's endpoints are updated to match its selector.
     Follow,
-    /// 15 s pass.
+    /// The clock advances by 15 s.
     Tick,
     Die(u8),
     Failover,
     ForgetStepDown,
     ForgetChange(u8),
-    /// Another process of ours takes the run back.
+    /// Another baoctl process starts a rollback.
     TurnBack,
 }
 
-/// The size of a colour and what its pair of versions allows.
+/// The number of servers per StatefulSet, and whether the upgrade is irreversible.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct World {
     pub n: u8,
     pub one_way: bool,
-    /// Autopilot's state, which is worked out every 2 s, lacks what it was last asked for.
+    /// Whether autopilot's reported state, which is refreshed every 2 s, omits pending requests.
     pub late_state: bool,
 }
 
@@ -47,7 +47,7 @@ impl World {
         }
     }
 
-    /// The nodes of a colour.
+    /// Returns the indexes of the blue or green servers.
     pub(crate) fn of(self, colour: Colour) -> std::ops::Range<u8> {
         match colour {
             Colour::Blue => 0..self.n,
@@ -55,7 +55,7 @@ impl World {
         }
     }
 
-    /// Steps that happen by themselves, in a fair order.
+    /// Adds the steps that the cluster takes automatically, in an order that starves none of them.
     pub(crate) fn natural(self, s: &State, steps: &mut Vec<Step>) {
         for i in 0..2 * self.n {
             let node = s.node(i);
@@ -84,7 +84,7 @@ impl World {
         }
     }
 
-    /// Steps that are nobody's duty.
+    /// Adds the faults and user actions that the fault budget still allows.
     pub(crate) fn misfortune(self, s: &State, steps: &mut Vec<Step>) {
         let budget = &s.budget;
         for i in 0..2 * self.n {
@@ -103,15 +103,15 @@ impl World {
             });
         }
         let open = s.record.is_some_and(|record| !record.abandoned);
-        // The command itself refuses what is over.
+        // The rollback command refuses to start once cleanup has begun.
         let over = s.status.phase == CLEANUP || s.status.blue == Colour::Green;
         if budget.turns > 0 && open && !over {
             steps.push(Step::TurnBack);
         }
     }
 
-    /// Whether autopilot's next round makes the change that was asked for. A
-    /// leader keeps its vote until it leads no more; nobody who is away gets one.
+    /// Whether autopilot can apply the pending change of server `i`. It neither demotes the current
+    /// leader nor promotes a server that is down.
     pub(crate) fn is_open(s: &State, i: u8) -> bool {
         let node = s.node(i);
         let able = if node.votes() {
@@ -122,14 +122,14 @@ impl World {
         node.asked && able && s.leader.is_some()
     }
 
-    /// A majority of the voters answers.
+    /// Whether a majority of the voters responds.
     fn quorum(self, s: &State) -> bool {
         let voters = (0..2 * self.n).filter(|i| s.node(*i).votes());
         let alive = voters.clone().filter(|i| s.node(*i).alive()).count();
         alive >= quorum(voters.count())
     }
 
-    /// Beyond a one-way door blue's setup fails for ever.
+    /// Whether server `i` can become active. After the point of no return, blue servers never can.
     pub(crate) fn may_lead(self, s: &State, i: u8) -> bool {
         !(self.one_way && s.green_led && self.colour(i) == Colour::Blue)
     }
@@ -141,7 +141,7 @@ impl World {
         self.quorum(s) && (complete(i) || nobody && s.node(i).alive() && stands(i))
     }
 
-    /// The world after a step; `None` where it changes nothing.
+    /// Returns the state after a step, or `None` if the step changes nothing.
     pub(crate) fn after(self, last: &State, step: Step) -> Option<State> {
         let mut s = *last;
         match step {
@@ -157,7 +157,7 @@ impl World {
             Step::LoseQuorum => lead_nobody(&mut s),
             Step::Follow => s.endpoints = s.front,
             Step::Tick => {
-                // They are one of autopilot's rounds and a half.
+                // A tick lasts 1.5 autopilot intervals, so pending changes are applied before it.
                 if (0..2 * self.n).any(|i| Self::is_open(&s, i)) {
                     return None;
                 }
@@ -214,7 +214,7 @@ fn carry_out(s: &mut State, i: u8) {
         _ => Member::Voter,
     };
     let votes = node.votes();
-    // What was seen is remembered to no effect.
+    // Forget the completed request, because it no longer affects any decision.
     let asked = &mut s.mem.asked[usize::from(i)];
     *asked = asked.filter(|(wanted, _)| *wanted != votes);
 }
