@@ -1,26 +1,24 @@
-//! The weaknesses of the operator's own upgrade code, and a few facts it is easy
-//! to ignore (B and K in `docs/invariants.md`), as wrong rules of ours, each of
-//! which a rehearsal must catch.
+//! Injects known bugs into baoctl, and checks that a rehearsal detects each one. The bugs reproduce
+//! weaknesses of the operator's upgrade code, or ignore facts that are easy to miss (B and K in
+//! `docs/invariants.md`).
 //!
-//! `cargo test --test bugs [-- NAME...]` puts them into a copy of the sources, where
-//! `wrong_rules.yaml` says, and builds that. Then it switches one on at a time and
-//! rehearses the scenario that provokes it, with the seed that shows it. Caught is what
-//! the oracle objects to, by the invariant it names, or what does not end as the scenario
-//! says: then "by its end" stands beside the promise that the ending breaks. Without a bug
-//! the same rehearsals are clean. Weaknesses that are no wrong rule here are listed with
-//! their reasons.
+//! `cargo test --test bugs [-- NAME...]` applies `wrong_rules.yaml` to a copy of the sources and
+//! builds it. It then enables one bug at a time, and runs the scenario and seed that trigger it. A
+//! bug is detected if the invariant checker reports a violation, or if the result differs from the
+//! scenario's expectation. The output marks the second case with "by its end". The same rehearsals
+//! must pass without the bug. Weaknesses that have no injected bug are listed with a reason.
 //!
-//! Health 200 taken for leadership cannot be provoked: only a removed leader lies
-//! so, and no fault removes a peer.
+//! One bug cannot be triggered: treating health status 200 as proof of leadership. Only a removed
+//! leader returns a false 200, and no fault removes a peer.
 
 #![expect(clippy::print_stdout, reason = "the table is what it is run for")]
 
-mod program; // baoctl with the wrong rules in it
-mod rehearsal; // one rehearsal in a process of its own
+mod program; // builds baoctl with the injected bugs
+mod rehearsal; // runs one rehearsal in a child process
 mod repairs;
-mod scenarios; // what goes wrong in which cluster
-mod sources; // where each wrong rule goes
-mod suite; // which bug is provoked by which scenario
+mod scenarios; // the clusters and faults that trigger the bugs
+mod sources; // injects the bugs into a copy of the sources
+mod suite; // maps each bug to its scenario
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -38,7 +36,7 @@ use std::{
 use rehearsal::play;
 use suite::{Case, LAST, NOT_OURS, SUITE};
 
-/// Seeds to try where the one that showed a bug no longer does.
+/// Fallback seeds to try if a case's own seed no longer triggers its bug.
 const OTHERS: [u64; 8] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 /// How a bug was caught.
@@ -101,7 +99,7 @@ fn main() -> ExitCode {
     ))
 }
 
-/// Weaknesses that have neither a bug nor a reason.
+/// Returns the numbers of the operator weaknesses that are in neither `SUITE` nor `NOT_OURS`.
 fn forgotten() -> Vec<u32> {
     let bugs = SUITE.iter().map(|case| case.weakness);
     let excuses = NOT_OURS.iter().map(|(weakness, _)| *weakness);
@@ -115,7 +113,7 @@ fn forgotten() -> Vec<u32> {
         .collect()
 }
 
-/// The same rehearsals without a bug: how many of how many are clean.
+/// Runs the cases' rehearsals without a bug. Returns the number that passed and the total.
 fn clean(program: &Path, cases: &[&Case]) -> (usize, usize) {
     let plays: BTreeMap<(&str, u64), &str> = cases
         .iter()
@@ -134,7 +132,7 @@ fn clean(program: &Path, cases: &[&Case]) -> (usize, usize) {
     (plays.len() - unclean, plays.len())
 }
 
-/// By what the bug is caught; else how its last rehearsal ended.
+/// Returns how the bug was detected, or the result of the last rehearsal if it was missed.
 fn caught(program: &Path, case: &Case) -> Result<Catch, String> {
     let mut seen = String::new();
     let others = OTHERS.into_iter().filter(|seed| *seed != case.seed);
@@ -142,7 +140,8 @@ fn caught(program: &Path, case: &Case) -> Result<Catch, String> {
         let ending = play(program, case.scenario.text, seed, case.bug);
         if let Some((invariant, what)) = ending.objection() {
             return Ok(Catch {
-                // An ending that surprises breaks the promise the case names.
+                // Without a reported violation, attribute the unexpected result to the case's
+                // invariant.
                 invariant: invariant.unwrap_or_else(|| format!("{}, by its end", case.promise)),
                 seed,
                 what,
@@ -153,7 +152,7 @@ fn caught(program: &Path, case: &Case) -> Result<Catch, String> {
     Err(seen)
 }
 
-/// Does it for each, two at a time.
+/// Maps `act` over all items on two threads, and preserves their order.
 fn each<T: Sync, R: Send>(all: &[T], act: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let next = AtomicUsize::new(0);
     let done = Mutex::new(BTreeMap::new());

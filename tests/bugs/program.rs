@@ -1,4 +1,4 @@
-//! The program with the wrong rules in it.
+//! Builds a copy of baoctl that contains the injected bugs.
 
 use std::{
     env, fs,
@@ -9,13 +9,13 @@ use std::{
 
 use super::sources;
 
-/// Of the copy and its binary. Cargo tells what it has built by the package's name alone when
-/// both are the root of their workspace: under baoctl's own, the next `cargo test` would take
-/// the library with the wrong rules for baoctl's.
+/// The package and binary name of the copy. Cargo identifies the artifacts of a workspace root by
+/// package name only. With the name `baoctl`, the next `cargo test` would reuse the library that
+/// contains the bugs.
 const NAME: &str = "baoctl-with-wrong-rules";
 
-/// Builds it from a copy of the sources, and tells where it is. What baoctl depends on
-/// is compiled already.
+/// Builds baoctl with the injected bugs, and returns the binary's path. Reuses the compiled
+/// dependencies.
 pub(crate) fn built() -> PathBuf {
     let (mut cargo, target) = prepare();
     let status = cargo.args(["--test", "bugs"]).status().expect("cargo runs");
@@ -23,11 +23,11 @@ pub(crate) fn built() -> PathBuf {
         status.success(),
         "the program with the wrong rules does not build"
     );
-    // Whatever this test was built as.
+    // The copy always uses the debug profile, regardless of this test's profile.
     target.join("debug").join(NAME)
 }
 
-/// Builds the library's test binary with the wrong rules, and returns its path.
+/// Builds the library's test binary with the injected bugs, and returns its path.
 pub(crate) fn library_tests() -> PathBuf {
     // Only a few cases run, so optimizing would take longer than it saves.
     let output = prepare()
@@ -54,11 +54,11 @@ fn prepare() -> (Command, PathBuf) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = sources::with_wrong_rules(root).unwrap_or_else(|why| panic!("{why}"));
     let this = env::current_exe().expect("this program");
-    // target/debug/deps/bugs-0123
+    // This executable's path has the form `target/debug/deps/bugs-0123`.
     let profile = this.ancestors().nth(2).expect("a folder of a profile");
     let target = profile.parent().expect("the target folder");
     let copy = target.join("wrong-rules");
-    // A file that became a folder, or has another name by now.
+    // Remove stale copies of source files that were renamed or became directories.
     for (file, _) in sources::below(&copy, Path::new("src")).unwrap_or_default() {
         if !sources.contains_key(&file) {
             fs::remove_file(copy.join(file)).expect("it goes");
@@ -78,7 +78,8 @@ fn prepare() -> (Command, PathBuf) {
     write(&copy.join("Cargo.toml"), &manifest);
     let lock = renamed(&read("Cargo.lock"), "[[package]]\n");
     write(&copy.join("Cargo.lock"), &lock);
-    // The manifest names them; with a test the dependencies are the ones that are there.
+    // Create stubs for the targets that the manifest lists. Building a test target lets Cargo reuse
+    // the compiled dependencies.
     for target in ["tests/bugs/main.rs", "tests/rehearsals/bench.rs"] {
         write(&copy.join(target), "//! Nothing.\nfn main() {}\n");
     }
@@ -88,7 +89,7 @@ fn prepare() -> (Command, PathBuf) {
         symlink(root.join(directory), copy.join(directory)).expect("a link");
     }
     let mut cargo = Command::new(env!("CARGO"));
-    // What tells this test of its package would have some dependencies built anew.
+    // Inheriting this test's package variables would make Cargo rebuild some dependencies.
     let of_package =
         |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
     for (name, _) in env::vars().filter(|(name, _)| of_package(name)) {
@@ -102,7 +103,7 @@ fn prepare() -> (Command, PathBuf) {
     (cargo, target.to_owned())
 }
 
-/// Leaves a file alone that is as it should be: cargo goes by its time.
+/// Writes a file only if its content differs, because a new modification time triggers a rebuild.
 fn write(file: &Path, text: &str) {
     if fs::read_to_string(file).is_ok_and(|found| found == text) {
         return;

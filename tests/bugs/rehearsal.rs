@@ -13,18 +13,18 @@ use std::{
 
 use serde_json::Value;
 
-/// A rehearsal takes a second or two, and one that would never end is ended by
-/// its own watch. Nothing is learnt from one that takes this long.
+/// The real-time limit for one rehearsal. A rehearsal takes a second or two and detects hangs
+/// itself, so reaching this limit does not count as detecting a bug.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// What a rehearsal says whose process waits for ever, or for too long.
+/// The message that a rehearsal prints if the simulated baoctl process hangs.
 const HANGS: &str = "the run hung";
 
 /// How a rehearsal ended.
 pub(crate) struct Ending {
-    /// The exit code; `None` when this machine was too slow for it.
+    /// The exit code, or `None` if the rehearsal timed out.
     code: Option<i32>,
-    /// Of the rehearsal: invariants first.
+    /// The reported violations, each of which starts with the ID of its invariant.
     violations: Vec<String>,
     message: String,
 }
@@ -39,10 +39,9 @@ impl fmt::Display for Ending {
 }
 
 impl Ending {
-    /// What there is to object to: an invariant, none for an ending that is not
-    /// the one expected, and what was seen.
+    /// Returns the violated invariant and a description if the rehearsal failed.
     ///
-    /// L1 when the rehearsal's own watch found that nothing would end it.
+    /// The invariant is L1 for a hang, and `None` for any other unexpected result.
     pub(crate) fn objection(&self) -> Option<(Option<String>, String)> {
         if let Some(first) = self.violations.first() {
             let (invariant, what) = first.split_once(" at ").unwrap_or(("", first));
@@ -52,14 +51,14 @@ impl Ending {
         (self.code == Some(1)).then(|| (by, self.message.clone()))
     }
 
-    /// Why it is not what a rehearsal without a bug has to be.
+    /// Returns the reason if the rehearsal failed or timed out.
     pub(crate) fn unclean(&self) -> Option<String> {
         let slow = || self.code.is_none().then(|| self.to_string());
         self.objection().map(|(_, what)| what).or_else(slow)
     }
 }
 
-/// Has a program rehearse a scenario with a bug, or with none.
+/// Runs a scenario with `program rehearse`. An empty `bug` enables no bug.
 pub(crate) fn play(program: &Path, scenario: &str, seed: u64, bug: &str) -> Ending {
     static NEXT: AtomicU32 = AtomicU32::new(0);
     let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -86,7 +85,7 @@ pub(crate) fn play(program: &Path, scenario: &str, seed: u64, bug: &str) -> Endi
     let reader = thread::spawn(move || {
         let mut all = String::new();
         out.read_to_string(&mut all).expect("an answer in UTF-8");
-        // Who waited too long is gone.
+        // Ignore a send error: the receiver may have timed out.
         let _ = told.send(all);
     });
     let answer = answer.recv_timeout(PATIENCE).ok();

@@ -1,5 +1,5 @@
-//! The seeded bugs of repairs. Simulated repairs exist only in the library's tests, so these cases
-//! run in its test binary.
+//! The injected bugs for repairs. Simulated repairs exist only in the library's tests, so these
+//! cases run in its test binary.
 
 use std::{collections::BTreeSet, path::Path, process::Command};
 

@@ -1,4 +1,4 @@
-/// A scenario in the file's own words.
+/// A named scenario, in the YAML format of `--scenario` files.
 pub(crate) struct Scenario {
     pub(crate) name: &'static str,
     pub(crate) text: &'static str,

@@ -1,4 +1,4 @@
-//! baoctl's sources with the wrong rules put in, each beside the right one.
+//! Applies the injected bugs to a copy of baoctl's sources.
 
 use std::{
     collections::BTreeMap,
@@ -8,21 +8,21 @@ use std::{
 
 use serde::Deserialize;
 
-/// A wrong rule and where it goes.
+/// An entry of `wrong_rules.yaml`: a source edit that injects a bug.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Replacement {
     file: PathBuf,
-    /// Whole lines of that file, there once; indentation does not count.
+    /// The whole lines to replace. They must occur exactly once in the file, ignoring indentation.
     rule: String,
-    /// What stands there instead.
+    /// The replacement code.
     wrong: String,
 }
 
-/// Every file under `src`, by its path from the repository's root.
+/// Returns every file under `src` with the bugs injected, keyed by its path relative to `root`.
 ///
 /// # Errors
-/// The entries of `wrong_rules.yaml` whose rule is not there, or there twice.
+/// Lists the entries of `wrong_rules.yaml` whose `rule` does not match exactly once.
 pub(crate) fn with_wrong_rules(root: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
     let src = Path::new("src");
     let mut sources = below(root, src).map_err(|error| error.to_string())?;
@@ -55,10 +55,10 @@ pub(crate) fn with_wrong_rules(root: &Path) -> Result<BTreeMap<PathBuf, String>,
     Ok(sources)
 }
 
-/// The files below a folder, by their paths from `root`.
+/// Reads all files under `folder`, keyed by their paths relative to `root`.
 ///
 /// # Errors
-/// One of them cannot be read.
+/// Fails if a file cannot be read.
 pub(crate) fn below(root: &Path, folder: &Path) -> io::Result<BTreeMap<PathBuf, String>> {
     let mut found = BTreeMap::new();
     read(root, folder, &mut found)?;
@@ -78,7 +78,7 @@ fn read(root: &Path, folder: &Path, to: &mut BTreeMap<PathBuf, String>) -> io::R
     Ok(())
 }
 
-/// A text with these lines replaced; `None` where they are not there exactly once.
+/// Replaces `lines` in `text`. Returns `None` unless they occur exactly once.
 fn replaced(text: &str, lines: &str, by: &str) -> Option<String> {
     let wanted: Vec<&str> = lines.trim().lines().map(str::trim).collect();
     let all: Vec<&str> = text.lines().collect();

@@ -1,15 +1,15 @@
 use crate::scenarios::{self as at, Scenario};
 
-/// A bug and what provokes it.
+/// An injected bug and the scenario that triggers it.
 pub(crate) struct Case {
-    /// Its name in `added/src/bugs.rs`.
+    /// The bug's name in `added/src/bugs.rs`.
     pub(crate) bug: &'static str,
-    /// The weaknesses it repeats, or the fact it ignores.
+    /// The IDs of the operator weaknesses that the bug reproduces, or of the fact that it ignores.
     pub(crate) weakness: &'static str,
     pub(crate) scenario: Scenario,
-    /// The seed that shows it.
+    /// A random seed that triggers the bug.
     pub(crate) seed: u64,
-    /// The invariant that an unexpected ending breaks.
+    /// The invariant to report if the rehearsal has an unexpected result but no violation.
     pub(crate) promise: &'static str,
 }
 
@@ -29,7 +29,7 @@ const fn case(
     }
 }
 
-/// All of them.
+/// The test cases for all injected upgrade bugs.
 pub(crate) const SUITE: &[Case] = &[
     case("OldPodForNew", "1", at::STALLED_AT_RELEASE, 1, "S7"),
     case("IgnoresLag", "2", at::CUT_OFF, 1, "S2"),
@@ -91,7 +91,7 @@ pub(crate) const SUITE: &[Case] = &[
     case("LeavesOwnership", "K18", at::PLAIN, 1, "S8"),
 ];
 
-/// Weaknesses that are no wrong rule here, and why.
+/// The operator weaknesses that have no injected bug, each with the reason.
 pub(crate) const NOT_OURS: &[(&str, &str)] = &[
     (
         "19, 20",
@@ -111,5 +111,5 @@ pub(crate) const NOT_OURS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The last weakness there is a number for.
+/// The highest number of an operator weakness (B44 in `docs/invariants.md`).
 pub(crate) const LAST: u32 = 44;

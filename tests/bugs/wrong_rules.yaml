@@ -1,7 +1,6 @@
-# Wrong rules, each where a right one stands: `rule` is what the sources say, by whole
-# lines and whatever their indentation, and `wrong` what they say in the program that
-# the suite rehearses. `bugs::has` is in added/src/bugs.rs, with what each one means.
-# Where a rule is written anew, its entry here is as well.
+# Source edits that inject bugs into a copy of baoctl. `rule` quotes whole lines of `file`, ignoring
+# indentation, and `wrong` replaces them. added/src/bugs.rs defines `bugs::has` and describes each
+# bug. If you change a quoted line in the sources, update its entry here.
 - file: src/k8s/operator/status_writes.rs
   rule: |
     let kind = Patch::Apply(plane.manager());
@@ -432,7 +431,7 @@
     };
     let (answer, _) = self.send(leader, call).await?;
 
-# Where the added files belong.
+# Declare the modules in added/.
 - file: src/lib.rs
   rule: |
     pub mod cli;

@@ -1,124 +1,124 @@
-//! What the wrong rules are, and which of them is switched on.
+//! The bugs that can be injected, and the switch that enables one of them.
 
-/// A wrong rule. The id is that of the weakness it repeats or of the fact it
-/// ignores (`docs/invariants.md`, `docs/facts/operator.md`).
+/// An injected bug. Each ID refers to the operator weakness that the bug reproduces, or to the fact
+/// that it ignores (`docs/invariants.md`, `docs/facts/operator.md`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bug {
-    /// B1: an old pod that is Ready counts as the new one.
+    /// B1: mistakes an old pod that is still Ready for its replacement.
     OldPodForNew,
-    /// B2: Ready and unsealed is enough, whatever the node has applied.
+    /// B2: treats a Ready, unsealed server as in sync, regardless of its applied index.
     IgnoresLag,
-    /// B3: the template changes before the lock.
+    /// B3: changes the pod template before it blocks the automatic rollout.
     ImageBeforeHold,
-    /// B4: partition 0 means that all pods are updated.
+    /// B4: assumes that all pods are updated once the partition is 0.
     PartitionForDone,
-    /// B5: whoever leads steps down first, in every process anew.
+    /// B5: starts every process by stepping down the leader, regardless of its version.
     StepsDownWhoever,
-    /// B6: `status.activeLeader`, which is labels, says who leads.
+    /// B6: takes the leader from `status.activeLeader`, which is based on pod labels.
     BelievesLabels,
-    /// B7: a step-down must come within 60 s of the beginning of the run.
+    /// B7: counts the 60 s step-down timeout from the start of the run.
     StepDownDeadlineOfRun,
-    /// B8: the patience with a pod is counted from the beginning of the run.
+    /// B8: counts each pod's timeout from the start of the run.
     PatienceOfRun,
-    /// B9: what stands in the way of a pass is never a failure.
+    /// B9: never times out while the upgrade is blocked.
     NeverGivesUp,
-    /// B10: a majority that is well is enough.
+    /// B10: requires only a majority of the servers to be healthy before a disruptive step.
     MajorityIsEnough,
-    /// B11: a step-down of the same node that was done before will do.
+    /// B11: skips a step-down if the same server was asked to step down earlier.
     OldStepDownWillDo,
-    /// B12: an accepted step-down has moved leadership.
+    /// B12: assumes that the leader has changed as soon as a step-down is accepted.
     QueuedForMoved,
-    /// B12: a step-down that brought back the same node is not repeated.
+    /// B12: does not retry a step-down after the same server is re-elected.
     NeverAsksAgain,
-    /// S1: an operator that somebody un-pauses is left to its work.
+    /// S1: does not pause the operator again after a user unpauses it.
     LeavesUnpaused,
-    /// B13: another target in the middle of a run is no matter.
+    /// B13: continues if the target version changes during the run.
     FollowsTheSpec,
-    /// B14: the only node is asked to step down.
+    /// B14: steps down the leader of a single-server cluster.
     StepsDownTheOnly,
-    /// B15: the status is applied by an owner of its own.
+    /// B15: applies the status with a separate field manager.
     OwnsTheStatus,
-    /// B16: a write does not ask whether the lease is still held.
+    /// B16: writes without checking that it still holds the lease.
     Unfenced,
-    /// B16: the lease of a run that is alive is taken.
+    /// B16: takes the lease from a running process.
     RobsTheLease,
-    /// B17: the StatefulSet is written without a condition.
+    /// B17: writes the StatefulSet without a `resourceVersion` precondition.
     Unconditional,
-    /// B18: the StatefulSet is changed before the run is declared.
+    /// B18: changes the StatefulSet before it records the run's target.
     ActsBeforeRecord,
-    /// B18: a pod is recorded as done when its release is sent.
+    /// B18: records a pod as done as soon as its replacement is requested.
     RecordsBeforeAct,
-    /// B21: versions are compared as texts.
+    /// B21: compares versions as strings.
     VersionsAsText,
-    /// B22: a node that cannot be asked is passed over.
+    /// B22: skips the health checks of an unreachable server.
     SilenceForConsent,
-    /// B25, B29: an act that failed counts as done.
+    /// B25, B29: treats a failed action as successful.
     FailureForDone,
-    /// B26: a broken pod takes the template back, at any time.
+    /// B26: reverts the pod template if a pod fails, even after the point of no return.
     RollsBackAnywhere,
-    /// B27: `spec.version` put back is a new beginning.
+    /// B27: treats a reverted `spec.version` as a run that has not started yet.
     RevertForBeginning,
-    /// B29: no leader counts as another leader.
+    /// B29: treats the absence of a leader as a completed leader change.
     NobodyForMoved,
-    /// B30: a change is followed by the next before it is seen.
+    /// B30: makes the next change before the controller has observed the previous one.
     ActsUnobserved,
-    /// B31: a member that autopilot calls well is in step.
+    /// B31: treats a member as in sync if autopilot reports it as healthy.
     AutopilotForLag,
-    /// B32: one look is enough, and 100 entries are nothing.
+    /// B32: treats a server as in sync after one observation, with a lag of up to 100 entries.
     OneLook,
-    /// B33: an address belongs to the pod whose name is a part of it.
+    /// B33: matches an address to a pod by substring.
     PartOfName,
-    /// B35: a target that failed is tried again at once.
+    /// B35: retries a failed upgrade immediately instead of halting.
     TriesAgain,
-    /// B36: no pair of versions is refused.
+    /// B36: allows upgrades between versions that are known to be incompatible.
     AnyPair,
-    /// B38: a pod that is going is gone.
+    /// B38: treats a terminating pod as already replaced.
     TerminatingForGone,
-    /// B41: the annotation that asked for something stays.
+    /// B41: leaves the run's annotation in place after the run.
     LeavesAnnotation,
-    /// B42: a wait for a leader has no end.
+    /// B42: waits for a leader without a timeout.
     WaitsForLeader,
-    /// B43: the operation lock is not given back.
+    /// B43: never releases the operation lock.
     KeepsTheLock,
-    /// B24: on the way back it is blue that is removed, as after the way forward.
+    /// B24: removes blue instead of green during a rollback.
     RemovesBlueAnyway,
-    /// B26: a broken pod takes green away, whoever votes.
+    /// B26: scales green to zero if one of its pods fails, even if green has voters.
     DropsBrokenGreen,
-    /// B28: once some of blue is gone, green's votes are taken back.
+    /// B28: demotes green after some blue members were already removed.
     BackFromCleanup,
-    /// B30: a promotion that was asked for has been carried out.
+    /// B30: treats a requested promotion as complete.
     AskedForPromoted,
-    /// B31: whoever is in the list is in step.
+    /// B31: treats every server in the Raft configuration as in sync.
     PromotesAsTheyJoin,
-    /// P36: green gets votes while its hook still runs.
+    /// P36: promotes green before the pre-promotion hook has finished.
     PromotesBeforeTheHook,
-    /// B34: green goes and its peers stay.
+    /// B34: removes green's pods but leaves their Raft peers.
     LeavesPeers,
-    /// B34: volumes go before their members.
+    /// B34: deletes volumes before their Raft members are removed.
     VolumesFirst,
-    /// B40: clients are led to green with the phase, whoever leads.
+    /// B40: switches traffic to green based on the phase, even if blue still has the leader.
     ServesByPhase,
-    /// B44: a pod that is Ready has joined.
+    /// B44: assumes that a Ready pod has joined the Raft cluster.
     ReadyForJoined,
-    /// P40: the leader steps down while others of its colour may take over.
+    /// P40: steps down the leader while other servers of its StatefulSet can still be elected.
     StepsDownAmongBlue,
-    /// G5: a peer is removed while it votes.
+    /// G5: removes a peer that is still a voter.
     RemovesVoters,
-    /// K2: a step-down is forwarded by who does not lead.
+    /// K2: allows a standby to forward a step-down request to the leader.
     ForwardsStepDown,
-    /// K3: a node that stepped down is taken at once.
+    /// K3: replaces a server immediately after its step-down.
     TakesTheResting,
-    /// K3: the leader goes like any other pod.
+    /// K3: replaces the leader's pod without a step-down.
     TakesTheLeader,
-    /// K11: whoever is Ready, caught up and a voter could lead.
+    /// K11: assumes that every Ready, in-sync voter is able to lead.
     TrustsTheReady,
-    /// K11: the leader steps down while others are old.
+    /// K11: steps down the leader while other voters still run the old version.
     StepsDownEarly,
-    /// K13: the strategy is not put back at the end.
+    /// K13: does not restore the StatefulSet's update strategy after the run.
     LeavesTheHold,
-    /// K17: the operator stays paused.
+    /// K17: leaves the operator paused after the run.
     LeavesPaused,
-    /// K18: what baoctl came to own stays its own.
+    /// K18: leaves baoctl's `managedFields` entries in place after the run.
     LeavesOwnership,
     /// A quorum recovery treats the servers that baoctl cannot reach as lost.
     UnreachedForLost,
@@ -140,7 +140,7 @@ pub enum Bug {
     RecoversBesideQuorum,
 }
 
-/// Whether it is switched on: the variable `BAOCTL_BUG` names one.
+/// Whether the environment variable `BAOCTL_BUG` enables this bug.
 #[must_use]
 pub fn has(bug: Bug) -> bool {
     use std::sync::OnceLock;

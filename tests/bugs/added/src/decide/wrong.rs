@@ -1,4 +1,4 @@
-//! Decisions that are wrong on purpose.
+//! Injects bugs into upgrade decisions.
 
 use std::time::Duration;
 
@@ -18,10 +18,10 @@ use crate::{
     },
 };
 
-/// How long the operator's step-down may take, counted from the beginning.
+/// The operator's step-down timeout, which it counts from the start of the upgrade.
 const STEP_DOWN: Duration = Duration::from_secs(60);
 
-/// The decision as the bug that is switched on makes it.
+/// Alters a decision according to the enabled bug.
 pub(super) fn mutate(decision: Decision, world: &World<'_>) -> Decision {
     let Some(voters) = world.observed.voters.known() else {
         return decision;
@@ -49,7 +49,7 @@ fn rolled_back(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     ))
 }
 
-/// A step-down where a pod should be let go.
+/// Steps down the leader when the correct action is to replace a pod.
 fn asked_early(decision: &Decision, world: &World<'_>, voters: &Workload) -> Option<Decision> {
     if !matches!(decision, Decision::Act(Action::Release { .. }))
         || !world.history.step_downs.is_empty()
@@ -69,7 +69,7 @@ fn asked_early(decision: &Decision, world: &World<'_>, voters: &Workload) -> Opt
     })
 }
 
-/// A release where leadership should move first.
+/// Replaces the leader's pod before leadership has moved.
 fn taken_early(decision: &Decision, world: &World<'_>, voters: &Workload) -> Option<Decision> {
     let asked = world.history.step_downs.last().map(|last| &last.node);
     let unled = leadership::leader(world.observed).is_err();
@@ -103,7 +103,7 @@ fn taken_early(decision: &Decision, world: &World<'_>, voters: &Workload) -> Opt
     }))
 }
 
-/// No step-down where there should be one.
+/// Halts the run when the correct action is a step-down.
 fn given_up(decision: &Decision, world: &World<'_>) -> Option<Decision> {
     let Decision::Act(Action::StepDown { node }) = decision else {
         return None;

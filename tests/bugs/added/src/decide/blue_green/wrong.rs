@@ -1,4 +1,4 @@
-//! Decisions about two colours that are wrong on purpose.
+//! Injects bugs into blue/green decisions.
 
 use super::sides::Sides;
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// The decision as the bug that is switched on makes it.
+/// Returns the faulty decision of the enabled bug, or `None` if the bug does not apply.
 pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Option<Decision> {
     let run = world.run.blue_green.as_ref()?;
     let cluster = world.observed.cluster.known()?;
@@ -30,7 +30,7 @@ pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Optio
         .or_else(|| dropped(decision, &sides))
 }
 
-/// A pod of green is broken, and green goes.
+/// Scales green to zero as soon as one of its pods fails.
 fn emptied(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let broken = |pod| pod_failure::class(pod).is_some();
     let set = sides.rising.set.filter(|set| set.replicas > 0)?;
@@ -53,7 +53,7 @@ fn change(world: &World<'_>, member: &PodName, change: MemberChange) -> Option<D
     }))
 }
 
-/// A vote for the first of green that is there, whoever is not.
+/// Promotes the first available green server without waiting for the others or for the hook.
 fn promoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let runs_hook = matches!(decision, Decision::Act(Action::RunHook { .. }));
     if !runs_hook && !matches!(decision, Decision::Wait { .. } | Decision::Halt(_)) {
@@ -73,8 +73,8 @@ fn promoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> 
     change(world, &pod.pod.name, MemberChange::Promote)
 }
 
-/// Blue's votes are taken while green's are only asked for; and green's are
-/// taken back when some of blue is gone.
+/// Demotes blue while green's promotions are still pending, or demotes green after some blue
+/// members were removed.
 fn demoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let leader = leadership::leader(world.observed).ok()?;
     let votes = |pod: &&PodName| **pod != leader.pod.pod.name && sides.vote(pod) == Some(true);
@@ -98,7 +98,7 @@ fn demoted_early(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> O
     change(world, pod, MemberChange::Demote)
 }
 
-/// The wrong member goes, or one that still votes, or none.
+/// Removes the wrong Raft member, removes a voter, or skips a removal.
 fn removed(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let Decision::Act(Action::ChangeMember {
         member,
@@ -130,7 +130,7 @@ fn removed(decision: &Decision, world: &World<'_>, sides: &Sides<'_>) -> Option<
     }
 }
 
-/// Clients go to green with the phase, whoever leads.
+/// Switches traffic to green based on the phase, even if blue still has the leader.
 fn served_early(decision: &Decision, sides: &Sides<'_>) -> Option<Decision> {
     let public_service = sides.parts.public_service.as_ref()?;
     let early = bugs::has(Bug::ServesByPhase)
@@ -144,7 +144,7 @@ fn served_early(decision: &Decision, sides: &Sides<'_>) -> Option<Decision> {
     })
 }
 
-/// The leader steps down while others of its colour vote.
+/// Steps down the leader while other servers of its StatefulSet are still voters.
 fn stepped_down_early(
     decision: &Decision,
     world: &World<'_>,
@@ -168,7 +168,7 @@ fn stepped_down_early(
     })
 }
 
-/// The volumes go before their members.
+/// Deletes volumes before their Raft members are removed.
 fn dropped(decision: &Decision, sides: &Sides<'_>) -> Option<Decision> {
     let early = bugs::has(Bug::VolumesFirst)
         && matches!(
