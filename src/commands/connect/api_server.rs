@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_named_with_the_context_that_leads_there() {
+    fn api_errors_name_the_server_and_context_or_suggest_checking_the_login() {
         let server = ApiServer {
             address: "https://10.0.0.1:6443".to_owned(),
             context: Some("eu".to_owned()),
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistyped_context_is_answered_with_those_there_are() {
+    fn a_mistyped_context_gets_a_suggestion_and_the_list_of_contexts() {
         let error = unconfigured(ConnectError::NoContext {
             wanted: "prod-ue".to_owned(),
             known: vec!["prod-eu".to_owned(), "dev".to_owned()],

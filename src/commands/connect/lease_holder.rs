@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_driver_is_at_work_for_as_long_as_its_lease_and_two_clocks_allow() {
+    fn a_lease_holder_counts_as_running_for_the_lease_duration_plus_clock_skew() {
         for ago in [-60, 0, 15, 20] {
             let (holder, silent) = renewed(ago, Some("alice/x"));
             assert_eq!(holder, Fact::Known(Some("alice/x".to_owned())), "{ago}");
@@ -104,12 +104,13 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_differs_makes_nobody_dead() {
+    fn clock_skew_does_not_make_a_renewing_lease_holder_look_dead() {
         let mut silence = Silence::default();
         let second = Duration::from_secs;
         let silent = |ago| renewed(ago, Some("alice/x")).1;
         assert!(silence.is_certain(None, second(0)), "there is no lease");
-        // One that renews is alive, however old its lease looks from here.
+        // A holder that renews its lease is running, even if the local clock makes the lease look
+        // old.
         for (ago, now) in [(60, 0), (55, 5), (50, 10), (45, 30)] {
             assert!(!silence.is_certain(silent(ago).as_ref(), second(now)));
         }

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn no_server_gets_an_api_token_of_the_identity_that_runs_the_fleet() {
+    fn a_login_that_would_send_the_fleet_jobs_kubernetes_token_to_openbao_is_refused() {
         let for_api = format!("serviceAccount: wave, jwtAudience: '{API}'");
         for (access, on_chart, on_operator) in [
             ("authRole: r", true, false),

@@ -412,7 +412,7 @@ mod tests {
         "apiVersion: baoctl.openbao.org/v1\nkind: Fleet\nname: all\nto: 2.7.2\nwaves:\n";
 
     #[test]
-    fn a_mistake_is_reported_with_its_line_and_cause() {
+    fn an_invalid_fleet_file_is_reported_with_the_line_and_cause() {
         let wave = |lines: &str| format!("{HEAD}- name: one\n{lines}");
         let entry = |fields: &str| wave(&format!("  clusters:\n  - {{ {fields} }}\n"));
         let named = |fields: &str| entry(&format!("namespace: a, name: b, {fields}"));
@@ -522,7 +522,7 @@ mod tests {
     }
 
     #[test]
-    fn common_forms_of_hand_written_and_generated_files_are_read() {
+    fn a_fleet_file_may_contain_empty_yaml_documents_and_many_aliases() {
         let first = "  - { namespace: a, name: b, kind: StatefulSet, access: &a { caCert: ca } }\n";
         let others =
             (0..150).map(|at| format!("  - {{ namespace: a, name: n{at}, access: *a }}\n"));
@@ -537,7 +537,7 @@ mod tests {
     }
 
     #[test]
-    fn a_soak_can_be_zero_or_days() {
+    fn the_soak_duration_accepts_zero_and_day_units() {
         let schema = serde_json::to_value(schemars::schema_for!(Fleet)).expect("a schema");
         for (soak, seconds) in [
             ("0", 0),
@@ -559,7 +559,7 @@ mod tests {
     }
 
     #[test]
-    fn aliases_that_multiply_are_refused() {
+    fn exponentially_expanding_yaml_aliases_are_refused() {
         let level = |at: usize| {
             format!(
                 ", &a{} {{ <<: [{}] }}",
@@ -587,7 +587,7 @@ mod tests {
     }
 
     #[test]
-    fn a_blank_value_that_changes_the_scope_a_gate_or_the_access_is_refused() {
+    fn a_blank_cluster_identifier_soak_or_access_setting_is_refused() {
         let schema = serde_json::to_value(schemars::schema_for!(Access)).expect("a schema");
         let access = schema["properties"].as_object().expect("fields").keys();
         let wave = format!("{HEAD}- name: one\n  clusters:\n  - selector: a=b\n");
@@ -625,7 +625,7 @@ mod tests {
     }
 
     #[test]
-    fn a_blank_value_that_widens_nothing_means_the_default() {
+    fn a_named_cluster_accepts_a_null_selector_image_and_start_timeout() {
         let entry = "{ namespace: a, name: b, selector: null, image: null, startTimeout: null }";
         let fleet = Fleet::parse(&format!("{HEAD}- name: one\n  clusters: [{entry}]\n"));
         let fleet = fleet.expect("a fleet");
@@ -633,7 +633,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_adds_waivers_to_its_wave_and_replaces_single_settings() {
+    fn a_cluster_inherits_its_waves_waivers_and_overrides_individual_access_settings() {
         let fleet = Fleet::parse(&format!(
             "{HEAD}- name: one\n  waivers: [acceptOneWay]\n  access: {{ caCert: ca, tokenFile: a }}\n  \
              clusters:\n  - {{ selector: a=b, waivers: [allowDowntime], access: {{ tokenFile: b }} }}\n"
@@ -647,7 +647,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_and_a_login_replace_each_other() {
+    fn a_clusters_token_file_overrides_its_waves_login_settings_and_vice_versa() {
         let merged = |own: &str, wave: &str| {
             let [own, wave] = [own, wave].map(|it| serde_yaml::from_str::<Access>(it).expect(it));
             serde_yaml::to_string(&own.over(&wave)).expect("YAML")

@@ -411,9 +411,8 @@ mod tests {
         commands::{output::screen, request::of_upgrade},
     };
 
-    /// Compares the request of an entry with that of the command line that it stands for.
     #[test]
-    fn an_entry_is_read_and_refused_like_its_flags() {
+    fn a_fleet_entry_gives_the_same_request_or_error_as_the_equivalent_flags() {
         let login = "--auth-mount m --auth-role r --service-account s --jwt-audience a";
         for (strategy, fields, flags) in [
             (

@@ -343,7 +343,7 @@ mod tests {
     use crate::model::{fleet::ClusterId, names::ClusterRef};
 
     #[test]
-    fn the_prompt_names_each_context_that_changes() {
+    fn the_prompt_lists_only_contexts_that_have_clusters_to_upgrade() {
         let member = |context: Option<&str>, state| {
             let id = ClusterId {
                 context: context.map(str::to_owned),

@@ -261,7 +261,7 @@ mod tests {
     use super::selector;
 
     #[test]
-    fn selectors_have_the_syntax_of_kubernetes() {
+    fn label_selectors_are_validated_against_the_kubernetes_syntax() {
         for text in [
             "a",
             "!a",

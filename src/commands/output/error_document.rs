@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_line_has_the_kind_of_the_command_that_was_typed() {
+    fn a_usage_error_uses_the_document_kind_of_the_intended_command() {
         for (line, kind) in [
             ("baoctl preflight prod --nope", Kind::Preflight),
             ("baoctl -n vault -o json preflight --nope", Kind::Preflight),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn the_message_says_what_is_missing_or_wrong() {
+    fn a_usage_error_names_the_missing_or_invalid_argument() {
         for (line, message, hint) in [
             (
                 "baoctl upgrade rolling prod --set-image",

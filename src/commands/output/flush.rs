@@ -40,7 +40,7 @@ mod tests {
     use super::*;
     use crate::engine::StopReason;
 
-    /// Time that passes at once.
+    /// A clock whose `sleep` returns immediately.
     struct Hasty;
 
     impl Clock for Hasty {
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_reader_that_stands_still_keeps_nobody_who_wants_it_to_end() {
+    async fn blocked_output_does_not_prevent_the_exit_after_sigterm() {
         let (stopper, stop) = Stop::new();
         let (_screen, shown) = sync_channel(1);
         stopper.ask(StopReason::Terminated);
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_that_only_reads_slowly_is_waited_for() {
+    async fn without_a_signal_flushing_returns_the_result_of_the_output_thread() {
         let (_stopper, stop) = Stop::new();
         let (screen, shown) = sync_channel(1);
         screen.send(Ok(())).expect("room");

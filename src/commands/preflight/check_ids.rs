@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_that_no_check_has_is_refused_by_every_command_that_takes_one() {
+    fn ignore_check_rejects_an_unknown_check_id_in_every_command() {
         for line in [
             "baoctl preflight prod --to 2.7.2",
             "baoctl upgrade rolling prod --to 2.7.2",
@@ -130,13 +130,13 @@ mod tests {
             );
             let wrong = refused(&format!("{line} --ignore-check raft.insync")).expect(line);
             assert!(wrong.contains("Did you mean raft.in-sync?"), "{wrong}");
-            // A waiver of a whole category would waive more than anybody has read.
+            // A category is rejected, because it would waive checks that the user has not reviewed.
             assert!(refused(&format!("{line} --ignore-check raft")).is_some());
         }
     }
 
     #[test]
-    fn a_category_may_be_asked_for_as_a_whole() {
+    fn the_only_flag_accepts_a_category_or_a_check_id() {
         let line = "baoctl preflight prod --to 2.7.2 --only";
         assert_eq!(refused(&format!("{line} raft")), None);
         assert_eq!(refused(&format!("{line} raft.in-sync")), None);

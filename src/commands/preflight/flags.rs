@@ -95,7 +95,7 @@ mod tests {
     };
 
     #[test]
-    fn a_snapshot_of_days_ago_is_taken_anew_before_the_door() {
+    fn the_snapshot_flag_retakes_a_days_old_snapshot_but_keeps_a_recent_one() {
         let at = |text: &str| text.parse::<Timestamp>().expect("a time");
         let kept = |now: &str, snapshot: Option<&str>| {
             let mut world = Example::three("2.6.2");
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reversible_step_does_not_prevent_a_snapshot_before_an_irreversible_one() {
+    fn a_snapshot_is_retaken_on_a_newer_leader_only_if_an_irreversible_step_remains() {
         let mut world = Example::three("2.6.2");
         world.run.from = "2.6.1".parse().expect("a version");
         assert!(irreversible::can_refresh_snapshot(
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_there_is_passed_over() {
+    fn a_snapshot_file_name_gets_a_numeric_suffix_if_the_file_exists() {
         let folder = std::env::temp_dir().join(format!("baoctl-flags-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("a folder");
         let file = folder.join("prod.snap");

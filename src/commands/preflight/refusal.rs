@@ -90,9 +90,9 @@ pub(crate) fn warns(findings: &[Finding]) -> bool {
 mod tests {
     use super::*;
 
-    /// As recorded of servers that demand a client's certificate.
+    /// These findings were recorded from servers that require a client certificate.
     #[test]
-    fn servers_that_do_not_answer_are_the_reason_not_the_login_they_hinder() {
+    fn the_error_reports_unreachable_servers_instead_of_the_login_check_they_block() {
         let hindered = Finding {
             blocked_by: Some("bao.unsealed".to_owned()),
             ..Finding::unknown("auth.login", "no leader")
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_comes_first_and_every_other_cause_follows_with_its_remedy() {
+    fn the_error_lists_failed_checks_before_inconclusive_ones_with_each_remedy() {
         let unknown = Finding::unknown("auth.login", "denied").remedy("Use another token");
         let failed = Finding::fail("cluster.paused-by", "paused").remedy("Pass --end-pause");
         let body = refusal(&[unknown, failed]).expect("both stop").body();

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_comes_with_what_is_known_of_it() {
+    fn a_target_version_is_listed_with_its_known_upgrade_issues() {
         let known = |from: Version, to: Version| target(VersionData::built_in(), &from, &to);
         let irreversible = known(Version::new(2, 6, 2), Version::new(2, 7, 2));
         assert!(!irreversible.refused);

@@ -57,7 +57,7 @@ mod tests {
 
     /// `/proc/uptime` counts suspended time (proc(5)).
     #[test]
-    fn suspended_time_counts() {
+    fn the_clock_matches_the_system_uptime_which_includes_suspended_time() {
         let text = std::fs::read_to_string("/proc/uptime").expect("a running system");
         let uptime: f64 = text
             .split_whitespace()

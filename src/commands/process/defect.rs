@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_ends_as_an_error_that_says_how_to_go_on() {
+    fn a_panic_becomes_an_error_that_suggests_a_support_bundle() {
         let error = caught::<()>(|| panic!("a rule was broken")).expect_err("an error");
         assert_eq!(error.exit_code(), ExitCode::Unexpected);
         let hint = error.body().hint.expect("hints");

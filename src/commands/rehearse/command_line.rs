@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_door_is_gone_through_unless_something_is_said_of_it() {
+    fn an_irreversible_rehearsal_adds_the_required_waivers_unless_the_scenario_sets_them() {
         let mut scenario = Scenario::undisturbed(Version::new(2, 7, 2));
         let plain = "baoctl upgrade rolling prod -n vault --to 2.7.2";
         assert_eq!(
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_a_gate_is_a_promotion_without_it() {
+    fn the_until_and_soak_flags_are_passed_to_upgrade_but_not_to_promote_or_rollback() {
         let mut scenario = Scenario::undisturbed(Version::new(2, 6, 3));
         scenario.cluster.strategy = Strategy::BlueGreen;
         scenario.until = Some(Gate::Ready);

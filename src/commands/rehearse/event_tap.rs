@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_is_heard_by_its_name_and_its_pod() {
+    fn the_event_name_and_pod_are_extracted_from_an_event() {
         let event = |event| Event {
             seq: 1,
             at: Timestamp::UNIX_EPOCH,

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_of_a_mebibyte_is_read_and_a_larger_one_is_not() {
+    fn a_scenario_file_is_rejected_only_if_it_exceeds_one_mebibyte() {
         let file = std::env::temp_dir().join(format!("baoctl-large-{}.yaml", std::process::id()));
         let scenario = "name: x\nto: 2.7.2\n";
         let most = Limit::SCENARIO.bytes() - scenario.len();

@@ -75,7 +75,7 @@ mod tests {
     use crate::{cli, model::version::Version};
 
     #[test]
-    fn the_command_names_the_cluster_that_was_simulated() {
+    fn the_command_to_repeat_a_rehearsal_keeps_the_from_cluster_flag() {
         let line = "baoctl rehearse rolling --to 2.7.3 --from-cluster vault/prod";
         let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
         let cli::Command::Rehearse(typed) = cli::Cli::of(&words).expect("a command").command else {

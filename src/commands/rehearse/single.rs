@@ -115,9 +115,9 @@ mod tests {
 
     use super::*;
 
-    /// Who stops it before it has begun is not told of a record, nor of a pause.
+    /// The result must not mention a run record or a paused operator, because neither exists yet.
     #[test]
-    fn a_run_that_is_stopped_before_its_first_write_has_changed_nothing() {
+    fn a_run_interrupted_before_its_first_write_reports_that_nothing_changed() {
         let scenario = Scenario::undisturbed("2.7.2".parse().expect("a version"));
         let told = Rc::new(RefCell::new(OutputState::default()));
         let (stopper, stop) = Stop::new();

@@ -33,7 +33,7 @@ mod tests {
     use crate::sim::expectation::Expectation;
 
     #[test]
-    fn what_came_otherwise_is_said_with_what_came() {
+    fn an_unmet_expectation_is_reported_with_the_expected_and_actual_values() {
         let mut scenario = Scenario::undisturbed("2.7.2".parse().expect("a version"));
         let came = |scenario: &Scenario, halt| surprise(scenario, Some(ExitCode::Halted), 1, halt);
         assert_eq!(came(&scenario, None), None);

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn all_features_are_drawn_together_with_each_recent_operator() {
+    fn some_seed_combines_rollback_snapshot_and_verify_on_operators_0_6_and_0_7() {
         for operator in [OperatorState::V0_6, OperatorState::V0_7] {
             let has_all = |(scenario, it): (Scenario, Variation)| {
                 scenario.cluster.operator == operator
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn regression_seeds_do_not_vary() {
+    fn regression_seeds_enable_no_random_scenario_variations() {
         for seed in [443, 1009, 2446, 100_961, 1_002_287, 8_100_169, 8_100_432] {
             assert_eq!(drawn(seed).1, Variation::default(), "{seed}");
         }

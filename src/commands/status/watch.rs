@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wait_ends_when_nothing_is_unfinished_or_nobody_finishes_it() {
+    fn waiting_ends_when_the_upgrade_is_finished_paused_or_halted() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
         let (unheld, held) = (true, false);
         assert_eq!(ended(&status, unheld, false), None, "no observation");

@@ -245,9 +245,9 @@ mod tests {
         decide::example::Example,
     };
 
-    /// Pasted without, the line would go on to what cannot be undone.
+    /// Without these flags, the suggested command would continue into irreversible steps.
     #[test]
-    fn the_line_that_a_plan_ends_with_stops_where_it_was_to() {
+    fn the_command_suggested_after_a_plan_keeps_the_until_soak_and_volume_flags() {
         for (command, flags) in [
             (
                 "bluegreen",
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn where_there_is_no_operator_nobody_is_told_of_one() {
+    fn stop_messages_do_not_mention_the_operator_for_a_helm_chart_cluster() {
         let mut run = Example::three("2.6.2").run;
         let told = |run: &RunRecord| {
             let whys = [StopReason::Interrupted, StopReason::AtTheDoor];

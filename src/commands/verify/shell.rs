@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_has_both_streams_and_cluster_values_stay_text() {
+    fn a_failed_script_reports_stdout_and_stderr_and_pod_names_are_not_shell_expanded() {
         let mut execution = start(r#"echo "$BAOCTL_POD"; echo bad >&2; exit 7"#, "$(echo x)");
         let result = loop {
             match execution.result() {

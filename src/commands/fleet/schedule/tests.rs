@@ -1,4 +1,4 @@
-//! The schedule on clusters that only take time.
+//! Tests the scheduling of fleet waves, with fake clusters whose upgrades only advance the clock.
 
 use std::{
     cell::RefCell,
@@ -52,18 +52,18 @@ struct Fake {
     clock: FleetClock,
     began: Timestamp,
     fails: &'static str,
-    /// This cluster becomes unhealthy at this second.
+    /// The name of a cluster, and the second at which it becomes unhealthy.
     breaks: Option<(&'static str, i64)>,
-    /// This cluster restarts at these seconds, and is healthy again immediately.
+    /// The name of a cluster, and the seconds at which it restarts. It recovers immediately.
     restarts: (&'static str, Vec<i64>),
     /// The run on cluster d: the second at which it started, and whether this user started it.
     unfinished: Option<(i64, bool)>,
-    /// That run is a rollback.
+    /// Whether the unfinished run on cluster d is a rollback.
     is_rollback: bool,
     /// The second at which every cluster was paused.
     paused: Option<i64>,
     selected: &'static str,
-    /// More waves.
+    /// YAML for additional waves, which is appended to `FLEET`.
     more: &'static str,
     upgraded: RefCell<BTreeMap<String, Timestamp>>,
     starts: RefCell<Vec<(String, i64)>>,
@@ -277,7 +277,7 @@ impl Clusters for Fake {
 }
 
 #[test]
-fn a_wave_keeps_its_parallelism_and_the_next_waits_for_its_soak() {
+fn a_wave_respects_its_parallelism_and_soaks_before_the_next_wave_starts() {
     let fake = Fake::new();
     assert_eq!(fake.run(None).expect("a run"), [Upgraded; 4]);
     assert_eq!(fake.starts(), "a@0 b@0 c@100 d@800");
@@ -303,7 +303,7 @@ fn after_a_failure_running_upgrades_finish_and_none_starts() {
 }
 
 #[test]
-fn a_cluster_that_breaks_during_the_soak_holds_the_next_wave() {
+fn a_cluster_that_becomes_unhealthy_during_the_soak_blocks_the_next_wave() {
     let fake = Fake {
         breaks: Some(("b", 500)),
         ..Fake::new()
@@ -330,7 +330,7 @@ fn an_interrupt_stops_every_upgrade_and_starts_none() {
 }
 
 #[test]
-fn an_interrupted_soak_continues_where_it_was() {
+fn an_interrupted_soak_resumes_with_its_remaining_time() {
     let fake = Fake::new();
     assert_eq!(
         fake.run(Some(300)).expect("a run"),
@@ -380,7 +380,7 @@ fn a_wave_that_is_up_to_date_does_not_skip_the_soak_before_it() {
 }
 
 #[test]
-fn a_restart_during_the_soak_starts_it_again() {
+fn a_pod_restart_resets_the_soak_timer() {
     let fake = Fake {
         restarts: ("b", vec![700]),
         ..Fake::new()
@@ -390,7 +390,7 @@ fn a_restart_during_the_soak_starts_it_again() {
 }
 
 #[test]
-fn a_cluster_that_restarts_throughout_the_soak_holds_the_next_wave() {
+fn a_cluster_that_keeps_restarting_during_the_soak_blocks_the_next_wave() {
     let fake = Fake {
         restarts: ("b", (1..100).map(|it| it * 90).collect()),
         ..Fake::new()
@@ -402,7 +402,7 @@ fn a_cluster_that_restarts_throughout_the_soak_holds_the_next_wave() {
 }
 
 #[test]
-fn the_last_wave_has_a_gate_that_a_repeated_command_does_not_skip() {
+fn the_last_wave_is_health_checked_even_when_the_command_is_rerun() {
     let fake = Fake {
         breaks: Some(("d", 900)),
         ..Fake::new()
@@ -422,8 +422,8 @@ fn states(reports: &[MemberReport]) -> Vec<MemberState> {
 }
 
 #[test]
-fn a_job_does_not_finish_another_run_past_a_failed_gate() {
-    // Started by an earlier Job, and by another user.
+fn a_job_does_not_resume_a_run_it_did_not_start_if_an_earlier_wave_is_unhealthy() {
+    // The unfinished run was started by an earlier Job, or by another user.
     for run in [(-60, true), (0, false)] {
         let fake = Fake {
             unfinished: Some(run),
@@ -447,7 +447,7 @@ fn a_job_does_not_finish_another_run_past_a_failed_gate() {
 }
 
 #[test]
-fn a_run_of_the_jobs_user_skips_the_soak_but_not_the_health_check() {
+fn a_job_that_resumes_its_own_run_skips_the_soak_but_not_the_health_check() {
     let fake = Fake {
         unfinished: Some((0, true)),
         breaks: Some(("a", 0)),
@@ -467,7 +467,7 @@ fn a_run_of_the_jobs_user_skips_the_soak_but_not_the_health_check() {
 }
 
 #[test]
-fn a_job_of_the_last_wave_checks_its_own_cluster() {
+fn a_job_in_the_last_wave_checks_its_clusters_health_after_the_upgrade() {
     let fake = Fake {
         breaks: Some(("d", 700)),
         ..Fake::new()

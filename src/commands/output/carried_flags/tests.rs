@@ -1,4 +1,4 @@
-//! Printed commands, as they are pasted.
+//! Tests that suggested commands inherit the flags that they need from the current command.
 
 use clap::{CommandFactory as _, Parser as _, error::ErrorKind};
 use serde_json::json;
@@ -10,7 +10,7 @@ use crate::{
 };
 
 impl CarriedFlags {
-    /// A command as it is printed, from the same command without the flags.
+    /// Returns `line` as baoctl would print it, with the inherited flags added.
     fn text(&self, line: &str) -> String {
         let mut args = shlex::split(line).expect("a command line");
         let program = args.remove(0);
@@ -24,7 +24,7 @@ fn typed(line: &str) -> CarriedFlags {
 }
 
 #[test]
-fn each_printed_command_goes_where_this_one_went() {
+fn suggested_commands_inherit_the_context_and_impersonation_flags() {
     let typed = typed(
         "baoctl --context 'prod eu' --as jane upgrade rolling prod -n vault --to 2.7.2 --as-operator",
     );
@@ -54,9 +54,10 @@ fn each_printed_command_goes_where_this_one_went() {
     }
 }
 
-/// The lock denies them to everybody else, an administrator included (P12).
+/// The operator's admission policy denies these writes to all other users, including administrators
+/// (P12).
 #[test]
-fn what_kubectl_is_to_write_goes_through_the_operator_s_rights_as_well() {
+fn with_as_operator_suggested_kubectl_writes_impersonate_the_operator() {
     let account = "ops/bao".parse().expect("an account");
     let typed = typed("baoctl resume prod -n vault --as-operator");
     let typed = typed.running("vault", Some(&account));
@@ -69,7 +70,7 @@ fn what_kubectl_is_to_write_goes_through_the_operator_s_rights_as_well() {
 }
 
 #[test]
-fn a_plugin_s_commands_are_kubectl_s() {
+fn when_run_as_a_kubectl_plugin_suggested_commands_use_the_plugin_name() {
     let words = ["kubectl-openbao_upgrade", "status", "--context", "eu"];
     let cli = Cli::of(&words.map(Into::into)).expect("a command");
     assert_eq!(
@@ -79,7 +80,7 @@ fn a_plugin_s_commands_are_kubectl_s() {
 }
 
 #[test]
-fn a_kind_that_was_said_is_said_again_to_baoctl_alone() {
+fn suggested_commands_inherit_the_kind_flag_only_for_a_statefulset() {
     let line = "baoctl resume prod -n vault";
     assert_eq!(
         typed("baoctl status prod -n vault --kind statefulset").text(line),
@@ -92,14 +93,14 @@ fn a_kind_that_was_said_is_said_again_to_baoctl_alone() {
 }
 
 #[test]
-fn without_flags_nothing_changes() {
+fn a_suggested_command_is_unchanged_if_there_are_no_flags_to_inherit() {
     let typed = typed("baoctl status prod -n vault");
     let line = "baoctl resume prod -n vault";
     assert_eq!(typed.text(line), line);
 }
 
 #[test]
-fn an_account_by_name_and_the_override_are_carried_where_they_are_taken() {
+fn as_operator_and_maintenance_override_are_added_to_commands_that_accept_them() {
     let named = typed("baoctl resume prod -n vault --as-operator=ops/bao");
     assert_eq!(
         named.text("baoctl resume prod -n vault"),
@@ -114,9 +115,10 @@ fn an_account_by_name_and_the_override_are_carried_where_they_are_taken() {
     );
 }
 
-/// A database of gigabytes takes as long the second time.
+/// A server with a large database starts just as slowly after a resume, so it needs the same
+/// timeout.
 #[test]
-fn how_a_run_is_to_go_is_said_again_to_whoever_goes_on() {
+fn a_suggested_resume_inherits_the_start_timeout_and_step_down_method() {
     let line = "baoctl upgrade rolling prod -n vault --to 2.7.2 --start-timeout 30m";
     let typed = typed(&format!("{line} --step-down-via job"));
     for (printed, pasted) in [
@@ -135,7 +137,7 @@ fn how_a_run_is_to_go_is_said_again_to_whoever_goes_on() {
 }
 
 #[test]
-fn only_a_step_down_timeout_other_than_the_default_is_carried() {
+fn a_suggested_resume_inherits_only_a_non_default_step_down_timeout() {
     let (upgrade, resume) = (
         "baoctl upgrade rolling prod -n vault",
         "baoctl resume prod -n vault",
@@ -147,9 +149,9 @@ fn only_a_step_down_timeout_other_than_the_default_is_carried() {
     );
 }
 
-/// A key that is typed into another cluster's pod is lost to both.
+/// Without the context, the user could send an unseal key to a pod of another cluster.
 #[test]
-fn keys_are_asked_for_where_the_run_is() {
+fn the_suggested_unseal_command_inherits_the_context() {
     let typed = typed("baoctl --context eu upgrade rolling prod -n vault --to 2.7.2");
     let event = typed.running("vault", None).event(Event {
         seq: 1,
@@ -169,7 +171,7 @@ fn keys_are_asked_for_where_the_run_is() {
     assert!(matches!(&blockers[0], Blocker::NodeSealed { unseal: Some(it), .. } if it == line));
 }
 
-/// Fails unless baoctl accepts the command. Every command that a library test prints passes here.
+/// Asserts that baoctl can parse the command. Called for every command that a library test prints.
 pub(super) fn assert_parses(command: &Command) {
     if command.program != Command::BAOCTL {
         return;
@@ -194,7 +196,7 @@ fn halt_reasons() -> Vec<HaltReason> {
 }
 
 #[test]
-fn every_command_after_every_halt_parses() {
+fn the_suggested_commands_for_every_halt_reason_are_valid() {
     let flags =
         typed("baoctl --context eu resume prod --as-operator --start-timeout 1h --ca-cert ca.crt");
     let kinds: [fn(&mut RunRecord); 7] = [
@@ -243,7 +245,7 @@ fn every_command_after_every_halt_parses() {
 }
 
 #[test]
-fn the_version_data_file_reaches_the_commands_that_read_it() {
+fn the_version_data_flag_is_added_only_to_commands_that_read_the_file() {
     let cli = Cli::try_parse_from(["baoctl", "resume", "--version-data", "my data.yaml"]);
     let flags = CarriedFlags::typed(&cli.expect("a command"));
     for command in ["resume", "status", "preflight", "upgrade rollback"] {
@@ -257,7 +259,7 @@ fn the_version_data_file_reaches_the_commands_that_read_it() {
 }
 
 #[test]
-fn a_loop_passes_the_flags_to_the_command_for_each_pod() {
+fn a_suggested_shell_loop_passes_the_inherited_flags_for_each_pod() {
     let pods = ["prod-0", "$(false)"].map(|it| PodName(it.to_owned()));
     let command = Command::for_each_pod(&pods, |pod| Command::kubectl("vault", "exec").arg(pod));
     let line = typed("baoctl --context eu status")

@@ -53,7 +53,7 @@ pub(super) struct Cluster {
     processes: u32,
     /// The error of the last command, if it ended without a result.
     pub(super) refusal: Option<ErrorBody>,
-    /// When each command receives SIGTERM.
+    /// The delay after which each command receives SIGTERM.
     pub(super) terminate_after: Option<Duration>,
     pub(super) terminated_by: StopReason,
 }
@@ -156,7 +156,7 @@ impl Cluster {
         }
     }
 
-    /// One finding of a dry run.
+    /// Performs a dry run, and returns the result of the preflight check `id`.
     pub(super) fn checked(&mut self, id: &str) -> Finding {
         self.paste("baoctl upgrade rolling prod -n vault --dry-run");
         let Some(Document::UpgradePlan(plan)) = self.told.borrow().result.clone() else {
@@ -170,12 +170,12 @@ impl Cluster {
         self.told.borrow().plan.clone().expect("a plan")
     }
 
-    /// What `baoctl status` shows.
+    /// Returns the result of `baoctl status`.
     pub(super) fn status(&mut self) -> UpgradeStatus {
         self.status_with(&mut None)
     }
 
-    /// The same, with the token of an earlier call, as in the health checks of a fleet.
+    /// Returns the status, reusing the token of an earlier call as a fleet's health checks do.
     pub(super) fn status_with(&mut self, token: &mut Option<UnrevokedToken>) -> UpgradeStatus {
         self.status_report(token).status
     }

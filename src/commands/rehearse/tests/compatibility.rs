@@ -84,7 +84,7 @@ impl Cluster {
 }
 
 #[test]
-fn each_kind_of_released_record_is_read_whole_and_resumed_to_the_end() {
+fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully() {
     for (name, flags) in [
         (
             "001a41e/records/reverse-ordinal",
@@ -130,7 +130,7 @@ fn switched_cluster(scenario: &str) -> Cluster {
 }
 
 #[test]
-fn a_released_record_of_format_2_is_read_whole_and_resumed_to_the_end() {
+fn a_run_record_in_format_2_parses_without_loss_and_resumes_successfully() {
     let case: Interrupted = released("a8f8254/records/unrevisioned-blue");
     let record = case.read_whole();
     assert_eq!(record.v, 2);
@@ -240,7 +240,7 @@ fn released_role() -> Role {
 }
 
 #[test]
-fn the_released_role_upgrades_with_a_warning_unless_data_could_be_lost() {
+fn an_earlier_releases_role_upgrades_with_a_warning_unless_data_could_be_lost() {
     for (shape, ended, verdict) in [
         ("", DONE, Verdict::Warn),
         (

@@ -85,7 +85,7 @@ fn a_dangerous_configuration_is_refused_before_any_pod_is_replaced() {
 }
 
 #[test]
-fn an_ldap_mount_is_refused_only_on_the_way_to_a_version_without_it() {
+fn an_ldap_mount_blocks_only_an_upgrade_to_a_version_without_the_ldap_plugin() {
     let with_ldap = |to| {
         let cluster = chart(to);
         cluster
@@ -107,7 +107,7 @@ fn an_ldap_mount_is_refused_only_on_the_way_to_a_version_without_it() {
 }
 
 #[test]
-fn the_operators_role_gets_a_warning_with_the_missing_grants() {
+fn the_plugin_check_warns_and_suggests_a_policy_under_the_operators_openbao_role() {
     let mut cluster = Cluster::new("name: x\nto: 2.7.2");
     assert_eq!(cluster.start(Purpose::Upgrade), DONE);
     let finding = cluster.finding("version.removed-plugins");
@@ -121,7 +121,7 @@ fn the_operators_role_gets_a_warning_with_the_missing_grants() {
 }
 
 #[test]
-fn vendor_suffixes_upgrade_on_the_chart_and_with_the_operator() {
+fn a_target_version_with_a_vendor_suffix_works_with_the_chart_and_the_operator() {
     assert_eq!(chart("2.6.3-acme-1.0.0").start(Purpose::Upgrade), DONE);
     let mut cluster = Cluster::new("name: x\nto: 2.7.2-ubi");
     assert_eq!(cluster.start(Purpose::Upgrade), DONE);
@@ -139,7 +139,7 @@ fn vendor_suffixes_upgrade_on_the_chart_and_with_the_operator() {
 }
 
 #[test]
-fn an_ambiguous_tag_needs_the_version_before_the_first_change() {
+fn an_ambiguous_image_tag_is_refused_unless_the_target_version_is_specified() {
     const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
     let mut cluster = chart("2.6.3-dev");
     let before = cluster.uids();
@@ -151,7 +151,7 @@ fn an_ambiguous_tag_needs_the_version_before_the_first_change() {
 }
 
 #[test]
-fn a_change_of_the_configuration_alone_points_to_a_restart() {
+fn a_configuration_only_change_makes_baoctl_suggest_a_restart() {
     let mut cluster = chart("2.6.2");
     assert_eq!(cluster.start(Purpose::Upgrade), DONE);
     assert!(cluster.result().next.is_empty());
@@ -165,7 +165,7 @@ fn a_change_of_the_configuration_alone_points_to_a_restart() {
 }
 
 #[test]
-fn a_label_that_a_service_needs_halts_the_run_and_its_resumption() {
+fn a_new_pod_that_no_longer_matches_a_service_selector_halts_the_run() {
     let mut cluster = chart("2.6.3");
     let label = json!({ "team": "a" });
     for pod in ["prod-0", "prod-1", "prod-2"] {
@@ -222,7 +222,7 @@ fn blue_is_kept_while_a_service_does_not_reach_green() {
 }
 
 #[test]
-fn a_template_that_was_rolled_back_must_be_put_forward_again() {
+fn a_template_older_than_the_servers_is_refused_as_a_downgrade() {
     let mut cluster = chart("2.6.1");
     cluster.assert_refused_by("version.no-downgrade");
     let remedy = cluster
@@ -247,7 +247,7 @@ fn a_cluster_with_a_permanent_non_voter_upgrades_on_both_platforms() {
 }
 
 #[test]
-fn a_rollback_after_the_end_prints_how_to_restore() {
+fn a_rollback_of_a_finished_upgrade_is_refused_with_restore_instructions() {
     for (mut cluster, command) in [
         (chart("2.7.2"), "--reinitialize"),
         (Cluster::new("name: x\nto: 2.7.2"), "snapshot restore"),
@@ -263,7 +263,7 @@ fn a_rollback_after_the_end_prints_how_to_restore() {
 }
 
 #[test]
-fn a_future_version_is_checked_against_the_live_cluster() {
+fn preflight_checks_a_version_that_is_not_yet_in_the_pod_template() {
     let mut cluster = chart("2.6.3");
     assert_eq!(cluster.start(Purpose::Upgrade), DONE);
     cluster.wait(Duration::from_secs(10));

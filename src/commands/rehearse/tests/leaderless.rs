@@ -1,4 +1,5 @@
-//! Commands that start after 2.7 has led unobserved, while every pod runs 2.6 again.
+//! Tests recovery from an outage: a 2.7 server led while baoctl was down, and all pods now run 2.6
+//! again, so none can lead.
 
 use std::{env, fs, process, time::Duration};
 
@@ -16,7 +17,7 @@ use crate::{
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way";
 const ROLLBACK: &str = "baoctl upgrade rollback prod -n vault";
 
-/// The scenario after its name. It kills the first command.
+/// The scenario's YAML without the `name` field. Its faults kill baoctl and cause the outage.
 const OUTAGE: &str = "cluster: { leader: 2 }
 to: 2.7.2
 faults:
@@ -60,7 +61,7 @@ fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
 }
 
 #[test]
-fn a_rollback_that_starts_before_the_logs_show_the_cause_changes_no_template() {
+fn a_rollback_early_in_the_outage_halts_and_suggests_finishing_the_upgrade() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(&format!("name: early\n{OUTAGE}"));
         let line = format!("{UPGRADE} --allow-no-snapshot");
@@ -200,7 +201,7 @@ fn a_resume_warns_if_it_drops_a_requested_snapshot() {
 }
 
 #[test]
-fn force_keeps_a_snapshot_that_the_record_has_lost() {
+fn force_does_not_overwrite_a_snapshot_that_is_missing_from_the_run_record() {
     on_a_thread(|| {
         let file = env::temp_dir().join(format!("baoctl-unrecorded-{}.snap", process::id()));
         let flags = format!("--snapshot {} --force", file.display());

@@ -36,19 +36,19 @@ use crate::{
     },
 };
 
-/// These belong to no namespace, and baoctl does without them: nodes, and how the
-/// operator's generation spells its fields.
+/// Cluster-scoped permissions that baoctl can work without. It reads the CRD only to learn the
+/// field names of the installed operator version.
 const OPTIONAL: [&str; 2] = ["get customresourcedefinitions", "get nodes"];
 
-/// What only real servers need: the embedded ones are reached without a port-forward,
-/// and trusted without a Secret.
+/// Permissions that only real clusters need. Simulated servers require neither a port-forward nor a
+/// CA Secret.
 const REAL: [&str; 3] = [
     "create pods/portforward",
     "get pods/portforward",
     "get secrets",
 ];
 
-/// A world in which the user has the least Role and nothing else.
+/// A simulated cluster in which the user has only the least-privilege Role.
 struct Least {
     scenario: Scenario,
     world: Shared,
@@ -81,7 +81,7 @@ impl Least {
         }
     }
 
-    /// Runs the upgrade; how it ended.
+    /// Runs the upgrade and returns its exit code.
     fn upgrade(&self) -> ExitCode {
         let told = Rc::new(RefCell::new(OutputState::default()));
         let (_stopper, stop) = Stop::new();
@@ -107,8 +107,8 @@ impl Least {
         }
     }
 
-    /// What `baoctl status` does, on a cluster that was upgraded before: the account
-    /// that logs in is made then.
+    /// Makes the requests of `baoctl status`. First creates the login ServiceAccount, as a previous
+    /// upgrade would have done.
     fn look(&self) {
         let account = json!({
             "apiVersion": "v1",
@@ -138,7 +138,7 @@ impl Least {
         assert_eq!(self.stage.play(look), Ended::With(None));
     }
 
-    /// What was refused that is needed.
+    /// Returns the required permissions that were denied.
     fn refused(&self) -> Vec<String> {
         let world = self.world.lock();
         let asked = world.kubernetes.asked_for().iter();
@@ -146,7 +146,7 @@ impl Least {
         refused.map(|(right, _)| right.clone()).collect()
     }
 
-    /// What the Role grants and nobody has asked for.
+    /// Returns the permissions in the Role that no request used.
     fn unused(&self) -> BTreeSet<String> {
         let world = self.world.lock();
         let asked = world.kubernetes.asked_for();
@@ -162,7 +162,7 @@ impl Least {
 const COLOURED: &str =
     "to: 2.6.2\ncluster: { strategy: blueGreen, version: 2.6.1, prePromotionHook: true }";
 
-/// Runs each upgrade; what the Role grants and none of them has asked for.
+/// Runs each upgrade, and returns the permissions in the Role that none of them used.
 fn unused(purpose: Purpose, upgrades: &[(&str, ExitCode)]) -> BTreeSet<String> {
     let unused = upgrades.iter().map(|(text, code)| {
         let least = Least::of(purpose, text);
@@ -175,14 +175,14 @@ fn unused(purpose: Purpose, upgrades: &[(&str, ExitCode)]) -> BTreeSet<String> {
 }
 
 #[test]
-fn a_rolling_upgrade_needs_exactly_its_role() {
+fn the_rolling_upgrade_role_has_no_missing_or_unused_permissions() {
     let upgrades = [
         ("to: 2.7.2", ExitCode::Ok),
         (
             "to: 2.7.2\ncluster: { readReplicas: 1, leader: 2 }",
             ExitCode::Ok,
         ),
-        // What is wrong with a pod is read as well.
+        // A failing pod exercises the permissions that baoctl needs for diagnosis.
         (
             "to: 2.7.2\nfaults: [{ when: { event: podReplaced, pod: prod-2 }, what: { crashLoop: {} } }]",
             ExitCode::Halted,
@@ -195,7 +195,7 @@ fn a_rolling_upgrade_needs_exactly_its_role() {
 }
 
 #[test]
-fn an_upgrade_of_the_helm_chart_needs_exactly_its_role() {
+fn the_helm_chart_upgrade_role_has_no_missing_or_unused_permissions() {
     const FAULT: &str =
         "faults: [{ when: { event: podReplaced, pod: prod-2 }, what: { crashLoop: {} } }]";
     let chart = "to: 2.7.2\ncluster: { strategy: chart }";
@@ -222,7 +222,7 @@ fn with_one_replica(chart: &str, more: &str) -> String {
 }
 
 #[test]
-fn deleting_pods_is_required_only_if_the_budget_never_allows_an_eviction() {
+fn pod_delete_permission_is_required_only_if_the_pdb_never_allows_an_eviction() {
     let chart = "to: 2.7.2\ncluster: { strategy: chart }";
     for (text, code) in [
         (with_one_replica(chart, ""), ExitCode::PreflightFailed),
@@ -240,7 +240,7 @@ fn deleting_pods_is_required_only_if_the_budget_never_allows_an_eviction() {
 }
 
 #[test]
-fn a_blue_green_upgrade_needs_exactly_its_role() {
+fn the_blue_green_upgrade_role_has_no_missing_or_unneeded_permissions() {
     let fails =
         format!("{COLOURED}\nfaults: [{{ when: {{ after: 1s }}, what: {{ hookFails: {{}} }} }}]");
     let replicas = COLOURED.replace("strategy:", "readReplicas: 1, strategy:");
@@ -250,9 +250,9 @@ fn a_blue_green_upgrade_needs_exactly_its_role() {
         (&replicas, ExitCode::Ok),
     ];
     let mut wanted = BTreeSet::from(REAL.map(str::to_owned));
-    // An apply that makes an object is allowed by these too, unasked; volumes are
-    // deleted by consent alone, and read replicas evicted where the partition does not
-    // hold them.
+    // These permissions are needed but not exercised here. Server-side apply implicitly requires
+    // `create`, volumes are deleted only on request, and read replicas are evicted only if the
+    // partition does not control them.
     wanted.extend(
         [
             "create configmaps",
@@ -267,7 +267,7 @@ fn a_blue_green_upgrade_needs_exactly_its_role() {
 }
 
 #[test]
-fn a_look_needs_no_more_than_its_role() {
+fn the_status_role_allows_every_required_status_request() {
     for text in ["to: 2.7.2\ncluster: { readReplicas: 1 }", COLOURED] {
         let least = Least::of(Purpose::Status, text);
         least.look();

@@ -10,7 +10,8 @@ use crate::{
 
 const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
 
-/// Starts an upgrade to a version without a mount's plugin, which preflight does not know.
+/// Runs an upgrade until it halts because the new version lacks a mount's plugin. Preflight cannot
+/// detect this case.
 fn halted(strategy: &str) -> Cluster {
     let scenario = format!("name: x\nto: 2.7.2\ncluster: {{ strategy: {strategy} }}");
     let mut cluster = Cluster::new(&scenario);
@@ -56,7 +57,7 @@ fn a_missing_plugin_halts_while_a_rollback_is_possible() {
 }
 
 #[test]
-fn the_waiver_upgrades_without_the_mount() {
+fn ignoring_the_plugin_check_finishes_the_upgrade_and_warns_about_the_mount() {
     let mut cluster = halted("chart");
     cluster.assert_resumes("--ignore-check version.removed-plugins");
     let warnings = cluster.result().warnings.join("\n");
@@ -64,7 +65,7 @@ fn the_waiver_upgrades_without_the_mount() {
 }
 
 #[test]
-fn a_mount_that_keeps_failing_ends_the_wait() {
+fn a_mount_that_keeps_returning_errors_halts_the_run() {
     let mut cluster = Cluster::new("name: x\nto: 2.7.2\ncluster: { strategy: chart }");
     cluster
         .world
@@ -95,7 +96,8 @@ fn a_single_server_halts_at_the_end_only_for_a_mount_that_worked_at_the_start() 
             .lock()
             .servers
             .mount("sys/auth", "corp/", "acme");
-        // Another process finishes the run, so the comparison must use the record.
+        // Another process finishes the run, so it must read the initial mount state from the run
+        // record.
         cluster.terminate_after = Some(std::time::Duration::from_secs(4));
         cluster.paste("baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot --allow-downtime");
         assert!(cluster.record().is_some(), "{}", cluster.report());
@@ -107,7 +109,7 @@ fn a_single_server_halts_at_the_end_only_for_a_mount_that_worked_at_the_start() 
 }
 
 #[test]
-fn a_dead_mount_on_the_former_leader_halts_the_run() {
+fn a_mount_that_fails_to_load_on_the_former_leader_halts_the_run() {
     let mut cluster = Cluster::new("name: x\nto: 2.7.2\ncluster: { strategy: chart, leader: 0 }");
     cluster
         .world

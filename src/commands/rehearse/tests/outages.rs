@@ -1,4 +1,4 @@
-//! Outages that a step of the run causes, and that the run ends itself.
+//! Tests that baoctl recovers automatically from outages that its own steps cause.
 
 use std::time::Duration;
 
@@ -86,7 +86,7 @@ faults:
 }
 
 #[test]
-fn a_longer_timeout_lets_the_download_finish() {
+fn a_longer_step_down_timeout_avoids_evicting_a_leader_blocked_by_a_download() {
     let mut cluster = blocked("leader: 0", "to: 2.7.2", "");
     let mut words = command_line(&cluster.scenario, Purpose::Upgrade);
     words.push("--step-down-timeout=1h".to_owned());
@@ -95,7 +95,7 @@ fn a_longer_timeout_lets_the_download_finish() {
 }
 
 #[test]
-fn the_leader_of_two_voters_is_not_evicted() {
+fn a_hung_leader_is_not_evicted_in_a_two_voter_cluster() {
     let mut cluster = blocked("replicas: 2", "to: 2.7.2", "");
     let mut words = command_line(&cluster.scenario, Purpose::Upgrade);
     words.retain(|word| word != "--allow-downtime");
@@ -141,7 +141,7 @@ fn a_cluster_in_which_no_old_voter_can_lead_recovers() {
 }
 
 #[test]
-fn upgraded_non_voters_do_not_prevent_that_recovery() {
+fn upgraded_non_voters_do_not_block_recovery_when_no_old_voter_can_lead() {
     let mut cluster = Cluster::new(
         "name: x
 cluster: { leader: 2, replicas: 5 }

@@ -87,7 +87,7 @@ fn a_stanza_fails_if_the_new_version_cannot_start_and_warns_if_the_old_one_canno
 }
 
 #[test]
-fn the_printed_stanza_passes_the_checks() {
+fn the_suggested_kms_plugin_stanza_passes_preflight() {
     let mut cluster = with_volumes();
     for existing in ["", "plugin_directory = \"/ro\""] {
         configure(&cluster, existing);

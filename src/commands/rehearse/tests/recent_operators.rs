@@ -118,7 +118,7 @@ fn an_upgrade_to_2_7_leaves_no_rollout_pending() {
 }
 
 #[test]
-fn the_upgrade_account_does_not_block_the_migration() {
+fn the_upgrade_service_account_gets_the_operators_owner_annotation() {
     on_a_thread(|| {
         let mut cluster = crossing("0.6", "");
         cluster.ends(TO_2_7, DONE);
@@ -152,7 +152,7 @@ fn without_the_operator_the_run_halts_until_the_second_rollout_is_accepted() {
 }
 
 #[test]
-fn a_run_whose_image_an_earlier_release_set_gets_a_second_rollout() {
+fn resuming_a_run_that_skipped_the_operators_template_leaves_no_rollout_pending() {
     on_a_thread(|| {
         let mut cluster = crossing("0.6", "");
         let line = format!("{TO_2_7} {WAIVER} --until-point-of-no-return");
@@ -167,7 +167,7 @@ fn a_run_whose_image_an_earlier_release_set_gets_a_second_rollout() {
 }
 
 #[test]
-fn the_rollback_at_the_point_of_no_return_is_admitted() {
+fn a_rollback_just_before_the_point_of_no_return_passes_the_admission_policy() {
     on_a_thread(|| {
         for (operator, shape) in [("0.6", ""), ("0.7", "imageVerification: enforced")] {
             let mut cluster = crossing(operator, shape);
@@ -206,7 +206,7 @@ fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
 }
 
 #[test]
-fn a_failed_upgrade_of_the_operator_is_rolled_back_without_its_holds() {
+fn rolling_back_a_failed_operator_upgrade_leaves_the_cluster_idle() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
             "name: take-over\nto: 2.7.2\n\
@@ -255,7 +255,7 @@ fn blue_green_leaves_no_rollout_pending() {
 }
 
 #[test]
-fn nothing_is_written_during_a_migration() {
+fn an_upgrade_is_refused_during_an_api_group_migration() {
     on_a_thread(|| {
         let mut cluster = crossing("0.7", "migration: inProgress");
         let before = cluster.resource();
@@ -271,7 +271,7 @@ fn nothing_is_written_during_a_migration() {
 }
 
 #[test]
-fn status_names_the_pods_that_a_crash_during_rendering_leaves_unheld() {
+fn after_a_crash_status_lists_the_pods_that_would_restart_on_the_new_version() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
             "name: rendering\nto: 2.7.2\n\

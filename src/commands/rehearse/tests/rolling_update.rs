@@ -33,7 +33,7 @@ fn chart(to: &str, shape: &str, rest: &str) -> Cluster {
     ))
 }
 
-/// After `baoctl pause` and `helm upgrade` to 2.7.2.
+/// A cluster after `baoctl pause` and a `helm upgrade` to 2.7.2.
 fn held(shape: &str, rest: &str) -> Cluster {
     let cluster = chart("2.7.2", shape, rest);
     cluster
@@ -43,7 +43,7 @@ fn held(shape: &str, rest: &str) -> Cluster {
     cluster
 }
 
-/// Every pod matches the template.
+/// A cluster in which every pod matches the template.
 fn idle(rest: &str) -> Cluster {
     let cluster = chart("2.6.2", "leader: 1", rest);
     cluster.world.lock().use_rolling_update(None);
@@ -66,7 +66,7 @@ fn pods(cluster: &Cluster) -> Vec<String> {
     pods.into_iter().map(|it| it.uid).collect()
 }
 
-/// Changes the template as Reloader does.
+/// Changes a pod template annotation, as the Reloader controller does after a certificate renewal.
 fn reload(cluster: &Cluster) {
     let template = json!({ "metadata": { "annotations": { "certificate": "renewed" } } });
     cluster.patch(SET, json!({ "spec": { "template": template } }), "Reloader");
@@ -113,7 +113,7 @@ fn assert_upgrades(cluster: &mut Cluster) {
 }
 
 #[test]
-fn an_irreversible_upgrade_works_with_any_leader_size_and_seal() {
+fn an_irreversible_upgrade_succeeds_for_each_leader_replica_count_and_seal() {
     for (shape, rest) in [
         ("leader: 0", ""),
         ("leader: 1", ""),
@@ -148,7 +148,8 @@ fn a_crash_at_any_write_ends_in_the_same_state() {
         );
         let mut cluster = held("leader: 1", &crash);
         assert_eq!(cluster.start(Purpose::Upgrade), KILLED, "{crash}");
-        // Drift correction must replace no pod but the one that the run has released.
+        // If Helm reapplies the update strategy, only the pod that baoctl was already replacing may
+        // restart.
         let before = pods(&cluster);
         cluster.patch(
             SET,
@@ -190,7 +191,7 @@ fn a_pause_does_not_end_while_a_rollout_is_pending() {
 }
 
 #[test]
-fn ending_a_pause_restores_the_users_own_settings() {
+fn ending_a_pause_restores_the_original_update_strategy() {
     let own = json!({ "type": "RollingUpdate", "rollingUpdate": { "partition": 1, "maxUnavailable": 2 } });
     for command in [
         UPGRADE,
@@ -213,7 +214,7 @@ fn ending_a_pause_restores_the_users_own_settings() {
 }
 
 #[test]
-fn repeating_a_killed_pause_sets_the_hold() {
+fn rerunning_a_killed_pause_command_blocks_the_rollout() {
     let mut cluster = idle(&fault(
         "write: 2",
         &format!("crash: {{ side: {} }}", json!(Side::ALL[0])),
@@ -225,7 +226,7 @@ fn repeating_a_killed_pause_sets_the_hold() {
 }
 
 #[test]
-fn a_partition_from_a_manifest_is_not_used_as_a_hold() {
+fn pause_warns_and_keeps_a_partition_that_gitops_manages() {
     let mut cluster = idle("");
     cluster.patch(
         SET,
@@ -241,7 +242,7 @@ fn a_partition_from_a_manifest_is_not_used_as_a_hold() {
 }
 
 #[test]
-fn the_released_role_pauses_without_a_hold() {
+fn pause_warns_if_the_role_does_not_allow_blocking_the_rollout() {
     for holds_rollout in [false, true] {
         let mut cluster = idle("");
         let account = Account {
@@ -297,7 +298,7 @@ fn a_second_template_change_replaces_no_upgraded_pod() {
 }
 
 #[test]
-fn helm_rollback_after_a_stop_leaves_the_pods_to_baoctl() {
+fn a_helm_rollback_during_a_stopped_run_replaces_no_pod_until_resume() {
     let mut cluster = held("leader: 0", "until: pointOfNoReturn");
     assert_eq!(
         cluster.start(Purpose::Upgrade),
@@ -359,7 +360,7 @@ fn a_new_leader_that_returns_on_the_old_version_is_upgraded_again() {
 }
 
 #[test]
-fn status_reports_a_hold_that_another_client_has_damaged() {
+fn status_reports_when_another_client_removes_the_pause_partition_or_annotation() {
     let mut cluster = idle("");
     cluster.request_pause();
     cluster.patch(

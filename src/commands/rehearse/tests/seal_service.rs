@@ -4,7 +4,7 @@ use super::cluster::{Cluster, DONE, REFUSED};
 use crate::sim::servers::{Release, scripted::Scripted};
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot";
-/// The service denies the request, or hangs.
+/// The ways in which the seal service fails: it denies the request, or hangs (`None`).
 const FAILURES: [Option<&str>; 2] = [Some("AccessDenied"), None];
 
 fn with_transit(replicas: u32) -> Cluster {

@@ -53,7 +53,7 @@ fn status_reports_the_servers_version_while_one_is_down() {
 }
 
 #[test]
-fn a_take_over_of_a_corrected_image_needs_consent() {
+fn taking_over_after_a_stale_image_is_corrected_requires_accept_one_way() {
     on_a_thread(|| {
         let mut cluster = stale();
         let spec = json!({ "spec": { "image": "docker.io/openbao/openbao:2.7.2" } });

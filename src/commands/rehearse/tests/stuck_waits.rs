@@ -6,7 +6,7 @@ use super::cluster::Cluster;
 use crate::{engine::StopReason, model::exit_code::ExitCode, sim::executor::Ended};
 
 #[test]
-fn a_pod_that_does_not_start_is_not_waited_for() {
+fn a_timeout_or_sigterm_stops_the_wait_for_a_pod_that_does_not_start() {
     for (reason, code) in [
         (StopReason::TimedOut, ExitCode::TimedOut),
         (StopReason::Terminated, ExitCode::Terminated),

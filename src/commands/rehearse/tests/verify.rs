@@ -42,7 +42,7 @@ use crate::{
 const VERIFY: &str = "--verify my-secret-script";
 const ONE_WAY: &str = "--to 2.7.2 --accept-one-way --allow-no-snapshot";
 
-/// What the command does at the call that a test selects. It passes at all others.
+/// How the verify command behaves at the call that a test selects. All other calls pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Behavior {
     Passes,
@@ -51,7 +51,7 @@ enum Behavior {
     IsInterrupted,
 }
 
-/// What one process did.
+/// The verify calls and the halt of one baoctl process.
 #[derive(Debug, Default)]
 struct Log {
     /// `phase pod-ordinal version` of each call.
@@ -196,7 +196,7 @@ impl Cluster {
         (result.unwrap_or_else(|error| error.exit_code()), log)
     }
 
-    /// Runs to a successful end, and returns the calls.
+    /// Runs baoctl, asserts that it succeeds, and returns the calls of the verify command.
     fn finish(&self, line: &str) -> Vec<String> {
         let (code, log) = self.run(line, ("", Behavior::Passes));
         assert_eq!(code, ExitCode::Ok, "{log:?}");
@@ -204,7 +204,7 @@ impl Cluster {
         log.calls.take()
     }
 
-    /// Runs until the command halts the run.
+    /// Runs baoctl, and asserts that the verify command halts the run.
     fn halt(&self, line: &str, at: (&'static str, Behavior)) -> Halt {
         let (code, log) = self.run(line, at);
         assert_eq!(code, ExitCode::Halted, "{log:?}");
@@ -231,7 +231,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_rolling_upgrade_runs_the_command_in_each_phase() {
+fn a_rolling_upgrade_runs_the_verify_command_in_each_phase() {
     for scenario in ["to: 2.7.2", "to: 2.7.2\ncluster: { strategy: chart }"] {
         Cluster::test(scenario, |cluster| {
             let calls = cluster.finish(&format!("upgrade rolling {ONE_WAY} {VERIFY}"));
@@ -252,7 +252,7 @@ fn a_rolling_upgrade_runs_the_command_in_each_phase() {
 }
 
 #[test]
-fn a_blue_green_upgrade_runs_the_command_in_each_phase() {
+fn a_blue_green_upgrade_runs_the_verify_command_in_each_phase() {
     Cluster::test("to: 2.7.2\ncluster: { strategy: blueGreen }", |cluster| {
         let calls = cluster.finish(&format!("upgrade bluegreen {ONE_WAY} {VERIFY}"));
         let phases: Vec<&str> = calls.iter().filter_map(|it| it.split(' ').next()).collect();
@@ -264,7 +264,7 @@ fn a_blue_green_upgrade_runs_the_command_in_each_phase() {
 }
 
 #[test]
-fn a_failure_at_the_start_changes_nothing() {
+fn a_verify_failure_at_the_start_leaves_no_run_record_or_lock() {
     Cluster::test("to: 2.7.2", |cluster| {
         let line = format!("upgrade rolling {ONE_WAY} {VERIFY}");
         let halt = cluster.halt(&line, ("start", Behavior::Fails));
@@ -275,7 +275,7 @@ fn a_failure_at_the_start_changes_nothing() {
 }
 
 #[test]
-fn resume_requires_the_command_again_and_repeats_the_failed_check() {
+fn resume_requires_the_verify_command_again_and_repeats_the_failed_check() {
     Cluster::test("to: 2.7.2", |cluster| {
         let fails = ("after-pod 2", Behavior::Fails);
         let halt = cluster.halt(&format!("upgrade rolling {ONE_WAY} {VERIFY}"), fails);
@@ -291,7 +291,7 @@ fn resume_requires_the_command_again_and_repeats_the_failed_check() {
 }
 
 #[test]
-fn a_timeout_halts_before_the_point_of_no_return() {
+fn a_verify_timeout_halts_before_the_point_of_no_return() {
     Cluster::test("to: 2.7.2", |cluster| {
         let line = format!("upgrade rolling {ONE_WAY} {VERIFY} --verify-timeout 20s");
         let halt = cluster.halt(&line, ("point-of-no-return", Behavior::Hangs));
@@ -303,7 +303,7 @@ fn a_timeout_halts_before_the_point_of_no_return() {
 }
 
 #[test]
-fn an_interrupt_kills_the_command() {
+fn an_interrupt_kills_the_verify_command() {
     Cluster::test("to: 2.7.2", |cluster| {
         let line = format!("upgrade rolling {ONE_WAY} {VERIFY}");
         let (code, _) = cluster.run(&line, ("after-pod", Behavior::IsInterrupted));
@@ -315,7 +315,7 @@ fn an_interrupt_kills_the_command() {
 }
 
 #[test]
-fn a_failure_after_the_cutover_keeps_blue_for_a_rollback() {
+fn a_verify_failure_after_the_cutover_keeps_blue_for_a_rollback() {
     let scenario = "to: 2.6.2\ncluster: { strategy: blueGreen, version: 2.6.1 }";
     Cluster::test(scenario, |cluster| {
         let line = format!("upgrade bluegreen --to 2.6.2 {VERIFY}");
@@ -328,7 +328,7 @@ fn a_failure_after_the_cutover_keeps_blue_for_a_rollback() {
 }
 
 #[test]
-fn a_failing_command_does_not_block_the_end_of_an_outage() {
+fn a_failing_verify_command_does_not_block_recovery_from_an_outage() {
     on_a_thread(|| {
         let outage = leaderless("--allow-no-snapshot");
         let (scenario, world) = (outage.scenario.clone(), outage.world.clone());

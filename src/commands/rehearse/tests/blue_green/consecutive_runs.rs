@@ -1,4 +1,4 @@
-//! One blue/green run after the other by the engine, without a command line.
+//! Runs consecutive blue/green upgrades by calling the engine directly.
 
 use std::{
     sync::{Arc, atomic::AtomicBool},
@@ -42,10 +42,10 @@ use crate::{
     },
 };
 
-/// Between two processes.
+/// The delay between the exit of one baoctl process and the start of the next.
 const RESTART: Duration = Duration::from_secs(1);
 
-/// Nothing is shown.
+/// Output settings that disable progress output.
 const SCREEN: Screen = {
     let look = Look {
         terminal: false,
@@ -63,24 +63,24 @@ const SCREEN: Screen = {
     }
 };
 
-/// Runs on one cluster, one after the other.
+/// A simulated cluster on which a test runs the engine several times.
 pub(super) struct ConsecutiveRuns {
     pub(super) scenario: Scenario,
     pub(super) world: Shared,
     executor: Executor,
     begun: u32,
     pub(super) killed: u32,
-    /// What the runs did, lease and looks left out.
+    /// The actions of all runs so far, excluding lease operations and observations.
     pub(super) acts: Vec<Action>,
 }
 
 impl ConsecutiveRuns {
-    /// A cluster of this version that is to be of that one.
+    /// Creates a cluster on version `from` for an upgrade to version `to`.
     pub(super) fn of(from: &str, to: &str) -> Self {
         Self::with(from, to, Vec::new())
     }
 
-    /// The same with things that go wrong.
+    /// Creates a cluster with scheduled faults.
     pub(super) fn with(from: &str, to: &str, faults: Vec<Planned>) -> Self {
         Self::having(from, to, "", faults)
     }
@@ -90,7 +90,7 @@ impl ConsecutiveRuns {
         Self::having("2.6.2", "2.7.2", "  prePromotionHook: true\n", faults)
     }
 
-    /// The same with more to say of the cluster.
+    /// Creates a cluster with faults and with `more` as additional YAML fields under `cluster`.
     pub(super) fn having(from: &str, to: &str, more: &str, faults: Vec<Planned>) -> Self {
         let text = format!(
             "name: two colours\nto: {to}\ncluster:\n  strategy: blueGreen\n  version: {from}\n  leader: 0\n{more}"
@@ -110,8 +110,8 @@ impl ConsecutiveRuns {
         }
     }
 
-    /// Runs the engine with the record that is stored or a new one, and again
-    /// for as long as it is killed.
+    /// Runs the engine with the stored run record or a new one, after `bend` has modified it.
+    /// Restarts the engine if it is killed.
     pub(super) fn run(&mut self, bend: impl Fn(&mut RunRecord)) -> Outcome {
         for _ in 0..3 {
             self.begun += 1;
@@ -154,8 +154,8 @@ impl ConsecutiveRuns {
             .collect();
         assert!(objections.is_empty(), "{}", objections.join("\n"));
         assert_eq!((verdict.lost, verdict.misled), (0, 0));
-        // The write gap of a cutover was 1 s on real servers, and the operator's
-        // own is 10 s (`docs/facts/operator.md` P38).
+        // On real servers, a cutover paused writes for 1 s, compared with 10 s for the operator's
+        // own cutover (`docs/facts/operator.md` P38).
         assert!(verdict.longest_gap_ms < 3000, "{verdict:?}");
     }
 }
@@ -260,7 +260,7 @@ async fn drive(
     (outcome, acts)
 }
 
-/// Plays them on a thread with the room that rehearsals have.
+/// Runs a test on a thread with the stack size that rehearsals need.
 pub(in crate::commands::rehearse::tests) fn on_a_thread(runs: impl FnOnce() + Send + 'static) {
     let thread = thread::Builder::new().stack_size(STACK).spawn(runs);
     let ended = thread.expect("a thread").join();

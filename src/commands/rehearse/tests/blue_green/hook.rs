@@ -1,4 +1,4 @@
-//! The pre-promotion hook in whole runs: passing, failing, killed beside.
+//! Tests blue/green upgrades whose pre-promotion hook passes, fails, or outlives a baoctl crash.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// The next hook fails.
+/// Returns a fault that makes the pre-promotion hook fail once.
 fn failing() -> Vec<Planned> {
     vec![Planned {
         when: When {
@@ -25,7 +25,7 @@ fn failing() -> Vec<Planned> {
     }]
 }
 
-/// What was done about hook and votes, in order.
+/// Returns the hook and membership actions in order, without consecutive duplicates.
 fn told_of(runs: &ConsecutiveRuns) -> Vec<&'static str> {
     let acts = runs.acts.iter().filter_map(|act| match act {
         Action::RunHook { .. } => Some("run"),
@@ -44,7 +44,7 @@ fn is_left(runs: &ConsecutiveRuns) -> bool {
 }
 
 #[test]
-fn it_passes_before_the_first_vote_and_leaves_nothing() {
+fn the_hook_runs_before_promotion_and_its_job_is_deleted_afterwards() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());
         let outcome = runs.run(until(Until::Done));
@@ -56,7 +56,7 @@ fn it_passes_before_the_first_vote_and_leaves_nothing() {
 }
 
 #[test]
-fn held_behind_it_then_on_without_it() {
+fn a_run_resumed_after_the_hook_passed_does_not_repeat_the_hook() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());
         let outcome = runs.run(until(Until::Ready));
@@ -70,7 +70,7 @@ fn held_behind_it_then_on_without_it() {
 }
 
 #[test]
-fn it_fails_with_its_log_and_is_run_again() {
+fn a_failed_hook_halts_with_its_log_and_is_retried_on_resume() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(failing());
         let outcome = runs.run(until(Until::Done));
@@ -97,7 +97,7 @@ fn it_fails_with_its_log_and_is_run_again() {
 }
 
 #[test]
-fn it_fails_and_green_is_given_up() {
+fn an_abort_after_a_failed_hook_deletes_the_job_and_keeps_the_leader() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(failing());
         runs.run(until(Until::Done));
@@ -111,12 +111,12 @@ fn it_fails_and_green_is_given_up() {
 }
 
 #[test]
-fn a_run_that_is_killed_beside_it_waits_for_the_same_one() {
+fn a_run_killed_during_the_hook_reuses_the_same_job_on_resume() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());
         runs.run(until(Until::Ready));
-        // The record's receipt is among the last writes: the Job is made a few
-        // writes before it. Each side in turn: every one is a whole run.
+        // The Job is created and its result is recorded within the last few writes. Each case is a
+        // full run, so rotate through the crash timings instead of testing every combination.
         let writes = runs.world.lock().crash().writes();
         let sides = Side::ALL.into_iter().cycle();
         for (write, side) in (writes.saturating_sub(8)..=writes).zip(sides) {
@@ -135,7 +135,7 @@ fn a_run_that_is_killed_beside_it_waits_for_the_same_one() {
     });
 }
 
-/// How often a Job was made.
+/// Counts the Jobs that were created, excluding dry runs.
 fn jobs_made(runs: &ConsecutiveRuns) -> usize {
     let world = runs.world.lock();
     let creations = world

@@ -1,5 +1,5 @@
-//! Whole blue/green runs on the embedded world: forward, held, back, killed and
-//! un-paused.
+//! Tests complete blue/green runs on the simulated cluster, including stops, rollbacks, crashes and
+//! an unpaused operator.
 
 mod consecutive_runs;
 mod hook;
@@ -32,7 +32,7 @@ fn until(until: Until) -> impl Fn(&mut RunRecord) {
     }
 }
 
-/// The way back to where the run came from.
+/// Changes a run record into a rollback to the original version.
 fn back(run: &mut RunRecord) {
     run.abandoned = Some(run.target.version.clone());
     run.target.version = run.from.clone();
@@ -41,7 +41,7 @@ fn back(run: &mut RunRecord) {
 }
 
 #[test]
-fn forward_to_the_end() {
+fn an_uninterrupted_upgrade_finishes_with_one_leader_change() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.2", "2.7.2");
         let outcome = runs.run(until(Until::Done));
@@ -52,7 +52,7 @@ fn forward_to_the_end() {
 }
 
 #[test]
-fn held_in_step_then_on() {
+fn an_upgrade_can_stop_at_ready_and_at_cutover_and_then_finish() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.2", "2.7.2");
         let outcome = runs.run(until(Until::Ready));
@@ -71,7 +71,7 @@ fn held_in_step_then_on() {
 }
 
 #[test]
-fn back_before_anything_that_serves_was_touched() {
+fn a_rollback_before_promotion_finishes_without_a_leader_change() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.2", "2.7.2");
         runs.run(until(Until::Ready));
@@ -84,7 +84,7 @@ fn back_before_anything_that_serves_was_touched() {
 }
 
 #[test]
-fn back_after_the_cutover() {
+fn a_rollback_after_the_cutover_finishes_with_one_leader_change() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.1", "2.6.2");
         runs.run(until(Until::Cutover));
@@ -96,7 +96,7 @@ fn back_after_the_cutover() {
     });
 }
 
-/// The pods that were let go, in their order.
+/// Returns the pods that baoctl replaced, in order.
 fn released(runs: &ConsecutiveRuns) -> Vec<&str> {
     let acts = runs.acts.iter();
     acts.filter_map(|act| match act {
@@ -107,11 +107,11 @@ fn released(runs: &ConsecutiveRuns) -> Vec<&str> {
 }
 
 #[test]
-fn read_replicas_are_upgraded_before_green_votes_and_put_back_once_blue_serves() {
+fn read_replicas_are_upgraded_before_promotion_and_reverted_by_a_rollback() {
     on_a_thread(|| {
         let more = "  readReplicas: 2\n";
         let mut runs = ConsecutiveRuns::having("2.6.1", "2.6.2", more, Vec::new());
-        // Nothing that serves is touched before the gate.
+        // With `--until ready`, the run must not replace any pod that serves clients.
         runs.run(until(Until::Ready));
         assert_eq!(released(&runs), Vec::<&str>::new());
         runs.run(until(Until::Cutover));
@@ -133,7 +133,7 @@ fn read_replicas_are_upgraded_before_green_votes_and_put_back_once_blue_serves()
 }
 
 #[test]
-fn read_replicas_stay_where_green_is_given_up_before_it_votes() {
+fn an_abort_before_promotion_does_not_replace_read_replicas() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::having("2.6.2", "2.7.2", "  readReplicas: 1\n", Vec::new());
         runs.run(until(Until::Ready));
@@ -149,7 +149,8 @@ fn read_replicas_stay_where_green_is_given_up_before_it_votes() {
     });
 }
 
-/// Killed at a write, it ends as if nothing had been.
+/// Kills baoctl at a write, and asserts that the resumed run reaches the same final state as an
+/// uninterrupted run.
 fn killed_at(write: u64, side: Side, undisturbed: &Value) {
     let crash = Planned {
         when: When {
@@ -170,14 +171,14 @@ fn killed_at(write: u64, side: Side, undisturbed: &Value) {
 }
 
 #[test]
-fn a_run_that_is_killed_anywhere_is_gone_on_with() {
+fn a_killed_run_resumes_and_reaches_the_same_final_state() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.2", "2.7.2");
         runs.run(until(Until::Done));
         runs.is_done();
         let undisturbed = runs.world.lock().end_state();
         let writes = runs.world.lock().crash().writes();
-        // A few of them, each side in turn: every one is a whole run.
+        // Each case is a full run, so test every sixth write and rotate through the crash timings.
         let sides = Side::ALL.into_iter().cycle();
         for (write, side) in (1..=writes).rev().step_by(6).zip(sides) {
             killed_at(write, side, &undisturbed);
@@ -185,8 +186,8 @@ fn a_run_that_is_killed_anywhere_is_gone_on_with() {
     });
 }
 
-/// Somebody un-pauses the operator at a write, beside a run that sees it or
-/// behind one that was killed there; how the next run ended.
+/// Unpauses the operator at a write, and also kills baoctl there if `killed` is set. Returns the
+/// cluster and the outcome of the run.
 fn unpaused_at(write: u64, killed: bool) -> (ConsecutiveRuns, End) {
     let when = || When {
         write: Some(write),
@@ -208,14 +209,14 @@ fn unpaused_at(write: u64, killed: bool) -> (ConsecutiveRuns, End) {
 }
 
 #[test]
-fn an_operator_that_is_unpaused_stops_the_run_and_costs_nothing() {
+fn unpausing_the_operator_halts_the_run_and_a_resume_finishes_it() {
     on_a_thread(|| {
         let mut undisturbed = ConsecutiveRuns::of("2.6.2", "2.7.2");
         assert_eq!(undisturbed.run(until(Until::Done)).end, End::Finished);
         let writes = undisturbed.world.lock().crash().writes();
         for write in (5..=writes).step_by(9) {
             let (mut runs, end) = unpaused_at(write, false);
-            // With the lock given back it comes too late to matter.
+            // Unpausing has no effect on the run once it has released the operation lock.
             if end == End::Finished && write + 5 > writes {
                 runs.is_done();
                 continue;
@@ -231,9 +232,9 @@ fn an_operator_that_is_unpaused_stops_the_run_and_costs_nothing() {
 }
 
 #[test]
-fn a_green_that_an_unpaused_operator_let_found_a_cluster_can_be_given_up() {
+fn an_abort_succeeds_after_an_unpaused_operator_lets_green_form_its_own_cluster() {
     on_a_thread(|| {
-        // At the creation of its StatefulSet, before its first pod starts.
+        // These writes are around the creation of green's StatefulSet, before its first pod starts.
         let mut founded = 0;
         for write in 9..=11 {
             let (mut runs, end) = unpaused_at(write, true);

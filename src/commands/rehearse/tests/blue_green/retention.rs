@@ -37,7 +37,7 @@ fn claims_after(runs: &ConsecutiveRuns, end: &End) -> (usize, usize) {
 }
 
 #[test]
-fn blue_claims_survive_each_policy() {
+fn blue_volume_claims_survive_an_upgrade_under_each_retention_policy() {
     on_a_thread(|| {
         for policy in ["whenScaled: Delete", "whenDeleted: Delete", BOTH] {
             let mut runs = cluster(policy, Vec::new());
@@ -48,7 +48,7 @@ fn blue_claims_survive_each_policy() {
 }
 
 #[test]
-fn the_flag_deletes_blue_claims_and_leaves_the_policy() {
+fn delete_blue_volumes_deletes_the_claims_without_changing_the_retention_policy() {
     on_a_thread(|| {
         let mut runs = cluster(BOTH, Vec::new());
         let outcome = runs.run(|run| {

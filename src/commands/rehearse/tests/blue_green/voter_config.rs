@@ -38,7 +38,7 @@ fn assert_leaves_voter_config(runs: &mut ConsecutiveRuns) {
 }
 
 #[test]
-fn green_gets_the_configuration_of_a_voter_without_the_operator() {
+fn green_gets_the_voter_configuration_even_if_the_operator_is_absent_or_paused() {
     on_a_thread(|| {
         for operator in ["operator: absent", "paused: true"] {
             let mut runs = cluster(operator, Vec::new());
@@ -55,7 +55,7 @@ fn green_gets_the_configuration_of_a_voter_without_the_operator() {
 }
 
 #[test]
-fn a_run_that_is_killed_at_the_end_still_writes_it() {
+fn a_run_killed_near_the_end_writes_the_voter_configuration_on_resume() {
     on_a_thread(|| {
         let mut undisturbed = cluster("operator: absent", Vec::new());
         undisturbed.run(until(Until::Done));

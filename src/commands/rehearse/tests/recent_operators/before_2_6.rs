@@ -15,7 +15,7 @@ fn from_2_5(to: &str, shape: &str) -> Cluster {
 }
 
 /// A run to 2.7.2 that the previous release started, and that halted with `TemplateNotRendered`.
-/// Preflight now prevents that, so the run halts on its way to 2.5.6 and is then relabeled.
+/// Preflight refuses such a run, so this helper halts a run to 2.5.6 and rewrites its target.
 fn halted() -> Cluster {
     let mut cluster = from_2_5("2.5.6", "");
     cluster.world.lock().operator.kill();
@@ -72,7 +72,7 @@ impl Cluster {
 }
 
 #[test]
-fn an_upgrade_to_2_7_is_refused_with_two_steps_that_work() {
+fn an_upgrade_from_2_5_to_2_7_is_refused_and_the_suggested_path_via_2_6_works() {
     on_a_thread(|| {
         for shape in ["", "readReplicas: 1"] {
             let mut cluster = from_2_5("2.7.2", shape);
@@ -84,7 +84,7 @@ fn an_upgrade_to_2_7_is_refused_with_two_steps_that_work() {
 }
 
 #[test]
-fn the_printed_alternative_upgrades_in_one_run_and_leaves_a_rollout() {
+fn the_suggested_waiver_upgrades_directly_to_2_7_but_leaves_a_rollout_pending() {
     on_a_thread(|| {
         let mut cluster = from_2_5("2.7.2", "");
         let [_, _, waived] = cluster.refused_template(TO_2_7);
@@ -110,7 +110,7 @@ fn a_cluster_that_verifies_images_reaches_2_6_with_a_digest() {
 }
 
 #[test]
-fn the_two_steps_also_work_if_the_spec_already_declares_2_7() {
+fn the_suggested_path_via_2_6_works_if_the_spec_already_declares_2_7() {
     on_a_thread(|| {
         for line in [
             TO_2_7.replace("--to 2.7.2", ""),
@@ -153,7 +153,7 @@ fn a_halted_run_can_be_redirected_finished_or_rolled_back() {
 }
 
 #[test]
-fn a_waived_run_is_rolled_back_from_the_point_of_no_return() {
+fn a_run_that_waived_the_template_check_can_roll_back_before_the_point_of_no_return() {
     on_a_thread(|| {
         let image = pinned("docker.io/openbao/openbao:2.7.2");
         let digest = format!("--image {image} --ignore-check image.verification");
@@ -169,7 +169,7 @@ fn a_waived_run_is_rolled_back_from_the_point_of_no_return() {
 }
 
 #[test]
-fn a_run_past_the_point_of_no_return_can_finish_without_its_waiver() {
+fn a_run_past_the_point_of_no_return_can_finish_without_a_recorded_template_waiver() {
     on_a_thread(|| {
         for is_rolling_back in [true, false] {
             let mut cluster = from_2_5("2.7.2", "");
@@ -212,7 +212,7 @@ fn a_run_that_needs_no_template_from_operator_0_7_is_not_refused() {
 }
 
 #[test]
-fn only_operator_0_7_refuses_the_hand_over() {
+fn handing_over_an_upgrade_from_2_5_is_refused_only_with_operator_0_7() {
     on_a_thread(|| {
         for (operator, ended, version) in [("0.6", DONE, "2.6.3"), ("0.7", REFUSED, "2.5.5")] {
             let mut cluster = Cluster::new(&format!(

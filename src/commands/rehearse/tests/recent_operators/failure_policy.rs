@@ -1,4 +1,4 @@
-//! `spec.imageVerification.failurePolicy`.
+//! Tests upgrades with each value of `spec.imageVerification.failurePolicy`.
 
 use serde_json::json;
 
@@ -32,7 +32,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_failed_verification_halts_a_rolling_upgrade_under_block() {
+fn with_policy_block_a_failed_image_verification_halts_a_rolling_upgrade() {
     on_a_thread(|| {
         let mut cluster = unsigned("", "Block");
         let pods = cluster.pods();
@@ -44,7 +44,7 @@ fn a_failed_verification_halts_a_rolling_upgrade_under_block() {
 }
 
 #[test]
-fn under_warn_a_rolling_upgrade_continues_and_reports_a_failed_verification() {
+fn with_policy_warn_a_rolling_upgrade_continues_and_reports_a_failed_verification() {
     on_a_thread(|| {
         for (mut cluster, fails) in [(unsigned("", "Warn"), true), (signed(""), false)] {
             cluster.ends(ROLLING, DONE);
@@ -56,7 +56,7 @@ fn under_warn_a_rolling_upgrade_continues_and_reports_a_failed_verification() {
 }
 
 #[test]
-fn under_warn_blue_green_needs_neither_a_waiver_nor_a_digest() {
+fn with_policy_warn_blue_green_needs_neither_a_waiver_nor_a_digest() {
     on_a_thread(|| {
         let shape = "strategy: blueGreen";
         for mut cluster in [unsigned(shape, "Warn"), signed(shape)] {
@@ -70,7 +70,7 @@ fn under_warn_blue_green_needs_neither_a_waiver_nor_a_digest() {
 }
 
 #[test]
-fn under_warn_one_waiver_is_enough_to_upgrade_without_the_operator() {
+fn with_policy_warn_ignoring_the_template_check_needs_no_other_waiver() {
     on_a_thread(|| {
         let line = format!("{ROLLING} {WAIVER}");
         unsigned("", "Block").ends(&line, REFUSED);
@@ -79,7 +79,7 @@ fn under_warn_one_waiver_is_enough_to_upgrade_without_the_operator() {
 }
 
 #[test]
-fn under_warn_an_operator_before_0_6_still_needs_a_digest_to_avoid_a_second_rollout() {
+fn with_policy_warn_an_operator_before_0_6_still_requires_an_image_digest() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
             "name: warn\nto: 2.6.2\ncluster: { version: 2.6.1, operator: since0.4 }\n",

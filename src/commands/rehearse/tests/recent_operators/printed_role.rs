@@ -35,7 +35,7 @@ fn upgrades_with_printed_role(shape: &str, spec: &Value, generation: Option<Oper
 }
 
 #[test]
-fn the_role_covers_the_references_of_the_spec_on_operators_0_4_and_0_5() {
+fn the_role_covers_objects_that_the_spec_references_on_operators_0_4_and_0_5() {
     on_a_thread(|| {
         let spec = json!({
             "storage": { "storageClassName": "standard" },
@@ -66,7 +66,7 @@ fn the_role_covers_each_kind_of_cloud_identity() {
 }
 
 #[test]
-fn no_unmarked_upgrade_account_remains_on_operators_0_4_and_0_5() {
+fn the_upgrade_service_account_gets_the_owner_annotation_on_operators_0_4_and_0_5() {
     on_a_thread(|| {
         for (shape, flag) in [("", ""), ("lock: since0.4", "--as-operator")] {
             let mut cluster = cluster(&format!("operator: since0.4, {shape}"));

@@ -23,7 +23,7 @@ use crate::{
     sim::repair::{Change, Interruption, Invariant, Moment, Violation},
 };
 
-/// Runs the words of a case, without following the advice.
+/// Runs the steps of a case, but not the commands that baoctl suggests afterwards.
 pub(super) fn begin(case: &str) -> (Terminal, Result<(), Violation>) {
     let mut parts = case.split_whitespace();
     let setup = setups::named(parts.next().unwrap_or_default());
@@ -90,7 +90,8 @@ fn run_command(
 }
 
 fn check_success(terminal: &Terminal) -> Result<(), Violation> {
-    // A repair that was complete before the interruption is refused as a new one.
+    // If the repair finished before the interruption, rerunning the command counts as a new repair
+    // and is refused.
     let is_complete = terminal.world.lock().check_health().is_ok();
     match terminal.history.last().filter(|it| {
         it.code != Some(ExitCode::Ok)
@@ -148,7 +149,7 @@ fn reduce_record(terminal: &Terminal) {
     for volume in repair["volumes"].as_array_mut().into_iter().flatten() {
         remove(volume, &["claimUid"]);
     }
-    // A restore into running servers did not inspect the volumes.
+    // In baoctl 0.2.0, a restore into running servers recorded no volumes.
     if terminal
         .history
         .first()

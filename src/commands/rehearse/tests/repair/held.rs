@@ -1,4 +1,4 @@
-//! Repairs of a chart cluster with `RollingUpdate` while its rollout is held.
+//! Tests repairs of a `RollingUpdate` chart cluster whose rollout is paused by a partition.
 
 use super::{
     setups,
@@ -11,7 +11,7 @@ use crate::{
 };
 
 #[test]
-fn a_repair_under_a_hold_keeps_the_running_version() {
+fn a_repair_during_a_paused_rollout_keeps_the_running_version() {
     for (name, has_new_template) in [
         ("member", true),
         ("quorum", true),

@@ -1,4 +1,4 @@
-//! Individual cases, most of which were first seen on real clusters.
+//! Tests individual repair failures, most of which reproduce incidents on real clusters.
 
 use super::{
     case,
@@ -15,7 +15,7 @@ fn passes(case: &str) -> Terminal {
     terminal
 }
 
-/// Also checks the exit code of the last command that the case names.
+/// Runs a case until the cluster is healthy, and checks the exit code of the case's last command.
 #[track_caller]
 fn exits(case: &str, expected: &[ExitCode]) -> Terminal {
     let terminal = passes(case);
@@ -57,7 +57,7 @@ fn an_unreachable_majority_is_not_treated_as_lost() {
 }
 
 #[test]
-fn cancelling_needs_consent_once_the_restored_server_has_served() {
+fn cancelling_a_restore_is_refused_once_the_restored_server_has_accepted_writes() {
     exits(
         "reinitialize start:after:delete-prod-0#2:writes cancel",
         REFUSED,
@@ -65,7 +65,7 @@ fn cancelling_needs_consent_once_the_restored_server_has_served() {
 }
 
 #[test]
-fn a_snapshot_is_not_restored_again_after_the_marker_expires() {
+fn resuming_a_restore_a_day_after_the_upload_halts_instead_of_uploading_again() {
     exits("restore start:after:upload#1:day continue", HALTED);
 }
 
@@ -78,7 +78,7 @@ fn a_restore_halts_if_the_image_changes() {
 }
 
 #[test]
-fn following_a_leader_with_a_new_image_needs_consent() {
+fn resuming_a_restore_after_the_leaders_image_changed_requires_accept_new_version() {
     let case = "reinitialize start:after:delete-prod-0#2:image continue";
     let terminal = exits(case, HALTED);
     let accepted = &terminal.history[2];
@@ -91,13 +91,13 @@ fn following_a_leader_with_a_new_image_needs_consent() {
 }
 
 #[test]
-fn a_snapshot_is_restored_into_a_new_ordered_release() {
+fn a_snapshot_is_restored_into_a_new_helm_release_with_ordered_ready_pods() {
     exits("new-release start", OK);
     exits("new-release start:after:init#1:none continue", OK);
 }
 
 #[test]
-fn cancelling_returns_the_data_of_a_voter_that_was_not_removed() {
+fn a_member_repair_can_be_cancelled_before_the_peer_is_removed() {
     exits(
         "member start:before:remove-peer-prod-2#1:corrupt-1 cancel",
         OK,
@@ -138,7 +138,7 @@ fn a_recovery_halts_if_the_lost_voters_return() {
 }
 
 #[test]
-fn cancelling_does_not_leave_a_server_that_a_job_initialized() {
+fn cancelling_is_refused_if_an_init_job_has_initialized_the_emptied_server() {
     exits(
         "member-shamir start:after:unblock-prod-2#1:init-job cancel",
         REFUSED,
@@ -146,7 +146,7 @@ fn cancelling_does_not_leave_a_server_that_a_job_initialized() {
 }
 
 #[test]
-fn servers_join_a_survivor_that_retry_join_omits() {
+fn quorum_recovery_succeeds_if_retry_join_omits_the_surviving_server() {
     exits("quorum-unlisted start", OK);
 }
 
@@ -159,7 +159,7 @@ fn a_restore_halts_if_a_job_initializes_the_empty_server() {
 }
 
 #[test]
-fn the_printed_commands_return_to_the_data_before_a_restore() {
+fn the_suggested_undo_commands_recover_the_data_from_before_a_restore() {
     let terminal = exits("reinitialize start", OK);
     for step in terminal.history[0]
         .steps
@@ -181,25 +181,25 @@ fn the_printed_commands_return_to_the_data_before_a_restore() {
 }
 
 #[test]
-fn a_blocked_pod_with_another_image_is_replaced_when_a_released_record_continues() {
+fn a_restore_started_by_an_earlier_release_recovers_from_an_image_change() {
     passes("new-release start:before:record#30:image format-3 continue");
 }
 
 #[test]
-fn the_printed_restart_ends_the_old_policies_after_a_skipped_step() {
+fn cancelling_a_restore_after_the_upload_suggests_a_rolling_restart() {
     let terminal = passes("restore start:after:upload#1:none cancel:after:lease#1:corrupt-2");
     assert!(transcript(&terminal).contains("$ baoctl upgrade rolling"));
 }
 
 #[test]
-fn status_leads_from_withheld_pods_to_healthy_voters() {
+fn status_suggests_repair_start_then_repair_member_if_pod_0_blocks_the_other_pods() {
     let history = passes("withheld").history;
     let commands: Vec<&str> = history.iter().map(|it| it.command[2].as_str()).collect();
     assert_eq!(commands, ["start", "member"]);
 }
 
 #[test]
-fn a_pod_on_a_dead_node_is_deleted_only_with_the_printed_statement() {
+fn repairing_a_pod_on_a_dead_node_requires_the_suggested_confirmation_flag() {
     let (mut terminal, _) = case::begin("dead-node");
     assert_eq!(
         terminal.baoctl(&words(
@@ -217,7 +217,7 @@ fn a_pod_on_a_dead_node_is_deleted_only_with_the_printed_statement() {
 }
 
 #[test]
-fn a_restore_without_a_login_prints_one_that_needs_none() {
+fn a_restore_that_cannot_log_in_suggests_the_reinitialize_flag() {
     let (mut terminal, _) = case::begin("restore-no-login start");
     let printed = terminal.history[0]
         .steps
@@ -231,7 +231,7 @@ fn a_restore_without_a_login_prints_one_that_needs_none() {
 }
 
 #[test]
-fn a_second_failure_during_a_change_of_volumes_has_a_way_out() {
+fn the_cluster_is_recoverable_after_a_second_failure_during_volume_replacement() {
     passes("dead-nodes start:after:record#5:init-job continue");
     passes("new-volume start:before:delete-data-prod-2#1:corrupt-1 cancel");
     passes("new-volume start:before:record#2:corrupt-2 cancel");

@@ -4,7 +4,7 @@ use crate::sim::repair::{Change, Damage, Installation};
 
 pub(super) struct Setup {
     pub(super) name: &'static str,
-    /// `FILE` stands for the snapshot.
+    /// The repair command. `FILE` is a placeholder for the snapshot's path.
     pub(super) command: &'static str,
     pub(super) installation: Installation,
 }
@@ -89,7 +89,7 @@ pub(super) const MAIN: &[Setup] = &[
     ),
 ];
 
-/// The same repairs with other seals, platforms and damage.
+/// Variants of the `MAIN` setups with other seals, platforms and damage.
 pub(super) const VARIANTS: &[Setup] = &[
     setup("member-shamir", MEMBER, damaged(SHAMIR, ONE_CORRUPT)),
     setup("member-operator", MEMBER, damaged(OPERATOR, ONE_CORRUPT)),

@@ -1,4 +1,4 @@
-//! Crosses every interruption of every repair with a change, and then continues or cancels.
+//! Interrupts each repair at every write, injects a cluster change, and then resumes or cancels it.
 
 #![expect(clippy::print_stdout, reason = "the sweep reports its results")]
 

@@ -19,7 +19,8 @@ pub(super) struct User<'a> {
     tried: Vec<Vec<String>>,
 }
 
-/// Follows the advice, starting with that of the last command.
+/// Runs the commands that baoctl suggests until the cluster is healthy, starting with the last
+/// command's suggestions.
 pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Result<(), Violation> {
     let mut user = User {
         terminal,
@@ -101,7 +102,7 @@ impl User<'_> {
 
     fn choose(&self, last: &Printed) -> Option<Vec<String>> {
         let mut printed = commands(&last.steps);
-        // The restart is for when no other command remains.
+        // Try a rolling restart only if no other command remains.
         printed.retain(|it| !has(it, "--restart"));
         let is_refused = last.code == Some(ExitCode::PreflightFailed);
         if is_refused && !self.terminal.has_record() && last.error.contains(NEW_VERSION) {
@@ -146,7 +147,8 @@ impl User<'_> {
     }
 
     fn best(&self, commands: Vec<Vec<String>>) -> Option<Vec<String>> {
-        // A new restore would hide every dead end, so it is allowed only if no server has data.
+        // A new restore fixes any state and would hide bad advice, so allow it only if no server
+        // has data.
         let may_restore =
             self.terminal.has_record() || !self.terminal.world.lock().servers.has_usable_data();
         commands

@@ -21,7 +21,7 @@ const STRATEGIES: [(&str, &str); 2] = [
     (BLUE_GREEN, "baoctl upgrade bluegreen prod -n vault"),
 ];
 
-/// What `baoctl pause` writes.
+/// Patches the `OpenBaoCluster` as `baoctl pause` does.
 fn pause(cluster: &Cluster, by: &str) {
     let request = PauseRequest {
         by: by.to_owned(),
@@ -43,7 +43,7 @@ fn is_paused(cluster: &Cluster) -> bool {
 }
 
 #[test]
-fn the_declared_version_is_the_target_with_or_without_the_flag() {
+fn the_spec_version_is_the_target_with_or_without_the_to_flag() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
             for flags in [String::new(), format!("--to {NEW}")] {
@@ -59,7 +59,7 @@ fn the_declared_version_is_the_target_with_or_without_the_flag() {
 }
 
 #[test]
-fn a_declared_upgrade_that_halts_rolls_back_to_the_image_that_ran() {
+fn a_halted_gitops_upgrade_rolls_back_to_the_previous_image() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
             let mut cluster = cluster(shape, Some("imageMissing"));
@@ -84,7 +84,7 @@ fn a_declared_upgrade_that_halts_rolls_back_to_the_image_that_ran() {
 }
 
 #[test]
-fn a_declared_image_alone_replaces_every_pod() {
+fn changing_only_the_spec_image_replaces_every_pod() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
             let image = format!("mirror.example/openbao:{OLD}");
@@ -108,7 +108,7 @@ fn a_declared_image_alone_replaces_every_pod() {
 }
 
 #[test]
-fn without_a_change_only_the_users_own_pause_ends() {
+fn an_upgrade_with_nothing_to_do_ends_the_users_own_pause_but_not_another_users() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
             let mut cluster = cluster(shape, None);
@@ -133,7 +133,7 @@ fn preflight_lists_the_steps_if_git_still_holds_the_old_version() {
         for (shape, command) in STRATEGIES {
             let mut cluster = cluster(shape, None);
             cluster.stop_operator();
-            // A field manager owns only what it has changed.
+            // Change the version and revert it, so that Argo CD becomes its field manager.
             cluster.declare(NEW);
             cluster.declare(OLD);
             assert_eq!(cluster.paste(&format!("{command} --to {NEW}")), DONE);
@@ -252,7 +252,7 @@ fn the_operator_hook_follows_a_commit_that_corrects_an_image_that_never_ran() {
 }
 
 #[test]
-fn a_lower_version_replaces_the_target_only_if_that_never_ran() {
+fn the_target_can_be_lowered_only_if_no_server_has_run_the_original_target() {
     on_a_thread(|| {
         for (strategy, fault, version) in [
             ("chart", "imageMissing", "2.7.2"),
@@ -301,7 +301,7 @@ fn recreate(cluster: &Cluster, pod: &str) {
 }
 
 #[test]
-fn the_printed_deletion_replaces_a_pod_whose_tag_was_corrected_before_any_run() {
+fn the_suggested_pod_deletion_unblocks_an_upgrade_after_a_bad_tag_is_corrected() {
     on_a_thread(|| {
         let mut cluster = super::between(
             "strategy: chart, leader: 0",
@@ -325,7 +325,7 @@ fn the_printed_deletion_replaces_a_pod_whose_tag_was_corrected_before_any_run() 
 }
 
 #[test]
-fn the_refusal_after_a_revert_prints_a_rollback_that_finishes() {
+fn after_the_spec_is_reverted_mid_upgrade_the_suggested_rollback_succeeds() {
     on_a_thread(|| {
         let mut cluster = super::between("strategy: rollingUpdate", ("2.6.2", "2.7.2"), None);
         cluster.paste("baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --allow-no-snapshot --until-point-of-no-return");

@@ -1,4 +1,4 @@
-//! Claims with green's names that the upgrade did not create.
+//! Tests volume claims that have green's names but existed before the upgrade.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ impl Cluster {
 }
 
 #[test]
-fn the_claims_that_a_finished_upgrade_kept_survive_a_reverted_spec() {
+fn volume_claims_kept_by_a_finished_upgrade_survive_a_reverted_spec() {
     on_a_thread(|| {
         for operator_runs in [false, true] {
             let mut cluster = cluster(BLUE_GREEN, None);
@@ -75,7 +75,7 @@ fn a_rollback_deletes_and_names_the_claims_that_the_operator_created() {
 }
 
 #[test]
-fn earlier_claims_survive_a_crash_and_a_retention_policy_that_deletes() {
+fn preexisting_volume_claims_survive_a_crash_and_a_delete_retention_policy() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
             "name: earlier\nto: 2.6.2\n\
@@ -94,7 +94,7 @@ fn earlier_claims_survive_a_crash_and_a_retention_policy_that_deletes() {
 }
 
 #[test]
-fn a_take_over_deletes_earlier_claims_only_with_the_flag() {
+fn a_take_over_deletes_preexisting_claims_only_with_delete_leftover_volumes() {
     on_a_thread(|| {
         let mut cluster = cluster(BLUE_GREEN, None);
         cluster.world.lock().keep_earlier_claims(3);

@@ -13,7 +13,8 @@ use crate::{
 
 const AT_THE_GATE: Ended<ExitCode> = Ended::With(ExitCode::Paused);
 
-/// A run that stopped at `--until ready`, and what `status` must then report.
+/// Returns two clusters stopped at `--until ready`, with green scaled to zero or deleted. Each
+/// comes with the text that `status` must report.
 fn without_green() -> [(Cluster, &'static str); 2] {
     ["scaled to 0", "was deleted"].map(|report| {
         let mut cluster = cluster(BLUE_GREEN, None);
@@ -33,7 +34,7 @@ fn without_green() -> [(Cluster, &'static str); 2] {
 }
 
 #[test]
-fn status_reports_it_and_resume_restores_green() {
+fn status_reports_missing_green_pods_and_resume_recreates_them() {
     on_a_thread(|| {
         for (mut cluster, report) in without_green() {
             let status = cluster.status();
@@ -59,7 +60,7 @@ fn status_reports_it_and_resume_restores_green() {
 }
 
 #[test]
-fn promote_and_abort_finish() {
+fn promote_and_abort_succeed_after_green_was_scaled_down_or_deleted() {
     on_a_thread(|| {
         for (mut cluster, _) in without_green() {
             cluster.assert_finishes("baoctl upgrade promote prod -n vault", NEW);

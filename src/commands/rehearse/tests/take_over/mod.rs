@@ -49,7 +49,7 @@ impl Cluster {
         let spec = json!({ "spec": { "version": version, "image": image(version) } });
         self.patch(RESOURCE, spec, "argocd-controller");
         if self.object(RESOURCE)["status"]["operationLock"].is_null() {
-            // A cluster has no such status before its first blue/green upgrade.
+            // A cluster has no `status.blueGreen` before its first blue/green upgrade.
             self.patch(
                 RESOURCE,
                 json!({ "status": { "blueGreen": null } }),

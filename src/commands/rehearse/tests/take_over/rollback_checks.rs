@@ -46,7 +46,7 @@ fn abort_and_rollback_take_the_requested_snapshot() {
 }
 
 #[test]
-fn an_abort_needs_nothing_that_creates_green() {
+fn an_abort_does_not_require_permission_to_create_statefulsets() {
     on_a_thread(|| {
         let mut cluster = cluster(BLUE_GREEN, None);
         cluster.stop_operator();
@@ -81,7 +81,7 @@ fn an_abort_needs_nothing_that_creates_green() {
 }
 
 #[test]
-fn a_snapshot_waiver_does_not_follow_the_run_to_an_irreversible_target() {
+fn a_snapshot_waiver_is_dropped_if_the_target_changes_to_an_irreversible_one() {
     on_a_thread(|| {
         let mut cluster = cluster(ROLLING, Some("imageMissing"));
         let upgrade = "baoctl upgrade rolling prod -n vault --to";

@@ -1,4 +1,4 @@
-//! Upgrades of the operator that are stuck on a bad image.
+//! Tests upgrades that the operator started and that are stuck on a bad image.
 
 use std::time::Duration;
 
@@ -62,7 +62,7 @@ fn a_stuck_rolling_upgrade_moves_to_a_corrected_version() {
 }
 
 #[test]
-fn a_spec_that_was_set_back_is_rolled_back() {
+fn a_stuck_upgrade_can_be_rolled_back_after_the_spec_is_reverted() {
     on_a_thread(|| {
         for (shape, is_gone) in [(ROLLING, false), (BLUE_GREEN, true), (BLUE_GREEN, false)] {
             let mut cluster = stuck(shape, FAULTS[0]);
@@ -131,7 +131,7 @@ fn a_failing_green_is_aborted_at_each_point_of_the_operators_loop() {
             }
             let abort = "baoctl upgrade abort prod -n vault --take-over";
             let next = cluster.status().next;
-            // In the moment before a new pod fails, nothing speaks against finishing.
+            // Until the new pod fails, `status` may recommend finishing the upgrade instead.
             aborts += usize::from(next[0] == abort);
             assert!(next.iter().any(|it| it == abort), "{seconds}: {next:?}");
             cluster.expect_rollback();
@@ -165,7 +165,7 @@ fn an_abort_replaces_a_blue_pod_that_restarted_with_the_new_image() {
 }
 
 #[test]
-fn without_the_flag_every_command_refuses_and_names_it() {
+fn commands_on_a_stuck_operator_upgrade_are_refused_and_suggest_take_over() {
     on_a_thread(|| {
         let blue_green = [
             "resume",
@@ -212,7 +212,7 @@ fn a_take_over_that_halts_on_the_bad_image_can_still_be_undone() {
 }
 
 #[test]
-fn nothing_goes_back_after_the_new_version_has_led_an_irreversible_upgrade() {
+fn a_rollback_is_refused_after_the_operator_passed_the_point_of_no_return() {
     on_a_thread(|| {
         let mut cluster = between(BLUE_GREEN, (NEW, "2.7.2"), None);
         cluster.declare("2.7.2");

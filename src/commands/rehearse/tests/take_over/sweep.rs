@@ -11,7 +11,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// After this long without a change, the operator has finished or is stuck.
 const QUIET_TICKS: u32 = 800;
 
-/// Everything that a step of the operator changes.
+/// Summarizes the state that the operator changes, to detect each of its steps.
 fn state(cluster: &Cluster) -> String {
     let status = &cluster.object(RESOURCE)["status"];
     let mut world = cluster.world.lock();
@@ -50,12 +50,12 @@ fn steps(cluster: &Cluster) -> Vec<u32> {
     steps
 }
 
-/// How a state is left.
+/// Which suggested command the test runs to recover the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Choice {
-    /// By the first command that `status` prints.
+    /// The first command that `status` prints.
     Recommended,
-    /// By the rollback or abort that it prints, if it prints one.
+    /// The rollback or abort command that `status` prints, if any.
     Undo,
 }
 
@@ -64,7 +64,7 @@ struct Sweep<'a> {
     start: &'a (dyn Fn() -> Cluster + Sync),
     choice: Choice,
     operator_keeps_running: bool,
-    /// What a user would add after preflight or the prompt asks for it.
+    /// The flags that a user would add when preflight or the prompt asks for them.
     flags: &'a str,
 }
 
@@ -94,7 +94,8 @@ impl Sweep<'_> {
         recovered
     }
 
-    /// `None` if `status` prints no such command.
+    /// Runs the chosen command and returns the remaining problems, or `None` if `status` suggests
+    /// no such command.
     fn recover(&self, cluster: &mut Cluster) -> Option<Vec<String>> {
         let (from, to) = (
             cluster.scenario.cluster.version.to_string(),
@@ -174,12 +175,13 @@ fn a_blue_green_upgrade_is_undone_from_each_step_before_cleanup() {
 }
 
 #[test]
-fn an_upgrade_is_taken_from_an_operator_that_keeps_running() {
+fn an_upgrade_can_be_taken_over_while_the_operator_is_running() {
     on_a_thread(|| {
         for shape in [ROLLING, BLUE_GREEN] {
             let start = || {
                 let cluster = declared(cluster(shape, None));
-                // Before that, the command is a plain upgrade that loses the race for the lock.
+                // Let the operator take the lock. Until then, `status` suggests a plain upgrade,
+                // which would lose the race for it.
                 cluster.wait(Duration::from_secs(1));
                 cluster
             };
@@ -205,7 +207,7 @@ fn the_operators_own_rollback_is_finished_from_each_step() {
             cluster.wait_for_phase("RollingBack");
             cluster
         };
-        // The operator starts over after its rollback, so the steps end there.
+        // The operator retries the upgrade after its rollback, so stop at the `Idle` phase.
         let probe = start();
         let mut problems = Vec::new();
         let mut seconds = 0;
