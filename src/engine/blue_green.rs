@@ -22,7 +22,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     freshness: Freshness,
     known: Option<Fact<Option<ColourParts>>>,
 ) -> (Fact<Option<Workload>>, Fact<Option<ColourParts>>) {
-    let Some((blue, green)) = cluster.colours() else {
+    let Some((blue, green)) = cluster.blue_green_revisions() else {
         return (Fact::Known(None), Fact::Known(None));
     };
     let (blue, green) = (&blue, &green);

@@ -81,7 +81,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         kube.budget(&cluster),
         kube.active_jobs(&cluster),
         blue_green::of_run(ports, &cluster, freshness, known.parts),
-        blue_green::hook(ports, &cluster, cluster.colours().is_some()),
+        blue_green::hook(ports, &cluster, cluster.blue_green_revisions().is_some()),
     );
     let (other_colour, colour_parts) = colours;
     let read = clock.monotonic();
@@ -101,7 +101,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     }
     let answers = answers(&nodes, &pods, known.steps_down).await;
     let names: Vec<PodName> = pods.iter().map(|pod| pod.pod.name.clone()).collect();
-    let coloured = cluster.colours().is_some();
+    let coloured = cluster.blue_green_revisions().is_some();
     let mut observed = Observation {
         at: clock.wall(),
         cluster: Fact::Known(cluster),

@@ -104,7 +104,7 @@ impl Cluster {
 
     /// Returns the blue and green revisions of an unfinished blue/green upgrade, if there is one.
     /// They come from the run record, or from the status if the operator runs the upgrade.
-    pub(crate) fn colours(&self) -> Option<(Revision, Revision)> {
+    pub(crate) fn blue_green_revisions(&self) -> Option<(Revision, Revision)> {
         if let Some(run) = self.run.known()? {
             let colours = run.blue_green.as_ref()?;
             return Some((colours.blue.clone(), colours.green.clone()));

@@ -110,11 +110,11 @@ impl Observation {
 
     /// Returns the StatefulSets that were read.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
-        self.colours().chain(self.workload(Pool::ReadReplicas))
+        self.voter_sets().chain(self.workload(Pool::ReadReplicas))
     }
 
     /// Returns the voters' StatefulSet and the second blue/green StatefulSet, if they were read.
-    fn colours(&self) -> impl Iterator<Item = &Workload> {
+    fn voter_sets(&self) -> impl Iterator<Item = &Workload> {
         self.voters.known().into_iter().chain(self.other_colour())
     }
 
@@ -131,7 +131,7 @@ impl Observation {
     /// including current non-voters. Omits a server that has initialized a separate cluster during
     /// a blue/green run.
     pub fn candidates_for_leader(&self) -> impl Iterator<Item = &Pod> {
-        let pods = self.colours().flat_map(|workload| &workload.pods);
+        let pods = self.voter_sets().flat_map(|workload| &workload.pods);
         pods.filter(|pod| !self.has_founded_another(pod))
     }
 
@@ -154,7 +154,7 @@ impl Observation {
 
     /// The names of the pods that may be voters, whether they exist now or not.
     pub fn possible_voters(&self) -> impl Iterator<Item = PodName> {
-        self.colours().flat_map(Workload::pod_names)
+        self.voter_sets().flat_map(Workload::pod_names)
     }
 
     /// Returns the pod with this name, from any StatefulSet.

@@ -61,7 +61,7 @@ impl World {
                 if let (Some((view, before)), Reply::Whole(response)) = (before, &reply)
                     && response.status().is_success()
                 {
-                    self.judge_write(&request, &view, &before);
+                    self.check_write(&request, &view, &before);
                 }
                 if write_effect::is_write(&request) && self.link.is_repeated() {
                     self.repeat(&request, &caller);

@@ -57,7 +57,7 @@ impl World {
                 "status": cluster.get("status"),
             },
             "sets": sets,
-            "colours": self.colours_at_end(),
+            "colours": self.final_blue_green_status(),
             "lease": lease,
             "notes": notes.pointer("/metadata/annotations"),
             "pods": pods,
@@ -70,7 +70,7 @@ impl World {
     }
 
     /// The ConfigMaps, Jobs, volume claims and Service selectors of a blue/green cluster.
-    fn colours_at_end(&self) -> Option<Value> {
+    fn final_blue_green_status(&self) -> Option<Value> {
         if self.sets.len() == 1 {
             return None;
         }

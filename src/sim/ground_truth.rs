@@ -118,7 +118,7 @@ impl World {
 
     /// Reports to the invariant checker the pods that the StatefulSet controller replaced during a
     /// run because their rollout was not blocked.
-    pub(super) fn judge_replacements(&mut self) {
+    pub(super) fn check_replacements(&mut self) {
         for claim in self.kubernetes.take_collected_claims() {
             self.oracle.claim_collected(&claim, self.now);
         }

@@ -25,7 +25,7 @@ pub(super) struct Look {
 
 impl World {
     /// Checks the invariants if the state has changed or `POLL_INTERVAL` has passed.
-    pub(super) fn judge(&mut self) {
+    pub(super) fn check_invariants(&mut self) {
         let now = self.now;
         let of = (self.kubernetes.revision(), self.servers.generation());
         if of == self.look.of && now.since(self.look.at) < POLL_INTERVAL {
@@ -103,7 +103,7 @@ impl World {
         }
         let truth = self.servers.truth_view();
         view.committed = truth.committed;
-        view.door_is_shut = truth.door_is_shut;
+        view.is_past_point_of_no_return = truth.is_past_point_of_no_return;
         let members = truth.members();
         view.nodes.resize_with(members.len(), NodeSeen::default);
         for (node, member) in view.nodes.iter_mut().zip(members) {

@@ -18,7 +18,7 @@ impl World {
     }
 
     /// Passes the snapshot in the run record to the invariant checker after a write.
-    pub(super) fn judge_recorded_snapshot(&mut self) {
+    pub(super) fn check_recorded_snapshot(&mut self) {
         let record = self.record_value();
         let Some(run) = record["id"].as_str() else {
             return;
@@ -35,7 +35,7 @@ impl World {
     }
 
     /// Checks the snapshot files after baoctl exits and, if it succeeded, the cluster's version.
-    pub(crate) fn judge_exit(&mut self, is_success: bool) {
+    pub(crate) fn check_exit(&mut self, is_success: bool) {
         let (view, now) = (self.view(), self.now());
         self.oracle.snapshot_files(digest_of_file, now);
         if is_success {

@@ -244,7 +244,7 @@ impl World {
         self.operator.notice(now, &self.kubernetes);
         self.collect_answers();
         if now >= self.link.suspended_until {
-            self.tell_watchers();
+            self.notify_watchers();
             while let Some(entry) = self.alarms.first_entry() {
                 if entry.key().0 > now {
                     break;
@@ -281,7 +281,7 @@ impl World {
         self.servers.advance(now);
         self.kubernetes.advance(now, &mut self.servers);
         self.lead_clients();
-        self.judge_replacements();
+        self.check_replacements();
         if now >= self.link.api_down_until {
             let effects = self
                 .operator
@@ -307,7 +307,7 @@ impl World {
         if self.repair.is_enabled {
             return self.advance_repair_environment();
         }
-        self.judge();
+        self.check_invariants();
     }
 
     /// Routes simulated client traffic to the public Service's endpoints in a blue/green cluster.
@@ -319,7 +319,7 @@ impl World {
     }
 
     /// Delivers all pending watch events, a short delay after the first change.
-    fn tell_watchers(&mut self) {
+    fn notify_watchers(&mut self) {
         if self.watches_go_on_at.is_some_and(|at| at <= self.now) {
             self.watches_go_on_at = None;
             self.told = self.kubernetes.revision();

@@ -67,13 +67,13 @@ impl World {
             done: self.completed_pods(),
             recorded: self.recorded().is_some(),
             missing: self.is_missing(request.uri().path()),
-            specs: self.specs_of_colours(),
+            specs: self.blue_green_specs(),
         }
     }
 
     /// The specs of the blue and green StatefulSets, without the replica count and claim retention
     /// policy.
-    fn specs_of_colours(&self) -> Vec<Option<Value>> {
+    fn blue_green_specs(&self) -> Vec<Option<Value>> {
         let coloured = self.sets.len() > 1;
         let sets = self.sets.iter().filter(|_| coloured);
         let spec = |name: &String| {
@@ -98,7 +98,7 @@ impl World {
 
     /// Detects a spec change, other than scaling, to an existing blue or green StatefulSet.
     fn reshaped(&self, before: &Before) -> Option<WriteEffect> {
-        let after = self.specs_of_colours();
+        let after = self.blue_green_specs();
         let changed = |(old, new): (&Option<Value>, &Option<Value>)| {
             let specs = old.as_ref().zip(new.as_ref());
             specs.is_some_and(|(old, new)| old != new && !self.restores_image(old, new))
@@ -124,9 +124,9 @@ impl World {
     }
 
     /// Reports a successful write to the invariant checker.
-    pub(super) fn judge_write(&mut self, request: &Request<Bytes>, view: &View, before: &Before) {
+    pub(super) fn check_write(&mut self, request: &Request<Bytes>, view: &View, before: &Before) {
         let path = request.uri().path().to_owned();
-        self.judge_recorded_snapshot();
+        self.check_recorded_snapshot();
         // Lease writes are handled separately, because other writes are checked against the Lease
         // holder.
         if path.contains("/leases") {
@@ -190,7 +190,7 @@ impl World {
         }
         if self.sets.len() > 1
             && let Some(effect) = self
-                .coloured_effect(method, path, view)
+                .blue_green_effect(method, path, view)
                 .or_else(|| self.reshaped(before))
         {
             return vec![effect];
@@ -243,7 +243,7 @@ impl World {
     }
 
     /// Classifies the writes that only a blue/green upgrade makes.
-    fn coloured_effect(&self, method: &Method, path: &str, view: &View) -> Option<WriteEffect> {
+    fn blue_green_effect(&self, method: &Method, path: &str, view: &View) -> Option<WriteEffect> {
         let mut parts = path.rsplit('/');
         let name = parts.next()?;
         if method == Method::DELETE {

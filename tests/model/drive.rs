@@ -15,7 +15,7 @@ use baoctl::{
 
 use crate::{
     mutants::Mutant,
-    rules::judge,
+    rules::violated_rule,
     state::{
         Act, Declared, Driver, Life, Lock, Mem, OLDEST, Pending, Phase, Pod, State, Strategy, View,
         Why,
@@ -113,7 +113,7 @@ impl Drive {
                     .wrong
                     .or_else(|| {
                         let world = (self.fixed.n, self.fixed.one_way);
-                        judge(world, &state, &view.cr, begun, act)
+                        violated_rule(world, &state, &view.cr, begun, act)
                     });
                 Kind::Act(pending)
             }

@@ -4,7 +4,7 @@ use crate::state::{Act, Cr, Life, Lock, Phase, Rule, State, Strategy};
 
 /// Returns the invariant that an action violates at the time of the decision, if any. `seen` is the
 /// `OpenBaoCluster` as baoctl observed it.
-pub(crate) fn judge(
+pub(crate) fn violated_rule(
     (n, one_way): (u8, bool),
     s: &State,
     seen: &Cr,

@@ -257,7 +257,7 @@ fn run_processes(
         ));
         world
             .lock()
-            .judge_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))) && !scenario.hand_over);
+            .check_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))) && !scenario.hand_over);
         match ended {
             Ended::With(result)
                 if patient && again < REFUSALS && code_of(&result) == ExitCode::PreflightFailed =>

@@ -221,7 +221,7 @@ mod tests {
                 file: file.to_owned(),
                 ..snapshot.clone()
             };
-            let told = self::steps_text(Some(&snapshot));
+            let told = steps_text(Some(&snapshot));
             let command = told
                 .lines()
                 .nth(4)

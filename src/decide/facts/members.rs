@@ -14,7 +14,7 @@ use crate::model::{
 /// Whether a blue/green upgrade is unfinished. It adds, demotes and removes members on purpose.
 pub(crate) fn are_changing(observed: &Observation) -> bool {
     let cluster = observed.cluster.known();
-    cluster.is_some_and(|cluster| cluster.colours().is_some())
+    cluster.is_some_and(|cluster| cluster.blue_green_revisions().is_some())
 }
 
 /// Whether an initialized server is missing from the leader's Raft configuration. Returns false if

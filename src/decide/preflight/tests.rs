@@ -37,17 +37,21 @@ use crate::{
 };
 
 /// Modifies the healthy fixture for one test case.
-type Bend = fn(&mut Fine);
+type Bend = fn(&mut Healthy);
 
 fn each_fails(bends: &[(&str, Bend)]) {
     for (id, bend) in bends {
-        assert_eq!(Fine::new().verdict(id, bend), Verdict::Fail, "{id}");
+        assert_eq!(Healthy::new().verdict(id, bend), Verdict::Fail, "{id}");
     }
 }
 
 fn each_is(id: &str, cases: &[(Bend, Verdict)]) {
     for (nth, (bend, wanted)) in cases.iter().enumerate() {
-        assert_eq!(Fine::new().verdict(id, bend), *wanted, "{id}, case {nth}");
+        assert_eq!(
+            Healthy::new().verdict(id, bend),
+            *wanted,
+            "{id}, case {nth}"
+        );
     }
 }
 
@@ -58,7 +62,7 @@ enum Asked {
 }
 
 /// All inputs of preflight, set up so that no check fails.
-struct Fine {
+struct Healthy {
     intent: Intent,
     run: RunRecord,
     resuming: bool,
@@ -70,7 +74,7 @@ struct Fine {
     supplement: Supplement,
 }
 
-impl Fine {
+impl Healthy {
     fn new() -> Self {
         let mut world = Example::three("2.6.2");
         let intent = Intent {
@@ -176,7 +180,7 @@ impl Fine {
 
 #[test]
 fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
-    let fine = Fine::new();
+    let fine = Healthy::new();
     let findings = check(&Preflight {
         intent: &fine.intent,
         run: &fine.run,
@@ -358,7 +362,7 @@ fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
         }),
     ];
     for (id, bend) in bends {
-        let verdict = Fine::new().verdict(id, bend);
+        let verdict = Healthy::new().verdict(id, bend);
         assert_eq!(verdict, Verdict::Unknown, "{id}");
         assert!(verdict.stops());
     }

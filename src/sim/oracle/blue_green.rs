@@ -251,7 +251,7 @@ impl Oracle {
 
     /// Lists how the final state differs from the state that the operator leaves after its own
     /// blue/green upgrade (`docs/facts/operator.md` P6).
-    pub(super) fn unfinished_colours(view: &View, left: &Left<'_>) -> Vec<String> {
+    pub(super) fn unfinished_blue_green(view: &View, left: &Left<'_>) -> Vec<String> {
         let mut wrong: Vec<String> = Vec::new();
         let selected = view.selected.as_deref().unwrap_or_default();
         let status = left.cluster.pointer("/status/blueGreen");

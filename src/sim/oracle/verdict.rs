@@ -163,7 +163,7 @@ impl Oracle {
             kind == Some("RollingUpdate") && partition == 0
         };
         if view.selected.is_some() {
-            wrong.extend(Self::unfinished_colours(view, left));
+            wrong.extend(Self::unfinished_blue_green(view, left));
         } else if !rests {
             wrong.push(format!("the StatefulSet is left with {strategy:?}"));
         }

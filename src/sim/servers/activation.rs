@@ -37,8 +37,8 @@ impl Servers {
             return;
         }
         let release = one.release;
-        let shut = self.volume(node).log.door_is_shut(u64::MAX);
-        if shut && !release.shuts_the_door() {
+        let shut = self.volume(node).log.is_past_point_of_no_return(u64::MAX);
+        if shut && !release.is_irreversible() {
             self.nodes[node].say(
                 at,
                 "ERROR",
@@ -63,7 +63,7 @@ impl Servers {
         if !self.volume(node).log.is_installed(release, u64::MAX) {
             self.commit(node, Entry::Installed(release), at);
         }
-        if release.shuts_the_door() && !shut {
+        if release.is_irreversible() && !shut {
             self.commit(node, Entry::Door, at);
         }
         self.others_hear_late(node, at);
@@ -101,8 +101,8 @@ impl Servers {
     /// Simulates a failed audit setup. Policies are set up before audit sinks, so the irreversible
     /// storage change is already committed when activation fails (O2).
     fn fail_to_activate(&mut self, node: usize, term: u64, at: SimTime) {
-        let shut = self.volume(node).log.door_is_shut(u64::MAX);
-        if self.nodes[node].release.shuts_the_door() && !shut {
+        let shut = self.volume(node).log.is_past_point_of_no_return(u64::MAX);
+        if self.nodes[node].release.is_irreversible() && !shut {
             self.commit(node, Entry::Door, at);
         }
         self.nodes[node].say(

@@ -83,7 +83,7 @@ impl Servers {
         let servers: Vec<Server> = list
             .members
             .iter()
-            .filter_map(|member| self.judge(node, &member.id, member.voter, at))
+            .filter_map(|member| self.assess_server(node, &member.id, member.voter, at))
             .collect();
         let voters = servers
             .iter()
@@ -113,7 +113,7 @@ impl Servers {
         self.schedule(at + LOOKS, Event::Look(node, term));
     }
 
-    fn judge(&self, node: usize, id: &str, votes: bool, at: SimTime) -> Option<Server> {
+    fn assess_server(&self, node: usize, id: &str, votes: bool, at: SimTime) -> Option<Server> {
         let volume = self.volume(node);
         let active = self.nodes[node].active.as_ref()?;
         let wanted = !volume.log.is_permanent_non_voter(id, volume.committed);

@@ -35,7 +35,7 @@ impl Servers {
         if let Some(leader) = leader {
             log.set(10, Entry::Installed(leader.release));
             log.set(11, Entry::Leader(Some(leader.pod.clone())));
-            if leader.release.shuts_the_door() {
+            if leader.release.is_irreversible() {
                 log.set(12, Entry::Door);
             }
         }

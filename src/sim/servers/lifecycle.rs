@@ -179,8 +179,8 @@ impl Servers {
             return;
         }
         let volume = self.volume(node);
-        let shut = volume.log.door_is_shut(volume.committed);
-        let barred = shut && !self.nodes[node].release.shuts_the_door();
+        let shut = volume.log.is_past_point_of_no_return(volume.committed);
+        let barred = shut && !self.nodes[node].release.is_irreversible();
         let process = &mut self.nodes[node];
         process.phase = Phase::Unsealed;
         process.say(at, "INFO", "core: vault is unsealed");

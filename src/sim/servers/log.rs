@@ -196,7 +196,7 @@ impl Log {
     }
 
     /// Whether the log contains 2.7's irreversible storage change at or before `up_to`.
-    pub(super) fn door_is_shut(&self, up_to: u64) -> bool {
+    pub(super) fn is_past_point_of_no_return(&self, up_to: u64) -> bool {
         self.newest(up_to)
             .any(|(_, entry)| matches!(entry, Entry::Door))
     }
@@ -233,7 +233,7 @@ mod tests {
         assert_eq!(leader.shared(&follower), 10);
         follower.follow(&leader);
         assert_eq!(follower.segments(), leader.segments());
-        assert!(!follower.door_is_shut(u64::MAX));
+        assert!(!follower.is_past_point_of_no_return(u64::MAX));
         assert!(follower.has(2, 12) && !follower.has(1, 12));
     }
 

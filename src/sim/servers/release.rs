@@ -55,7 +55,7 @@ impl Release {
 
     /// Whether this release's first activation irreversibly rewrites a policy, so that no 2.6
     /// server can become active again (`docs/facts/openbao.md` O1).
-    pub(super) const fn shuts_the_door(self) -> bool {
+    pub(super) const fn is_irreversible(self) -> bool {
         self.from(7)
     }
 
@@ -72,7 +72,7 @@ impl Release {
 /// Whether the upgrade is irreversible: once a `to` server has been active, no `from` server can
 /// be.
 pub(in crate::sim) fn is_one_way(from: &str, to: &str) -> bool {
-    let shuts = |text| Release::parse(text).is_some_and(Release::shuts_the_door);
+    let shuts = |text| Release::parse(text).is_some_and(Release::is_irreversible);
     shuts(to) && !shuts(from)
 }
 

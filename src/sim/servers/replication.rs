@@ -168,7 +168,7 @@ impl Servers {
 
     /// Sends a removed member the entry that removes it, which is the last one it receives. Its own
     /// configuration then no longer lists it (`docs/facts/openbao.md` O17).
-    pub(super) fn tell_removed(&mut self, leader: usize, before: &Configuration) {
+    pub(super) fn notify_removed(&mut self, leader: usize, before: &Configuration) {
         let now = self.volume(leader).log.configuration().cloned();
         let gone = before.members.iter().filter(|member| {
             now.as_ref()

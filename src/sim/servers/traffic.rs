@@ -184,7 +184,7 @@ impl Servers {
                 );
                 self.say_members(leader, &what, at);
             }
-            self.tell_removed(leader, &before);
+            self.notify_removed(leader, &before);
         }
         self.replicate(leader, at);
         (term, index)

@@ -69,7 +69,7 @@ pub struct Truth {
     pub members: Configuration,
     /// Whether a 2.7 server has made its irreversible storage change, so that no 2.6 server can
     /// become active.
-    pub door_is_shut: bool,
+    pub is_past_point_of_no_return: bool,
     /// Writes acknowledged to the client.
     pub acknowledged: u64,
     /// The number of acknowledged writes that are missing from `log`.
@@ -133,7 +133,7 @@ impl Servers {
             active: serving.map(|node| self.nodes[node].pod.clone()),
             log: log.segments().to_vec(),
             committed,
-            door_is_shut: log.door_is_shut(u64::MAX),
+            is_past_point_of_no_return: log.is_past_point_of_no_return(u64::MAX),
             members,
             acknowledged: all,
             lost,

@@ -76,7 +76,7 @@ impl PodRole {
 /// Returns whether `workload` is the blue or the green StatefulSet, based on its name.
 fn colour(observed: &Observation, workload: &Workload) -> Option<Colour> {
     let cluster = observed.cluster.known()?;
-    let (blue, green) = cluster.colours()?;
+    let (blue, green) = cluster.blue_green_revisions()?;
     let name = &cluster.reference.name;
     if blue.statefulset(name) == workload.name {
         Some(Colour::Blue)

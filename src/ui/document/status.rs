@@ -363,7 +363,7 @@ fn template(observed: &Observation) -> Option<TemplateStatus> {
 
 fn blue_green(observed: &Observation) -> Option<ColoursStatus> {
     let cluster = observed.cluster.known()?;
-    let (blue, green) = cluster.colours()?;
+    let (blue, green) = cluster.blue_green_revisions()?;
     let run = cluster.run.known()?.as_ref();
     let colours = run.and_then(|run| run.blue_green.as_ref());
     let parts = observed.colour_parts.known().and_then(Option::as_ref);

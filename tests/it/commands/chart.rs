@@ -6,8 +6,8 @@ use baoctl::sim::kubernetes::{Key, Kind};
 use serde_json::{Value, json};
 
 use crate::{
-    commands::idle_cluster::told,
-    rehearse::scenarios::{play, rehearse, sound},
+    commands::idle_cluster::transcript,
+    rehearse::scenarios::{assert_invariants_hold, play, rehearse},
     support::{bao_server::authority, golden, served::Server},
 };
 
@@ -52,14 +52,14 @@ pub(crate) fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
 fn status_shows_the_outdated_pods_after_a_helm_upgrade() {
     let server = Server::start("chart", "name: x\nto: 2.7.2\n");
     install(&server, "vault", ["old", "old", "new"]);
-    let mut text = told(&server, "status bao-openbao -n vault");
+    let mut text = transcript(&server, "status bao-openbao -n vault");
     for refused in [
         "upgrade rolling bao-openbao -n vault --to 2.8.0 --yes",
         "upgrade rolling bao-openbao -n vault --image openbao:2.7.2 --yes",
         "upgrade bluegreen bao-openbao -n vault --to 2.7.2 --yes",
         "resume bao-openbao -n vault --yes",
     ] {
-        text += &told(&server, refused);
+        text += &transcript(&server, refused);
     }
     golden::check("chart/behind.txt", &text);
 }
@@ -69,7 +69,7 @@ fn status_shows_no_pending_upgrade_if_every_pod_is_up_to_date() {
     let server = Server::start("chart-done", "name: x\nto: 2.7.2\n");
     install(&server, "bao", ["new", "new", "new"]);
     // The cluster name is optional if the namespace has only one cluster.
-    golden::check("chart/done.txt", &told(&server, "status -n bao"));
+    golden::check("chart/done.txt", &transcript(&server, "status -n bao"));
 }
 
 /// Changes the server container in the template, as `helm upgrade` does.
@@ -92,7 +92,7 @@ fn upgrade(server: &Server, namespace: &str, container: &Value) {
 fn the_error_for_a_helm_release_name_suggests_the_statefulset() {
     let server = Server::start("chart-release", "name: x\nto: 2.7.2\n");
     install(&server, "bao", ["new", "new", "new"]);
-    let text = told(&server, "status bao -n bao");
+    let text = transcript(&server, "status bao -n bao");
     assert!(
         text.contains("has: bao-openbao") && text.ends_with("10\n\n"),
         "{text}"
@@ -110,7 +110,7 @@ fn status_warns_that_a_rolled_back_template_downgrades_pods() {
         "bao",
         &json!({ "name": "openbao", "image": image, "ports": ports }),
     );
-    let text = told(&server, "status -n bao");
+    let text = transcript(&server, "status -n bao");
     assert!(
         text.contains("is downgraded") && text.contains("back to 2.7.2"),
         "{text}"
@@ -165,7 +165,7 @@ fn a_pause_is_stored_on_the_lease_until_resume() {
         ("pause prod -n vault", "already paused by", true),
         ("resume prod -n vault", "the pause has ended\n", false),
     ] {
-        let text = told(&server, line);
+        let text = transcript(&server, line);
         assert!(text.contains(says), "{text}");
         assert_eq!(
             asked().is_some_and(|asked| asked.contains("storage")),
@@ -214,17 +214,17 @@ fn without_a_token_the_leader_is_evicted_without_a_step_down() {
 
 #[test]
 fn chart_upgrades_with_random_faults_keep_every_invariant() {
-    sound(
+    assert_invariants_hold(
         "--chart --to 2.7.2 --faults all --any-cluster --seeds 0..20",
         20,
     );
-    sound(
+    assert_invariants_hold(
         "--chart --set-image --to 2.7.2 --faults all --any-cluster --seeds 0..20",
         20,
     );
     // Another user sets a different image while baoctl is not running. baoctl must not overwrite
     // it.
-    sound(
+    assert_invariants_hold(
         "--chart --set-image --to 2.7.2 --faults all --any-cluster --seeds 202..203",
         1,
     );
@@ -235,7 +235,7 @@ fn chart_upgrades_with_random_faults_keep_every_invariant() {
     for seed in [202, 1873, 1934] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--chart --to 2.7.2 --faults all --any-cluster --seeds {seeds}");
-        sound(&line, 1);
+        assert_invariants_hold(&line, 1);
     }
 }
 

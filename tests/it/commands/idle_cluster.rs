@@ -41,7 +41,7 @@ pub(crate) fn record() -> RunRecord {
 }
 
 /// Runs a command and returns a transcript with its stdout, stderr and exit code.
-pub(crate) fn told(server: &Server, line: &str) -> String {
+pub(crate) fn transcript(server: &Server, line: &str) -> String {
     let output = server.run(line);
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("UTF-8");
     let code = output.status.code().expect("no signal");
@@ -64,7 +64,7 @@ fn an_idle_cluster_is_listed_with_its_upgrade_targets() {
         "upgrade rolling prod -n vault --yes",
         "status prod -n vault --wait",
     ] {
-        text += &told(&server, line);
+        text += &transcript(&server, line);
     }
     golden::check("at_rest/nothing-unfinished.txt", &text);
 }
@@ -91,7 +91,7 @@ fn a_pause_is_reported_with_its_user_time_and_reason() {
         "resume prod -n vault",
         "upgrade rolling prod -n vault --to 2.6.3 --dry-run",
     ] {
-        text += &told(&server, line);
+        text += &transcript(&server, line);
     }
     golden::check("at_rest/paused.txt", &text);
 }
@@ -106,8 +106,8 @@ fn the_operation_lock_of_another_controller_is_reported_with_its_holder() {
         "renewedAt": "2026-12-01T10:00:30Z",
     });
     edit(&server, json!({ "status": { "operationLock": lock } }));
-    let mut text = told(&server, "status prod -n vault");
-    text += &told(&server, "preflight prod -n vault --to 2.6.3 --only cluster");
+    let mut text = transcript(&server, "status prod -n vault");
+    text += &transcript(&server, "preflight prod -n vault --to 2.6.3 --only cluster");
     golden::check("at_rest/locked.txt", &text);
 }
 
@@ -128,7 +128,7 @@ fn status_shows_how_to_resume_an_interrupted_run() {
         "status prod -n vault",
         "status prod -n vault --wait",
     ] {
-        text += &told(&server, line);
+        text += &transcript(&server, line);
     }
     golden::check("at_rest/died.txt", &text);
 }

@@ -27,8 +27,8 @@ use sha2::{Digest, Sha256};
 
 use crate::{
     fuzz::mutation::{
-        CANARY, cut, ensure, fail, feed, fit_all, fit_error, long, runtime, secret_free, spoiling,
-        spoilt,
+        CANARY, cut, ensure, fail, feed, fit_all, fit_error, long, mutated, runtime, secret_free,
+        spoiling,
     },
     support::bao_fixtures::{FixedJwt, Scratch, StoppedClock, fixture, pod},
 };
@@ -155,7 +155,7 @@ fn malformed_health_and_leader_responses_are_sanitized() {
     let strategy = (spoiling(), 0..known.len(), status());
     feed("sys/health", &strategy, |(spoiling, which, status)| {
         paths
-            .answer(HEALTH, status, spoilt(&known[which], &spoiling))
+            .answer(HEALTH, status, mutated(&known[which], &spoiling))
             .answer(LEADER, 200, leader.clone());
         fit_view(&runtime.block_on(by_token(&paths).probe(&pod(0))))
     });
@@ -163,7 +163,7 @@ fn malformed_health_and_leader_responses_are_sanitized() {
     let known = ["leader-leader", "standby-leader", "noquorum-leader"].map(recorded);
     feed("sys/leader", &strategy, |(spoiling, which, status)| {
         paths
-            .answer(LEADER, status, spoilt(&known[which], &spoiling))
+            .answer(LEADER, status, mutated(&known[which], &spoiling))
             .answer(HEALTH, 200, health.clone());
         fit_view(&runtime.block_on(by_token(&paths).probe(&pod(0))))
     });
@@ -193,7 +193,7 @@ fn malformed_raft_member_lists_are_sanitized_or_rejected() {
         paths.answer(CAPABILITIES, 200, bytes(&may));
         let strategy = (spoiling(), status(), 0..6_u32);
         feed(parser, &strategy, |(spoiling, status, leader)| {
-            paths.answer(path, status, spoilt(&known, &spoiling));
+            paths.answer(path, status, mutated(&known, &spoiling));
             let pods = pods();
             let client = by_token(&paths);
             match runtime.block_on(client.membership(&pod(leader), &pods)) {
@@ -221,7 +221,7 @@ fn malformed_auth_responses_never_leak_the_token() {
         let known = recorded(sample);
         let paths = usual();
         feed(parser, &(spoiling(), status()), |(spoiling, status)| {
-            paths.answer(path, status, spoilt(&known, &spoiling));
+            paths.answer(path, status, mutated(&known, &spoiling));
             let client = if path == LOGIN {
                 by_login(&paths)
             } else {
@@ -252,7 +252,7 @@ fn malformed_error_responses_are_sanitized() {
         "refusals of OpenBao",
         &(spoiling(), status()),
         |(spoiling, status)| {
-            paths.answer(STEP_DOWN, status, spoilt(&known, &spoiling));
+            paths.answer(STEP_DOWN, status, mutated(&known, &spoiling));
             let client = by_token(&paths);
             let result = runtime.block_on(client.step_down(&pod(0)));
             ensure(result.is_ok() == (status == 204), || format!("{result:?}"))?;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::{
     fuzz::{
         kubernetes::{Server, bytes, cluster, fit_workload, list},
-        mutation::{ensure, feed, fit, fit_all, fit_error, respoilt, spoiling, spoilt},
+        mutation::{ensure, feed, fit, fit_all, fit_error, mutated, respoilt, spoiling},
     },
     kubernetes::wire::recorded,
 };
@@ -53,8 +53,8 @@ fn malformed_services_and_endpoints_are_sanitized_or_rejected() {
     let slices = list(&owned("endpointslices", &cluster));
     feed("the public Service", &spoiling(), |spoiling| {
         for answers in [
-            [spoilt(&service, &spoiling), bytes(&slices)],
-            [bytes(&service), spoilt(&slices, &spoiling)],
+            [mutated(&service, &spoiling), bytes(&slices)],
+            [bytes(&service), mutated(&slices, &spoiling)],
         ] {
             let answers = answers.map(|answer| (200, answer));
             match server.asked(answers, async |kube| kube.public_service(&cluster).await) {
@@ -82,7 +82,7 @@ fn malformed_configmaps_and_pvcs_are_sanitized_or_rejected() {
     let init = named(owned("configmaps", &cluster), "prod-config-init");
     let claims = list(&owned("persistentvolumeclaims", &cluster));
     feed("a ConfigMap", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&init, &spoiling))];
+        let answers = [(200, mutated(&init, &spoiling))];
         match server.asked(answers, async |kube| kube.self_init(&cluster).await) {
             Ok(Some(file)) => fit(&file.uid, LONGEST)
                 .and_then(|()| fit(&file.resource_version.0, LONGEST))
@@ -92,7 +92,7 @@ fn malformed_configmaps_and_pvcs_are_sanitized_or_rejected() {
         }
     });
     feed("volumes", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&claims, &spoiling))];
+        let answers = [(200, mutated(&claims, &spoiling))];
         match server.asked(answers, async |kube| kube.volumes(&cluster, &blue()).await) {
             Ok(volumes) => fit_all(&volumes, LONGEST),
             Err(error) => fit_error(&error),
@@ -113,7 +113,7 @@ fn a_malformed_blue_statefulset_yields_a_valid_green_one_or_an_error() {
         "a StatefulSet to make another from",
         &spoiling(),
         |spoiling| {
-            let answers = [(200, spoilt(&set, &spoiling)), (200, bytes(&list(&[])))];
+            let answers = [(200, mutated(&set, &spoiling)), (200, bytes(&list(&[])))];
             let found = server.asked(answers, async |kube| {
                 kube.coloured(&cluster, &blue(), Fresh).await
             });

@@ -30,8 +30,8 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::fuzz::mutation::{
-    CANARY, ensure, feed, fit, fit_all, fit_error, respoilt, runtime, secret_free, spoiling,
-    spoilt, text,
+    CANARY, ensure, feed, fit, fit_all, fit_error, mutated, respoilt, runtime, secret_free,
+    spoiling, text,
 };
 
 /// The largest replica count that baoctl accepts for a StatefulSet.
@@ -240,7 +240,7 @@ fn a_malformed_openbaocluster_is_sanitized_or_rejected() {
     let server = Server::new();
     let resource = resource();
     feed("the OpenBaoCluster", &spoiling(), |spoiling| {
-        let found = read(&server, spoilt(&resource, &spoiling));
+        let found = read(&server, mutated(&resource, &spoiling));
         fit_cluster(&found)?;
         if let Ok(cluster) = found {
             for pool in [Pool::Voters, Pool::ReadReplicas] {
@@ -294,7 +294,7 @@ fn a_malformed_run_record_is_never_treated_as_absent() {
     let written = serde_json::to_value(&read).expect("JSON");
     assert_eq!(written, known, "the sample has every field");
     feed("the run record", &spoiling(), |spoiling| {
-        let text = spoilt(&known, &spoiling);
+        let text = mutated(&known, &spoiling);
         run_of(&server, &String::from_utf8_lossy(&text))
     });
     feed("the run record, of any text", &text(), |text| {
@@ -314,7 +314,7 @@ fn a_malformed_pause_request_still_counts_as_a_pause() {
             let text = if any {
                 text
             } else {
-                String::from_utf8_lossy(&spoilt(&known, &spoiling)).into_owned()
+                String::from_utf8_lossy(&mutated(&known, &spoiling)).into_owned()
             };
             let key = "baoctl.openbao.org/pause-requested";
             let found = read(&server, with_annotation(key, &text));
@@ -356,7 +356,7 @@ fn a_malformed_statefulset_is_sanitized_or_rejected() {
     let set = recorded("stuck-rolling/statefulsets").remove(0);
     let pods = bytes(&list(&[]));
     feed("a StatefulSet", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&set, &spoiling)), (200, pods.clone())];
+        let answers = [(200, mutated(&set, &spoiling)), (200, pods.clone())];
         let found = server.asked(answers, async |kube| {
             kube.workload(&cluster, Pool::Voters, Freshness::Fresh)
                 .await
@@ -394,7 +394,7 @@ fn malformed_pods_are_sanitized_or_rejected() {
     ]);
     let pods = list(&all);
     feed("pods", &spoiling(), |spoiling| {
-        let answers = [(200, set.clone()), (200, spoilt(&pods, &spoiling))];
+        let answers = [(200, set.clone()), (200, mutated(&pods, &spoiling))];
         let found = server.asked(answers, async |kube| {
             kube.workload(&cluster, Pool::Voters, Freshness::Fresh)
                 .await
@@ -424,7 +424,7 @@ fn malformed_jobs_and_disruption_budgets_are_sanitized_or_rejected() {
         job("backup", json!({ "succeeded": 1 })),
     ]);
     feed("Jobs", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&jobs, &spoiling))];
+        let answers = [(200, mutated(&jobs, &spoiling))];
         match server.asked(answers, async |kube| kube.active_jobs(&cluster).await) {
             Ok(names) => names.iter().try_for_each(|name| fit(name, 400)),
             Err(error) => fit_error(&error),
@@ -434,7 +434,7 @@ fn malformed_jobs_and_disruption_budgets_are_sanitized_or_rejected() {
     feed("the executor Job", &spoiling(), |spoiling| {
         let done = bytes(&job);
         let answers = [
-            (200, spoilt(&job, &spoiling)),
+            (200, mutated(&job, &spoiling)),
             (200, done.clone()),
             (200, done),
         ];
@@ -459,7 +459,7 @@ fn malformed_jobs_and_disruption_budgets_are_sanitized_or_rejected() {
     let budgets = list(&[budget]);
     let pods = list(&recorded("stuck-rolling/pods"));
     feed("PodDisruptionBudgets", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&budgets, &spoiling)), (200, bytes(&pods))];
+        let answers = [(200, mutated(&budgets, &spoiling)), (200, bytes(&pods))];
         match server.asked(answers, async |kube| {
             kube.disruptions_allowed(&cluster).await
         }) {
@@ -480,7 +480,7 @@ fn a_malformed_lease_is_sanitized_or_rejected() {
         },
     });
     feed("the Lease", &spoiling(), |spoiling| {
-        match server.asked([(200, spoilt(&lease, &spoiling))], async |kube| {
+        match server.asked([(200, mutated(&lease, &spoiling))], async |kube| {
             kube.lease().await
         }) {
             Ok(Some(lease)) => {
@@ -512,7 +512,7 @@ fn malformed_api_server_errors_are_sanitized() {
         "refusals of the API server",
         &strategy,
         |(spoiling, code)| {
-            let answers = [(codes[code], spoilt(&refusal, &spoiling))];
+            let answers = [(codes[code], mutated(&refusal, &spoiling))];
             let found = server.asked(answers, async |kube| kube.cluster(Freshness::Fresh).await);
             found.map_or_else(|error| fit_error(&error), |_| Ok(()))
         },
@@ -537,7 +537,7 @@ fn malformed_operator_policies_deployments_and_crds_are_sanitized_or_rejected() 
     let deployments = list(&[deployment]);
     let policies = list(&[policy]);
     feed("the operator's policy", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&policies, &spoiling))];
+        let answers = [(200, mutated(&policies, &spoiling))];
         match server.asked(answers, async |_| find_operator(&server.client).await) {
             Ok(account) => {
                 fit(&account.user(), 600)?;
@@ -557,7 +557,7 @@ fn malformed_operator_policies_deployments_and_crds_are_sanitized_or_rejected() 
             )
         };
         let found = (200, bytes(&policies));
-        let answers = [gone(), found, (200, spoilt(&deployments, &spoiling))];
+        let answers = [gone(), found, (200, mutated(&deployments, &spoiling))];
         let leader = PodName::of("prod", 0);
         let ran = server.asked(answers, async |kube| {
             kube.step_down_job(&nameless, &leader).await
@@ -586,7 +586,7 @@ fn malformed_operator_policies_deployments_and_crds_are_sanitized_or_rejected() 
         }
         answers.push((
             200,
-            spoilt(if hidden { &document } else { &crd }, &spoiling),
+            mutated(if hidden { &document } else { &crd }, &spoiling),
         ));
         let found = server.asked(answers, async |kube| kube.schema().await);
         found.map_or_else(|error| fit_error(&error), |_| Ok(()))
@@ -648,7 +648,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     let token = json!({ "kind": "TokenRequest", "status": { "token": CANARY, "expirationTimestamp": "2026-11-23T10:00:00Z" } });
     // No mutation moves the canary token to another field, so any leak comes from the adapter.
     feed("a token of Kubernetes'", &spoiling(), |spoiling| {
-        let answers = [(200, account.clone()), (201, spoilt(&token, &spoiling))];
+        let answers = [(200, account.clone()), (201, mutated(&token, &spoiling))];
         match server.asked(answers, async |kube| kube.login_token("bao").await) {
             Ok(token) => secret_free(&token),
             Err(error) => fit_error(&error),
@@ -660,7 +660,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     feed(
         "the Secret with the CA",
         &spoiling(),
-        |spoiling| match server.asked([(200, spoilt(&secret, &spoiling))], async |kube| {
+        |spoiling| match server.asked([(200, mutated(&secret, &spoiling))], async |kube| {
             kube.ca_bundle().await
         }) {
             Ok(_) => Ok(()),
@@ -671,7 +671,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     feed(
         "the API server's version",
         &spoiling(),
-        |spoiling| match server.asked([(200, spoilt(&version, &spoiling))], async |kube| {
+        |spoiling| match server.asked([(200, mutated(&version, &spoiling))], async |kube| {
             kube.server().await
         }) {
             Ok((version, _)) => fit(&version, 401),
@@ -691,7 +691,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
         "reviews",
         &(spoiling(), any::<bool>()),
         |(spoiling, of_user)| {
-            let answers = [(201, spoilt(&review, &spoiling))];
+            let answers = [(201, mutated(&review, &spoiling))];
             if of_user {
                 return match server.asked(answers, async |_| user(&server.client).await) {
                     Ok(name) => {
@@ -710,7 +710,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     );
     let clusters_found = list(&[json!({ "metadata": { "name": "prod" } })]);
     feed("the list of clusters", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&clusters_found, &spoiling))];
+        let answers = [(200, mutated(&clusters_found, &spoiling))];
         match server.asked(answers, async |_| clusters(&server.client, "vault").await) {
             Ok(names) => names.iter().try_for_each(|name| fit(name, 253)),
             Err(error) => fit_error(&error),
@@ -719,7 +719,7 @@ fn malformed_token_secret_and_discovery_responses_leak_no_secret() {
     let cluster = cluster(&server);
     let map = json!({ "metadata": { "name": "prod-config" }, "data": { "config.hcl": "seal \"static\" {}" } });
     feed("the ConfigMap", &spoiling(), |spoiling| {
-        let answers = [(200, spoilt(&map, &spoiling))];
+        let answers = [(200, mutated(&map, &spoiling))];
         match server.asked(answers, async |kube| kube.config(&cluster).await) {
             Ok(_) => Ok(()),
             Err(error) => fit_error(&error),
@@ -745,7 +745,7 @@ fn pod_logs_and_events_are_sanitized_and_truncated() {
         let answers = [
             (200, before.into_bytes()),
             (200, now.into_bytes()),
-            (200, spoilt(&events, &spoiling)),
+            (200, mutated(&events, &spoiling)),
         ];
         let found = server.asked(answers, async |kube| kube.evidence(&pod, None).await);
         let events = found.events.iter().map(ToString::to_string);

@@ -197,7 +197,7 @@ fn node_of<'a>(value: &'a mut Value, left: &mut usize) -> Option<&'a mut Value> 
 }
 
 /// Serializes the document with the structural and byte-level mutations applied.
-pub(crate) fn spoilt(document: &Value, (structure, bytes): &Spoiling) -> Vec<u8> {
+pub(crate) fn mutated(document: &Value, (structure, bytes): &Spoiling) -> Vec<u8> {
     let value = respoilt(document, structure);
     let text = value.to_string().replace(
         "\"@@BIG@@\"",

@@ -18,7 +18,7 @@ use clap::CommandFactory as _;
 use serde_json::{Value, json};
 
 use crate::{
-    commands::idle_cluster::{edit, told},
+    commands::idle_cluster::{edit, transcript},
     output::schemas::{fits, schema},
     support::{
         program::{baoctl, command},
@@ -477,7 +477,7 @@ fn a_record_from_a_newer_baoctl_is_refused_whatever_its_fields() {
         &server,
         json!({ "metadata": { "annotations": annotations } }),
     );
-    let message = told(&server, "resume prod -n vault --yes");
+    let message = transcript(&server, "resume prod -n vault --yes");
     assert!(
         message.contains("written by a newer baoctl (format 99"),
         "{message}"

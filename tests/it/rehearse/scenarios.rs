@@ -31,7 +31,7 @@ pub(crate) fn report(line: &str) -> Value {
 
 /// Asserts that `runs` rehearsals finish with no invariant violation, hang or unexpected result.
 #[track_caller]
-pub(crate) fn sound(line: &str, runs: u64) -> Value {
+pub(crate) fn assert_invariants_hold(line: &str, runs: u64) -> Value {
     let report = report(line);
     assert_eq!(report["failures"], serde_json::json!([]), "{line}");
     assert_eq!(report["exitCode"], 0, "{line}");
@@ -56,7 +56,7 @@ pub(crate) fn examples() -> Vec<PathBuf> {
 fn regression_seeds_keep_every_invariant() {
     for (faults, seed) in [("all", 440), ("all", 451), ("some", 70), ("some", 90)] {
         let line = format!("--to 2.7.2 --faults {faults} --seeds {seed}..{}", seed + 1);
-        sound(&line, 1);
+        assert_invariants_hold(&line, 1);
     }
     // 2446, 3144, 5861: the invariant checker must accept a step-down during a rollback, a pod
     // deleted while success is recorded, and a pod replacement that is withdrawn.
@@ -82,7 +82,7 @@ fn regression_seeds_keep_every_invariant() {
     ] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
-        sound(&line, 1);
+        assert_invariants_hold(&line, 1);
     }
     // These seeds cover the invariants S1, S2 and S8 (`docs/invariants.md`), false alarms of the
     // invariant checker, and a halt without an explanation (1009).
@@ -102,7 +102,7 @@ fn regression_seeds_keep_every_invariant() {
         ("--from 2.6.1 --to 2.6.2 --replicas 5 --leader 1", 7_153_074),
         ("--to 2.7.2 --any-cluster", 1009),
     ] {
-        sound(
+        assert_invariants_hold(
             &format!("{flags} --faults all --seeds {seed}..{}", seed + 1),
             1,
         );
@@ -143,7 +143,7 @@ fn each_example_exits_with_its_documented_code() {
             file.display()
         );
         let line = format!("--scenario {} --seeds 1..{}", file.display(), 1 + seeds);
-        let report = sound(&line, seeds);
+        let report = assert_invariants_hold(&line, seeds);
         assert_eq!(
             report["exits"],
             serde_json::json!({ code: seeds }),
@@ -186,7 +186,7 @@ fn a_rehearsal_that_writes_a_snapshot_is_deterministic() {
 
 #[test]
 fn forty_seeds_with_all_faults_keep_every_invariant() {
-    sound("--to 2.7.2 --seeds 0..40 --faults all", 40);
+    assert_invariants_hold("--to 2.7.2 --seeds 0..40 --faults all", 40);
 }
 
 #[test]
@@ -201,7 +201,7 @@ fn a_run_resumed_after_a_crash_reaches_the_same_state_as_an_uninterrupted_run() 
         // baoctl crashes after it sets the image, before the StatefulSet has a new revision.
         "--chart --set-image --to 2.7.2 --crashes 4",
     ] {
-        let report = sound(line, 3);
+        let report = assert_invariants_hold(line, 3);
         assert_eq!(report["crashes"]["points"], 3, "{line}");
         assert_eq!(report["crashes"]["same"], 3, "{line}");
         assert_eq!(report["killed"], 3, "{line}");
@@ -325,7 +325,7 @@ fn transient_api_errors_are_retried_during_login_and_lease_acquisition() {
              what: {{ answer: {{ status: {status} }} }}\nexpect: {{ exit: 0 }}\n"
         );
         fs::write(&file, scenario).expect("a file");
-        sound(&format!("--scenario {} --seeds 0..1", file.display()), 1);
+        assert_invariants_hold(&format!("--scenario {} --seeds 0..1", file.display()), 1);
     }
     fs::remove_file(&file).expect("the file is there");
 }
@@ -370,7 +370,7 @@ fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
              what: {{ apiDown: {{ for: 17s }} }}\nexpect: {{ exit: 0 }}\n"
         );
         fs::write(&file, scenario).expect("a file");
-        sound(&format!("--scenario {} --seeds 0..3", file.display()), 3);
+        assert_invariants_hold(&format!("--scenario {} --seeds 0..3", file.display()), 3);
     }
     fs::remove_file(&file).expect("the file is there");
 }
@@ -401,7 +401,7 @@ expect: { exit: 5 }
              what: {{ slowStart: {{ by: 60s }} }}\n{faults}"
         );
         fs::write(&file, scenario).expect("a file");
-        sound(&format!("--scenario {} --seeds 0..3", file.display()), 3);
+        assert_invariants_hold(&format!("--scenario {} --seeds 0..3", file.display()), 3);
     }
     fs::remove_file(&file).expect("the file is there");
 }

@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::Value;
 
-use crate::rehearse::scenarios::{play, rehearse, report, sound};
+use crate::rehearse::scenarios::{assert_invariants_hold, play, rehearse, report};
 
 /// Rehearses a rolling upgrade with the given YAML list of faults.
 fn faulty(name: &str, faults: &str, flags: &str) -> Output {
@@ -243,7 +243,7 @@ fn a_rehearsal_with_a_crash_during_the_snapshot_finishes_and_leaves_no_file() {
     fs::create_dir(&folder).expect("a folder");
     let flags = format!("--to 2.7.2 --snapshot {}/prod.snap", folder.display());
     for write in 4..=6 {
-        let report = sound(&format!("{flags} --crashes {write}"), 3);
+        let report = assert_invariants_hold(&format!("{flags} --crashes {write}"), 3);
         assert_eq!(outcome(&report["invariants"], "S14"), "held");
     }
     fs::remove_dir(&folder).expect("it is empty");

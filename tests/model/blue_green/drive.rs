@@ -10,7 +10,7 @@ use baoctl::{
 
 use super::{
     mutants::Mutant,
-    rules::judge,
+    rules::violated_rule,
     state::{Act, Down, Member, Part, Phase, Set, State},
     view::Fixed,
     world::World,
@@ -66,7 +66,9 @@ impl Drive {
         let kind = match decision {
             Decision::Act(action) => {
                 let act = self.small(&action);
-                state.wrong = state.wrong.or_else(|| judge(self.world, &state, act));
+                state.wrong = state
+                    .wrong
+                    .or_else(|| violated_rule(self.world, &state, act));
                 Kind::Act(act)
             }
             Decision::Wait { .. } => Kind::Wait,

@@ -9,7 +9,7 @@ use super::{
 };
 
 /// Returns the invariant that an action violates, if any.
-pub(crate) fn judge(world: World, s: &State, act: Act) -> Option<Rule> {
+pub(crate) fn violated_rule(world: World, s: &State, act: Act) -> Option<Rule> {
     let record = s.record?;
     let rising = record.rising();
     let touches = !matches!(act, Act::Record { .. } | Act::WritePhase(_));

@@ -13,7 +13,7 @@ fn the_service_switches_to_green_right_after_an_unplanned_election() {
     let mut stage = Stage::of("2.6.2");
     // Green wins an unplanned election while the blue servers are still voters.
     let mut promoted = 0;
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         promoted = stage.voters().len();
         promoted == 6 && matches!(decision, Decision::Act(Action::ChangeMember { .. }))
     });
@@ -35,7 +35,7 @@ fn the_service_switches_to_green_right_after_an_unplanned_election() {
 #[test]
 fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
+    stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let (blue, heir) = (
         stage.leader().expect("a leader"),
         stage.green.pod("prod", 1),
@@ -65,7 +65,7 @@ fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
 #[test]
 fn the_service_switches_to_green_once_the_blue_leader_has_stepped_down() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
+    stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let Decision::Act(step_down) = stage.world.decide() else {
         panic!("no step-down")
     };

@@ -17,7 +17,7 @@ fn terminating_leftover_volumes_make_the_run_wait() {
         volume.terminating = true;
     }
     stage.parts().green_volumes = old;
-    stage.go_on(|_, decision| {
+    stage.run_until(|_, decision| {
         matches!(decision, Decision::Wait { .. }) && codes(decision) == ["VolumesGoing"]
     });
 }
@@ -27,11 +27,12 @@ fn leftover_volumes_halt_the_run_unless_their_deletion_is_allowed() {
     let mut stage = Stage::of("2.6.2");
     let green = stage.green.clone();
     stage.parts().green_volumes = volumes(&green);
-    stage.go_on(|_, decision| matches!(decision, Decision::Halt(halt) if halt.reason == HaltReason::VolumesLeft));
+    stage.run_until(|_, decision| matches!(decision, Decision::Halt(halt) if halt.reason == HaltReason::VolumesLeft));
     stage.run().delete_leftover_volumes = true;
     stage.store();
-    let acts = stage
-        .go_on(|_, decision| matches!(decision, Decision::Act(Action::CreateStatefulSet { .. })));
+    let acts = stage.run_until(|_, decision| {
+        matches!(decision, Decision::Act(Action::CreateStatefulSet { .. }))
+    });
     index(&acts, "delete the volumes of");
 }
 
@@ -39,8 +40,9 @@ fn leftover_volumes_halt_the_run_unless_their_deletion_is_allowed() {
 fn a_leftover_config_map_that_would_join_green_as_voters_is_recreated() {
     let mut stage = Stage::of("2.6.2");
     stage.parts().green_config = Some(file("green", CONFIG));
-    let acts = stage
-        .go_on(|_, decision| matches!(decision, Decision::Act(Action::CreateStatefulSet { .. })));
+    let acts = stage.run_until(|_, decision| {
+        matches!(decision, Decision::Act(Action::CreateStatefulSet { .. }))
+    });
     assert!(index(&acts, "delete the ConfigMap of") < index(&acts, "create the ConfigMap of"));
     let config = stage.parts().green_config.clone().expect("green's");
     assert!(
@@ -54,7 +56,7 @@ fn until_ready_still_stops_if_another_user_promotes_green() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();
-    stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
+    stage.run_until(|_, decision| *decision == Decision::Reached(Until::Ready));
     for pod in stage.green.clone().pods("prod", 3) {
         if let Fact::Known(membership) = &mut stage.world.observed.membership {
             let peer = membership

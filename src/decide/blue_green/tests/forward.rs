@@ -23,7 +23,7 @@ use crate::{
 fn a_full_upgrade_performs_each_action_once_and_in_order() {
     let mut stage = Stage::of("2.6.2");
     let (blue, green) = (stage.blue.clone(), stage.green.clone());
-    let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+    let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     let order = [
         "set spec.version to 2.7.2".to_owned(),
         "set the phase to DeployingGreen".to_owned(),
@@ -74,14 +74,14 @@ fn alive(stage: &mut Stage) -> usize {
 fn every_step_after_promotion_tolerates_a_failure_even_with_a_blue_standby_down() {
     for down in [None, Some(1), Some(2)] {
         let mut stage = Stage::of("2.6.2");
-        stage.go_on(|stage, _| stage.voters().len() == 6);
+        stage.run_until(|stage, _| stage.voters().len() == 6);
         // A blue standby that fails after green's promotion must not block the upgrade.
         if let Some(ordinal) = down {
             let name = stage.blue.pod("prod", ordinal);
             let silent = NodeView::unknown("connection refused");
             stage.world.observed.nodes.insert(name, silent);
         }
-        stage.go_on(|stage, decision| {
+        stage.run_until(|stage, decision| {
             let (voters, alive) = (stage.voters(), alive(stage));
             assert!(alive > quorum(voters.len()), "{down:?}: {voters:?}");
             // When the blue leader steps down, it must be the only blue voter.
@@ -98,7 +98,7 @@ fn every_step_after_promotion_tolerates_a_failure_even_with_a_blue_standby_down(
 #[test]
 fn a_pod_is_reported_missing_only_once_the_previous_pod_is_ready() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     // With OrderedReady, the third pod is created only once the second is Ready.
     let Fact::Known(Some(green)) = &mut stage.world.observed.other_colour else {
         panic!("green is there")
@@ -117,7 +117,7 @@ fn a_pod_is_reported_missing_only_once_the_previous_pod_is_ready() {
 fn all_three_promotions_complete_in_one_autopilot_round() {
     let mut stage = Stage::of("2.6.2");
     let mut rounds = 0;
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         rounds += u32::from(
             matches!(decision, Decision::Wait { .. }) && stage.asked.iter().any(|(_, vote)| *vote),
         );
@@ -129,7 +129,7 @@ fn all_three_promotions_complete_in_one_autopilot_round() {
 #[test]
 fn promotion_waits_if_a_down_voter_would_leave_no_failure_tolerance() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     // A blue standby fails. After one promotion, 3 of 4 voters would be up: failure tolerance 0.
     let name = stage.blue.pod("prod", 2);
     let silent = NodeView::unknown("connection refused");
@@ -153,7 +153,7 @@ fn until_ready_stops_before_promotion_and_until_cutover_continues() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
+    let acts = stage.run_until(|_, decision| *decision == Decision::Reached(Until::Ready));
     assert!(
         acts.iter().all(|act| !act.starts_with("promote")),
         "{acts:#?}"
@@ -168,7 +168,7 @@ fn until_ready_stops_before_promotion_and_until_cutover_continues() {
     assert_eq!(phase, Some(BlueGreenPhase::Syncing));
     stage.run().until = Until::Cutover;
     stage.store();
-    stage.go_on(|_, decision| *decision == Decision::Reached(Until::Cutover));
+    stage.run_until(|_, decision| *decision == Decision::Reached(Until::Cutover));
     assert_eq!(stage.voters().len(), 3, "blue has no vote any more");
     let green = stage.green.to_string();
     assert!(
@@ -183,9 +183,9 @@ fn promotion_waits_for_the_minimum_sync_duration() {
     let mut stage = Stage::of("2.6.2");
     stage.run().min_sync_s = 60;
     stage.store();
-    stage.go_on(|_, decision| matches!(decision, Decision::Wait { blockers } if blockers[0].code() == "Syncing"));
+    stage.run_until(|_, decision| matches!(decision, Decision::Wait { blockers } if blockers[0].code() == "Syncing"));
     let began = stage.world.now;
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     assert!(
         stage.world.now.saturating_sub(began).as_secs() >= 57,
         "{began:?}"
@@ -195,7 +195,7 @@ fn promotion_waits_for_the_minimum_sync_duration() {
 #[test]
 fn a_green_server_with_another_cluster_id_is_not_promoted() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     let name = stage.green.pod("prod", 0);
     let node = stage.world.observed.nodes.get_mut(&name).expect("a node");
     if let Fact::Known(health) = &mut node.health {
@@ -207,13 +207,13 @@ fn a_green_server_with_another_cluster_id_is_not_promoted() {
     }
     assert_eq!(codes(&stage.world.decide()), ["WrongCluster"]);
     stage.turn_back();
-    stage.go_on(|_, decision| *decision == Decision::Done);
+    stage.run_until(|_, decision| *decision == Decision::Done);
 }
 
 #[test]
 fn a_restored_self_init_config_is_cleared_only_until_all_green_servers_have_joined() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     stage.parts().self_init = Some(file("prod-config-init", "initialize \"kv\" {}"));
     assert!(
         promotes(&stage.world.decide()),
@@ -230,7 +230,7 @@ fn a_restored_self_init_config_is_cleared_only_until_all_green_servers_have_join
 #[test]
 fn the_run_waits_for_a_green_server_missing_from_the_raft_configuration() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     let name = stage.green.pod("prod", 1);
     stage
         .members()
@@ -242,7 +242,7 @@ fn the_run_waits_for_a_green_server_missing_from_the_raft_configuration() {
 #[test]
 fn a_voter_without_a_pod_blocks_promotion() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| promotes(decision));
+    stage.run_until(|_, decision| promotes(decision));
     stage.members().peers.push(Peer {
         id: "prod-lost".to_owned(),
         address: "prod-lost:8201".to_owned(),
@@ -260,7 +260,7 @@ fn a_reverted_spec_version_or_image_halts_the_run() {
         |spec: &mut ClusterSpec| spec.image = Some(image("2.6.2")),
     ] {
         let mut stage = Stage::of("2.6.2");
-        stage.go_on(|_, decision| promotes(decision));
+        stage.run_until(|_, decision| promotes(decision));
         bend(&mut stage.world.cluster().spec);
         let decision = stage.world.decide();
         assert!(
@@ -283,7 +283,7 @@ fn a_reverted_spec_version_or_image_halts_the_run() {
 #[test]
 fn a_server_manually_removed_from_raft_blocks_the_step_down() {
     let mut stage = Stage::of("2.7.1");
-    stage.go_on(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
+    stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
     let removed = stage.blue.pod("prod", 2);
     let peers = &mut stage.members().peers;
     peers.retain(|peer| peer.id != removed.as_str());
@@ -296,7 +296,7 @@ fn volumes_of_promoted_green_servers_are_not_deleted_as_leftovers() {
     stage.run().delete_leftover_volumes = true;
     stage.store();
     let green = stage.green.to_string();
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         let votes = stage.voters().iter().any(|id| id.contains(&green));
         votes && !matches!(decision, Decision::Act(Action::WritePhase { .. }))
     });
@@ -314,7 +314,7 @@ fn a_promotion_that_never_takes_effect_halts_the_run() {
     let mut stage = Stage::of("2.7.1");
     let mut asked = 0;
     let mut halted = None;
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         // Autopilot never applies the requested promotions.
         stage.asked.clear();
         asked += u32::from(promotes(decision));
@@ -330,7 +330,7 @@ fn a_promotion_that_never_takes_effect_halts_the_run() {
 #[test]
 fn a_green_server_demoted_just_before_completion_is_promoted_again() {
     let mut stage = Stage::of("2.6.2");
-    stage.go_on(|_, decision| *decision == Decision::Act(Action::Complete));
+    stage.run_until(|_, decision| *decision == Decision::Act(Action::Complete));
     let green = stage.green.clone().pods("prod", 3);
     if let Fact::Known(membership) = &mut stage.world.observed.membership {
         let mut peers = membership.peers.iter_mut();

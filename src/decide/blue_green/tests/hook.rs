@@ -50,7 +50,7 @@ fn hooked() -> Stage {
 /// A run whose next action is to start the hook.
 fn at_the_hook() -> Stage {
     let mut stage = hooked();
-    stage.go_on(|_, decision| is_run(decision));
+    stage.run_until(|_, decision| is_run(decision));
     stage
 }
 
@@ -90,7 +90,7 @@ fn halt(stage: &mut Stage) -> (HaltReason, String) {
 fn the_hook_runs_once_after_green_is_in_sync_and_before_promotion() {
     let mut stage = hooked();
     let green = stage.green.clone();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+    let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     let order = [
         "set the phase to Syncing".to_owned(),
         "run the pre-promotion hook check:1".to_owned(),
@@ -112,7 +112,7 @@ fn the_hook_waits_for_the_minimum_sync_duration() {
     stage.run().min_sync_s = 60;
     stage.store();
     let mut waited = false;
-    stage.go_on(|_, decision| {
+    stage.run_until(|_, decision| {
         waited |= matches!(decision, Decision::Wait { blockers }
             if blockers.iter().any(|blocker| blocker.code() == "Syncing"));
         is_run(decision)
@@ -159,14 +159,14 @@ fn until_ready_runs_the_hook_and_does_not_rerun_it_after_its_job_expires() {
     let mut stage = hooked();
     stage.run().until = Until::Ready;
     stage.store();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
+    let acts = stage.run_until(|_, decision| *decision == Decision::Reached(Until::Ready));
     index(&acts, "run the pre-promotion hook");
     // The Job's TTL expires while the run is stopped before promotion.
     stage.world.observed.hook = Fact::Known(None);
     assert_eq!(stage.world.decide(), Decision::Reached(Until::Ready));
     stage.run().until = Until::Done;
     stage.store();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+    let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     assert!(
         !acts.iter().any(|act| act.starts_with("run the")),
         "{acts:#?}"
@@ -190,7 +190,7 @@ fn a_hook_that_failed_before_this_process_started_is_run_again() {
     stage.world.history.hook = crate::decide::observed::hook_seen::HookSeen::default();
     stage.hook(failed());
     stage.world.pass(Duration::ZERO);
-    let acts = stage.go_on(|_, decision| matches!(decision, Decision::Wait { .. }));
+    let acts = stage.run_until(|_, decision| matches!(decision, Decision::Wait { .. }));
     assert_eq!(
         acts,
         [
@@ -228,7 +228,7 @@ fn a_rollback_deletes_the_hook_job_and_does_not_run_the_hook() {
         let mut stage = at_the_hook();
         stage.hook(state);
         stage.turn_back();
-        let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+        let acts = stage.run_until(|_, decision| *decision == Decision::Done);
         assert!(
             !acts.iter().any(|act| act.starts_with("run the")),
             "{acts:#?}"
@@ -242,6 +242,6 @@ fn a_rollback_keeps_a_hook_job_that_does_not_belong_to_this_run() {
     let mut stage = at_the_hook();
     stage.hook(HookState::Succeeded).run = None;
     stage.turn_back();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+    let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     assert!(!acts.iter().any(|act| act.contains("Job")), "{acts:#?}");
 }

@@ -23,7 +23,7 @@ fn deletes_the_statefulset(decision: &Decision) -> bool {
 #[test]
 fn a_statefulset_that_still_owns_a_claim_is_not_deleted() {
     let mut stage = Stage::of("2.7.1");
-    stage.go_on(|_, decision| deletes_the_statefulset(decision));
+    stage.run_until(|_, decision| deletes_the_statefulset(decision));
     let uid = format!("uid-{}", stage.blue);
     stage.parts().blue_volumes[1].owners = vec!["another-owner".to_owned(), uid.clone()];
     let claim = stage.blue.volume("prod", 1);

@@ -15,9 +15,9 @@ fn an_abort_before_promotion_removes_green_and_leaves_blue_unchanged() {
     let mut stage = Stage::of("2.6.2");
     stage.run().until = Until::Ready;
     stage.store();
-    stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
+    stage.run_until(|_, decision| *decision == Decision::Reached(Until::Ready));
     stage.turn_back();
-    let acts = stage.go_on(|_, decision| *decision == Decision::Done);
+    let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     assert!(
         !acts.iter().any(|act| {
             ["promote", "demote", "step", "switch"]
@@ -45,7 +45,7 @@ fn a_rollback_from_any_step_restores_blue_or_halts_if_it_is_too_late() {
             let mut stage = Stage::of(from);
             let mut left = stop;
             let mut done = false;
-            stage.go_on(|_, decision| {
+            stage.run_until(|_, decision| {
                 done = *decision == Decision::Done;
                 left -= i32::from(matches!(decision, Decision::Act(_)));
                 done || left < 0
@@ -64,7 +64,7 @@ fn a_rollback_from_any_step_restores_blue_or_halts_if_it_is_too_late() {
                     .as_ref()
                     .is_some_and(|it| it.to_string() == "2.7.2");
             let mut halted = false;
-            let acts = stage.go_on(|stage, decision| {
+            let acts = stage.run_until(|stage, decision| {
                 assert!(!stage.voters().is_empty());
                 halted = matches!(decision, Decision::Halt(halt) if [HaltReason::BeyondTheDoor, HaltReason::NoWayBack].contains(&halt.reason));
                 halted || *decision == Decision::Done
@@ -96,14 +96,14 @@ fn a_rollback_from_any_step_restores_blue_or_halts_if_it_is_too_late() {
 fn a_rollback_waits_for_pending_blue_demotions_before_demoting_green() {
     let mut stage = Stage::of("2.7.1");
     let demoted = |stage: &Stage| stage.asked.iter().filter(|(_, vote)| !vote).count();
-    stage.go_on(|stage, _| demoted(stage) == 2);
+    stage.run_until(|stage, _| demoted(stage) == 2);
     // A new baoctl process starts the rollback before autopilot applies the demotions.
     stage.turn_back();
     let now = stage.world.now;
     stage.world.history.leader.as_mut().expect("a leader").since = now;
     stage.world.history.members_asked.clear();
     let green = stage.green.to_string();
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         if let Decision::Act(Action::ChangeMember {
             change: MemberChange::Demote,
             ..
@@ -123,12 +123,12 @@ fn a_rollback_cancels_the_pending_demotion_of_a_blue_leader() {
     let mut stage = Stage::of("2.7.1");
     let old = stage.blue.pod("prod", 0);
     let demoted = (old.clone(), false);
-    stage.go_on(|stage, _| stage.asked.contains(&demoted));
+    stage.run_until(|stage, _| stage.asked.contains(&demoted));
     // The green leader fails before autopilot applies the demotion, and a new process rolls back.
     stage.lead(&old);
     stage.turn_back();
     stage.world.history.members_asked.clear();
-    stage.go_on(|_, decision| *decision == Decision::Done);
+    stage.run_until(|_, decision| *decision == Decision::Done);
     assert!(stage.voters().contains(&old.to_string()));
     assert!(!stage.non_voters().contains(&old.to_string()));
 }
@@ -138,11 +138,11 @@ fn a_rollback_restores_spec_version_only_after_green_has_no_voters() {
     let mut stage = Stage::of("2.7.1");
     stage.run().until = Until::Cutover;
     stage.store();
-    stage.go_on(|_, decision| *decision == Decision::Reached(Until::Cutover));
+    stage.run_until(|_, decision| *decision == Decision::Reached(Until::Cutover));
     stage.turn_back();
     let green = stage.green.to_string();
     let mut declared = 0;
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         if let Decision::Act(Action::Declare { version, .. }) = decision {
             declared += 1;
             assert_eq!(version.to_string(), "2.7.1");
@@ -176,7 +176,7 @@ fn a_rollback_promotes_blue_even_if_a_green_voter_is_down() {
     let mut stage = Stage::of("2.7.1");
     stage.run().until = Until::Cutover;
     stage.store();
-    stage.go_on(|_, decision| *decision == Decision::Reached(Until::Cutover));
+    stage.run_until(|_, decision| *decision == Decision::Reached(Until::Cutover));
     let down = stage.green.pod("prod", 2);
     let nodes = &mut stage.world.observed.nodes;
     let node = nodes.get_mut(&down).expect("a node");
@@ -184,7 +184,7 @@ fn a_rollback_promotes_blue_even_if_a_green_voter_is_down() {
     node.leader = Fact::Unknown("no answer".to_owned());
     stage.turn_back();
     let blue = stage.blue.to_string();
-    stage.go_on(|_, decision| {
+    stage.run_until(|_, decision| {
         matches!(decision, Decision::Act(Action::ChangeMember { member, change: MemberChange::Promote, .. })
             if member.as_str().contains(&blue))
     });

@@ -210,7 +210,7 @@ impl Stage {
     }
 
     /// Performs decisions until `done` returns true, and returns the actions performed.
-    pub(super) fn go_on(
+    pub(super) fn run_until(
         &mut self,
         mut done: impl FnMut(&mut Self, &Decision) -> bool,
     ) -> Vec<String> {

@@ -13,11 +13,11 @@ fn a_statefulset_whose_scale_down_stalls_is_deleted_after_the_phase_is_idle() {
         if back {
             stage.run().until = Until::Ready;
             stage.store();
-            stage.go_on(|_, decision| *decision == Decision::Reached(Until::Ready));
+            stage.run_until(|_, decision| *decision == Decision::Reached(Until::Ready));
             stage.turn_back();
         }
         let mut stuck = false;
-        let acts = stage.go_on(|stage, decision| {
+        let acts = stage.run_until(|stage, decision| {
             if let Decision::Act(Action::ScaleToNone { revision }) = decision {
                 let set = stage.set_mut(&revision.statefulset("prod"));
                 for pod in &mut set.expect("a StatefulSet").pods[..2] {

@@ -15,7 +15,7 @@ fn safe(stage: &Stage) -> bool {
 fn stopping_is_unsafe_only_from_the_step_down_until_the_old_leader_is_demoted() {
     let mut stage = Stage::of("2.6.2");
     let mut unsafe_acts = Vec::new();
-    stage.go_on(|stage, decision| {
+    stage.run_until(|stage, decision| {
         assert_eq!(safe_to_unpause::before_leaving(&stage.world.world()), None);
         if let Decision::Act(action) = decision
             && !safe(stage)
@@ -36,7 +36,7 @@ fn stopping_is_unsafe_during_a_step_down_or_if_the_service_is_unreadable_after_i
     let mut stage = Stage::of("2.6.2");
     assert!(safe(&stage));
     let mut step_down = None;
-    stage.go_on(|_, decision| {
+    stage.run_until(|_, decision| {
         step_down = match decision {
             Decision::Act(action @ Action::StepDown { .. }) => Some(action.clone()),
             _ => None,

@@ -1,6 +1,6 @@
 //! Tests of the checks for Kubernetes and OpenBao permissions, and of their remedies.
 
-use super::{Bend, Fine};
+use super::{Bend, Healthy};
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
     fact::Fact,
@@ -32,7 +32,7 @@ fn eviction() -> Action {
     }
 }
 
-fn grant(f: &mut Fine, path: &str, may: &[&str]) {
+fn grant(f: &mut Healthy, path: &str, may: &[&str]) {
     let Fact::Known(login) = &mut f.survey.login else {
         panic!("a login")
     };
@@ -49,7 +49,7 @@ fn clocks_may_differ_by_five_seconds_either_way() {
         (6, Verdict::Warn),
         (-6, Verdict::Warn),
     ] {
-        let verdict = Fine::new().verdict("kube.clock-skew", |f| {
+        let verdict = Healthy::new().verdict("kube.clock-skew", |f| {
             f.survey.clock_skew_s = Fact::Known(skew);
         });
         assert_eq!(verdict, wanted, "{skew}");
@@ -58,7 +58,7 @@ fn clocks_may_differ_by_five_seconds_either_way() {
 
 #[test]
 fn a_missing_permission_is_named_and_unchecked_permissions_are_unknown() {
-    let finding = Fine::new().finding("kube.permissions", |f| {
+    let finding = Healthy::new().finding("kube.permissions", |f| {
         f.survey.permissions[0].1 = Fact::Known(false);
     });
     assert!(
@@ -66,7 +66,7 @@ fn a_missing_permission_is_named_and_unchecked_permissions_are_unknown() {
         "{}",
         finding.message
     );
-    let finding = Fine::new().finding("kube.permissions", |f| {
+    let finding = Healthy::new().finding("kube.permissions", |f| {
         f.survey.permissions[0].1 = Fact::Unknown("no answer".to_owned());
         let mut other = f.survey.permissions[0].clone();
         other.0.verb = "get".to_owned();
@@ -79,7 +79,7 @@ fn a_missing_permission_is_named_and_unchecked_permissions_are_unknown() {
         "{}",
         finding.message
     );
-    let verdict = Fine::new().verdict("kube.permissions", |f| f.survey.permissions.clear());
+    let verdict = Healthy::new().verdict("kube.permissions", |f| f.survey.permissions.clear());
     assert_eq!(verdict, Verdict::Unknown);
 }
 
@@ -111,7 +111,7 @@ fn a_denied_write_fails_the_check_only_if_the_chosen_pod_order_needs_it() {
         (Order::LeaderLast, eviction(), false),
     ];
     for (order, action, fine) in cases {
-        let verdict = Fine::new().verdict("kube.admission", |f| {
+        let verdict = Healthy::new().verdict("kube.admission", |f| {
             f.run.order = order;
             f.survey.dry_runs.push((action.clone(), denied(None)));
         });
@@ -143,14 +143,14 @@ fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
         ),
     ];
     for (bend, wanted) in bends {
-        assert_eq!(Fine::new().verdict("kube.admission", bend), *wanted);
+        assert_eq!(Healthy::new().verdict("kube.admission", bend), *wanted);
     }
 }
 
 #[test]
 fn an_admission_denial_names_the_policy_and_the_override_flags_not_yet_used() {
     let locked = |as_operator, maintenance| {
-        Fine::new().finding("kube.admission", |f| {
+        Healthy::new().finding("kube.admission", |f| {
             f.survey.dry_runs[0].1 = denied(Some("openbao-lock"));
             f.as_operator = as_operator;
             f.maintenance = maintenance;
@@ -169,7 +169,8 @@ fn an_admission_denial_names_the_policy_and_the_override_flags_not_yet_used() {
     assert!(!remedy.contains("--as-operator"), "{remedy}");
     let remedy = locked(false, true).remedy.expect("one way");
     assert!(!remedy.contains("--maintenance-override"), "{remedy}");
-    let unnamed = Fine::new().finding("kube.admission", |f| f.survey.dry_runs[0].1 = denied(None));
+    let unnamed =
+        Healthy::new().finding("kube.admission", |f| f.survey.dry_runs[0].1 = denied(None));
     assert_eq!(unnamed.remedy, None, "no lock of the operator's");
     assert!(
         unnamed.message.starts_with("the dry run was denied: "),
@@ -230,11 +231,11 @@ fn a_token_needs_only_the_capabilities_that_the_run_uses() {
         ),
     ];
     for (nth, (bend, wanted)) in cases.iter().enumerate() {
-        assert_eq!(Fine::new().verdict(ID, bend), *wanted, "case {nth}");
+        assert_eq!(Healthy::new().verdict(ID, bend), *wanted, "case {nth}");
     }
 }
 
-fn bent(bend: impl FnOnce(&mut Login)) -> impl FnOnce(&mut Fine) {
+fn bent(bend: impl FnOnce(&mut Login)) -> impl FnOnce(&mut Healthy) {
     |fine| {
         if let Fact::Known(login) = &mut fine.survey.login {
             bend(login);
@@ -245,25 +246,25 @@ fn bent(bend: impl FnOnce(&mut Login)) -> impl FnOnce(&mut Fine) {
 #[test]
 fn a_root_token_is_refused() {
     let root = bent(|login| login.policies = vec!["root".to_owned()]);
-    assert_eq!(Fine::new().verdict("auth.not-root", root), Verdict::Fail);
+    assert_eq!(Healthy::new().verdict("auth.not-root", root), Verdict::Fail);
 }
 
 #[test]
 fn a_step_down_needs_both_the_sudo_and_update_capabilities() {
     let update = bent(|login| login.capabilities[0].1 = vec!["update".to_owned()]);
-    let verdict = Fine::new().verdict("auth.capabilities", update);
+    let verdict = Healthy::new().verdict("auth.capabilities", update);
     assert_eq!(verdict, Verdict::Fail);
 }
 
 #[test]
 fn a_token_that_cannot_commit_a_raft_entry_fails_with_the_policy_path_to_add() {
-    let finding = Fine::new().finding("auth.idle-entry", |fine| {
+    let finding = Healthy::new().finding("auth.idle-entry", |fine| {
         fine.survey.idle_entry = Fact::Known(false);
     });
     assert_eq!(finding.verdict, Verdict::Fail);
     let remedy = finding.remedy.expect("a remedy");
     assert!(remedy.contains("sys/wrapping/wrap"), "{remedy}");
-    let verdict = Fine::new().verdict("auth.idle-entry", |fine| {
+    let verdict = Healthy::new().verdict("auth.idle-entry", |fine| {
         fine.survey.idle_entry = Fact::Unknown("no answer".to_owned());
     });
     assert_eq!(verdict, Verdict::Unknown);
@@ -277,7 +278,7 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
         (0, false, Verdict::Pass),
         (600, false, Verdict::Pass),
     ] {
-        let verdict = Fine::new().verdict("auth.lifetime", |f| {
+        let verdict = Healthy::new().verdict("auth.lifetime", |f| {
             if let Fact::Known(login) = &mut f.survey.login {
                 (login.ttl_s, login.is_repeated) = (ttl_s, is_repeated);
             }
@@ -288,7 +289,7 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
 
 #[test]
 fn a_root_token_is_refused_with_one_command_that_needs_only_kubectl() {
-    let finding = Fine::new().finding("auth.not-root", |f| {
+    let finding = Healthy::new().finding("auth.not-root", |f| {
         f.survey.login = Fact::Known(Login::root("BAO_TOKEN".to_owned()));
     });
     let commands: Vec<_> = finding

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Fine, each_is};
+use super::{Healthy, each_is};
 use crate::{
     decide::example::start,
     model::{cluster::Backup, fact::Fact, finding::Verdict, names::PodName, raft::Autopilot},
 };
 
 /// Configures a daily backup that last succeeded `hours` ago.
-fn backed_up(f: &mut Fine, hours: u64, failures: u32) {
+fn backed_up(f: &mut Healthy, hours: u64, failures: u32) {
     let cluster = f.world.cluster();
     cluster.spec.backup_schedule = Some("0 3 * * *".to_owned());
     cluster.status.backup = Some(Backup {
@@ -20,7 +20,7 @@ fn backed_up(f: &mut Fine, hours: u64, failures: u32) {
     });
 }
 
-fn listed(f: &mut Fine, ids: &[&str]) {
+fn listed(f: &mut Healthy, ids: &[&str]) {
     f.survey.autopilot = Fact::Known(Some(Autopilot {
         healthy: true,
         failure_tolerance: 1,
@@ -28,11 +28,11 @@ fn listed(f: &mut Fine, ids: &[&str]) {
     }));
 }
 
-fn free(f: &mut Fine, mib: u64) {
+fn free(f: &mut Healthy, mib: u64) {
     f.survey.free_bytes = Fact::Known(Some(mib * 1024 * 1024));
 }
 
-fn forwards(f: &mut Fine, last: Fact<()>) {
+fn forwards(f: &mut Healthy, last: Fact<()>) {
     f.survey.forwards = vec![
         (PodName::of("prod", 1), Fact::Known(())),
         (PodName::of("prod", 2), last),
@@ -58,7 +58,7 @@ fn a_missing_failing_or_over_a_day_old_backup_causes_a_warning() {
             ),
         ],
     );
-    let finding = Fine::new().finding("backup.recent", |f| backed_up(f, 2, 3));
+    let finding = Healthy::new().finding("backup.recent", |f| backed_up(f, 2, 3));
     assert!(
         finding
             .message
@@ -70,7 +70,7 @@ fn a_missing_failing_or_over_a_day_old_backup_causes_a_warning() {
 
 #[test]
 fn a_run_that_takes_a_snapshot_needs_no_recent_backup() {
-    let verdict = Fine::new().verdict("backup.recent", |f| {
+    let verdict = Healthy::new().verdict("backup.recent", |f| {
         backed_up(f, 200, 5);
         f.intent.snapshot = Some("/backup/prod.snap".into());
     });

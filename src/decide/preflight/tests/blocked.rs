@@ -1,6 +1,6 @@
 //! One cause is reported once, however many checks it blocks.
 
-use super::Fine;
+use super::Healthy;
 use crate::model::{
     connection_failure::ConnectionFailure,
     fact::Fact,
@@ -11,19 +11,19 @@ use crate::model::{
 
 const WRONG_NAME: &str = "the certificate is not valid for bao.example";
 
-fn no_login(f: &mut Fine, why: &str) {
+fn no_login(f: &mut Healthy, why: &str) {
     f.survey.login = Fact::Unknown(why.to_owned());
     f.survey.idle_entry = Fact::Unknown(why.to_owned());
     f.survey.autopilot = Fact::Unknown(why.to_owned());
     f.world.observed.membership = Fact::Unknown(why.to_owned());
 }
 
-fn no_leader(f: &mut Fine) {
+fn no_leader(f: &mut Healthy) {
     no_login(f, "no leader");
     f.survey.certificate = Fact::Unknown("no leader".to_owned());
 }
 
-fn wrong_name(f: &mut Fine) {
+fn wrong_name(f: &mut Healthy) {
     for ordinal in 0..3 {
         *f.world.node(ordinal) = NodeView::unknown(WRONG_NAME);
     }
@@ -48,11 +48,11 @@ fn mentions(findings: &[Finding], text: &str) -> usize {
 
 #[test]
 fn a_root_token_is_reported_once() {
-    let findings = Fine::new().findings(|f| no_login(f, "the token is a root token"));
+    let findings = Healthy::new().findings(|f| no_login(f, "the token is a root token"));
     assert_eq!(causes(&findings), [("auth.login", 9)]);
     assert_eq!(mentions(&findings, "root token"), 1);
 
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         if let Fact::Known(login) = &mut f.survey.login {
             login.policies = vec!["root".to_owned()];
         }
@@ -65,7 +65,7 @@ fn a_root_token_is_reported_once() {
 
 #[test]
 fn a_wrong_certificate_name_is_reported_once_for_all_pods() {
-    let findings = Fine::new().findings(wrong_name);
+    let findings = Healthy::new().findings(wrong_name);
     assert_eq!(causes(&findings), [("bao.unsealed", 16)]);
     assert_eq!(mentions(&findings, WRONG_NAME), 1);
     assert_eq!(mentions(&findings, "prod-0, prod-1, prod-2: "), 1);
@@ -73,13 +73,13 @@ fn a_wrong_certificate_name_is_reported_once_for_all_pods() {
 
 #[test]
 fn the_most_fundamental_cause_is_the_one_reported() {
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         wrong_name(f);
         f.survey.no_trust = Some("no CA".to_owned());
     });
     assert_eq!(causes(&findings), [("bao.tls", 16)]);
 
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         no_leader(f);
         f.world.observed.voters = Fact::Unknown("forbidden".to_owned());
     });
@@ -89,7 +89,7 @@ fn the_most_fundamental_cause_is_the_one_reported() {
         "{found:?}"
     );
 
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         no_leader(f);
         f.world.claims(0, false);
     });
@@ -99,7 +99,7 @@ fn the_most_fundamental_cause_is_the_one_reported() {
 
 #[test]
 fn an_unrelated_failure_is_still_reported() {
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         no_login(f, "denied");
         f.world.cluster().deleting = true;
     });
@@ -111,7 +111,7 @@ fn an_unrelated_failure_is_still_reported() {
 
 #[test]
 fn waiving_a_cause_does_not_waive_or_hide_the_checks_that_it_blocks() {
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         no_login(f, "denied");
         f.intent
             .waivers
@@ -122,7 +122,7 @@ fn waiving_a_cause_does_not_waive_or_hide_the_checks_that_it_blocks() {
 
 #[test]
 fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out() {
-    let mut findings = Fine::new().findings(wrong_name);
+    let mut findings = Healthy::new().findings(wrong_name);
     findings.retain(|finding| finding.id == "raft.in-sync");
     assert_eq!(findings[0].verdict, Verdict::Unknown);
     assert_eq!(findings[0].blocked_by.as_deref(), Some("bao.unsealed"));
@@ -132,7 +132,7 @@ fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out()
 #[test]
 fn an_expired_certificate_is_reported_once() {
     let why = ConnectionFailure::ExpiredCertificate.to_string();
-    let findings = Fine::new().findings(|f| {
+    let findings = Healthy::new().findings(|f| {
         for ordinal in 0..3 {
             *f.world.node(ordinal) = NodeView::unknown(&why);
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Bend, Fine, each_is};
+use super::{Bend, Healthy, each_is};
 use crate::decide::{example::image, example_parts::blue_green_run};
 use crate::model::{
     blue_green::PromotionHook,
@@ -18,7 +18,7 @@ use crate::model::{
 };
 
 /// Sets up an idle blue cluster and a blue/green run to 2.7.2.
-fn with_blue_green(f: &mut Fine) {
+fn with_blue_green(f: &mut Healthy) {
     let blue = Revision::of("2.6.2", &image("2.6.2"), 3);
     let green = Revision::of("2.7.2", &image("2.7.2"), 3);
     f.world.voters_mut().name = blue.statefulset("prod");
@@ -34,7 +34,7 @@ fn with_blue_green(f: &mut Fine) {
     f.run.blue_green = Some(blue_green_run(blue, green));
 }
 
-fn with_volumes(f: &mut Fine) {
+fn with_volumes(f: &mut Healthy) {
     with_blue_green(f);
     let green = f.run.blue_green.as_ref().expect("colours").green.clone();
     if let Fact::Known(Some(parts)) = &mut f.world.observed.colour_parts {
@@ -117,7 +117,7 @@ fn the_voter_statefulset_must_belong_to_a_revision_of_the_run() {
 }
 
 /// Configures a hook, and adds a leftover Job with the same name from another run.
-fn with_hook(f: &mut Fine) {
+fn with_hook(f: &mut Healthy) {
     with_blue_green(f);
     f.world.cluster().spec.blue_green_spec.pre_promotion_hook = Some(PromotionHook {
         image: "smoke:1".to_owned(),
@@ -178,7 +178,7 @@ fn the_hook_check_fails_if_another_job_has_the_name_of_the_hook() {
 
 #[test]
 fn demoted_blue_servers_are_accepted_only_when_resuming() {
-    fn demoted(f: &mut Fine) {
+    fn demoted(f: &mut Healthy) {
         with_blue_green(f);
         if let Fact::Known(list) = &mut f.world.observed.membership {
             list.peers.iter_mut().for_each(|peer| peer.voter = false);
@@ -198,7 +198,7 @@ fn demoted_blue_servers_are_accepted_only_when_resuming() {
 }
 
 /// Adds a ResourceQuota on pods, with `left` thousandths of a pod remaining.
-fn with_quota(f: &mut Fine, left: i64, scoped: bool) {
+fn with_quota(f: &mut Healthy, left: i64, scoped: bool) {
     with_blue_green(f);
     f.survey.room = Fact::Known(Some(Room {
         quotas: vec![Quota {

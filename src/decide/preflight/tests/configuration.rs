@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-use super::{Fine, each_is};
+use super::{Healthy, each_is};
 
 const UUID: &str = "0f4bd3f0-8a35-4c0e-b1f9-6d1f3a0f6c9b";
 
@@ -50,7 +50,7 @@ pub(super) fn server(ordinal: u32) -> Server {
     }
 }
 
-impl Fine {
+impl Healthy {
     fn servers(&mut self) -> &mut Vec<Server> {
         let Fact::Known(servers) = &mut self.survey.servers else {
             panic!("no servers")
@@ -243,7 +243,7 @@ fn a_node_id_change_is_detected_with_or_without_a_token() {
                 |f| f.both(|it| it.node_id = Some("${POD_NAME}".to_owned())),
                 Pass,
             ),
-            (Fine::with_generated_ids, Fail),
+            (Healthy::with_generated_ids, Fail),
             (
                 |f| {
                     f.with_generated_ids();
@@ -351,7 +351,7 @@ fn a_change_of_seal_is_refused_and_other_changes_are_shown() {
             (|f| f.both(hide), Pass),
         ],
     );
-    let finding = Fine::new().finding("config.changes", |f| {
+    let finding = Healthy::new().finding("config.changes", |f| {
         f.next(|it| it.service_registration = None);
     });
     assert_eq!(finding.verdict, Warn);
@@ -408,7 +408,7 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
             ),
         ],
     );
-    let finding = Fine::new().finding("version.removed-plugins", |f| {
+    let finding = Healthy::new().finding("version.removed-plugins", |f| {
         f.with_mount("auth", "oidc", |it| {
             it.denied.push(("+/sys/auth".to_owned(), "read".to_owned()));
         });
@@ -424,14 +424,14 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
 
 #[test]
 fn removing_service_registration_warns_and_fails_with_a_single_voter() {
-    fn dropped(f: &mut Fine) {
+    fn dropped(f: &mut Healthy) {
         f.with_services();
         f.next(|it| it.service_registration = None);
     }
     each_is(
         "service.selectors",
         &[
-            (Fine::with_services, Pass),
+            (Healthy::with_services, Pass),
             (dropped, Warn),
             (
                 |f| {
@@ -446,7 +446,7 @@ fn removing_service_registration_warns_and_fails_with_a_single_voter() {
 
 #[test]
 fn a_service_that_reaches_sealed_pods_is_named_with_its_alternative() {
-    let finding = Fine::new().finding("service.not-ready-addresses", Fine::with_services);
+    let finding = Healthy::new().finding("service.not-ready-addresses", Healthy::with_services);
     assert_eq!(finding.verdict, Warn);
     assert!(finding.message.contains("Service prod "), "{finding:?}");
     assert!(finding.remedy.expect("a remedy").contains("prod-active"));
@@ -454,7 +454,7 @@ fn a_service_that_reaches_sealed_pods_is_named_with_its_alternative() {
 
 #[test]
 fn an_uninitialized_server_is_reported_as_not_initialized() {
-    let finding = Fine::new().finding("bao.unsealed", |f| {
+    let finding = Healthy::new().finding("bao.unsealed", |f| {
         if let Fact::Known(health) = &mut f.world.node(1).health {
             (health.initialized, health.sealed) = (false, true);
         }
@@ -464,7 +464,7 @@ fn an_uninitialized_server_is_reported_as_not_initialized() {
 
 #[test]
 fn a_removed_audit_format_is_refused_if_a_stanza_shows_it() {
-    fn from_2_4(fine: &mut Fine, format: &str) {
+    fn from_2_4(fine: &mut Healthy, format: &str) {
         fine.run.from = "2.4.4".parse().expect("a version");
         let next = ConfigDetails {
             audit_formats: [format.to_owned()].into(),
@@ -499,7 +499,7 @@ fn a_change_in_behavior_is_reported_if_the_upgrade_brings_it_to_a_mount() {
         ("2.6.2", "2.7.2", "oidc", Pass),
         ("2.6.2", "2.7.1", "oidc", Warn),
     ] {
-        let found = Fine::new().verdict("version.behavior", |f| {
+        let found = Healthy::new().verdict("version.behavior", |f| {
             [f.run.from, f.run.target.version] =
                 [from, to].map(|it| it.parse().expect("a version"));
             f.with_mount("auth", mount, |_| ());
@@ -517,7 +517,7 @@ fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
         (Some("v1.0.0"), &["v2.0.0"], Some("v2.0.0")),
         (Some("v1.0.0"), &["v1.0.0", "v2.0.0"], None),
     ] {
-        let finding = Fine::new().finding("version.removed-plugins", |f| {
+        let finding = Healthy::new().finding("version.removed-plugins", |f| {
             let entry = (ldap(), "v1.0.0".to_owned());
             f.with_mount("auth", "ldap", |it| it.registered.push(entry.clone()));
             let mount = MountDetails {

@@ -1,6 +1,6 @@
 //! Tests of the checks that need explicit consent: irreversible upgrades and another user's pause.
 
-use super::{Asked, Bend, Fine};
+use super::{Asked, Bend, Healthy};
 use crate::{
     decide::example::start,
     model::{finding::Verdict, pause::PauseRequest, waiver::Waiver},
@@ -16,7 +16,7 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
             paused_before: None,
         })
     };
-    let foreign = Fine::new().finding("cluster.paused-by", |f| {
+    let foreign = Healthy::new().finding("cluster.paused-by", |f| {
         f.world.cluster().pause_requested = asked("somebody");
         f.intent.waivers = vec![Waiver::IgnoreCheck("cluster.paused-by".to_owned())];
     });
@@ -29,12 +29,12 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
             .remedy
             .is_some_and(|way| way.contains("--end-pause"))
     );
-    let taken_over = Fine::new().verdict("cluster.paused-by", |f| {
+    let taken_over = Healthy::new().verdict("cluster.paused-by", |f| {
         f.world.cluster().pause_requested = asked("somebody");
         f.intent.end_pause = true;
     });
     assert_eq!(taken_over, Verdict::Warn);
-    let own = Fine::new().verdict("cluster.paused-by", |f| {
+    let own = Healthy::new().verdict("cluster.paused-by", |f| {
         f.world.cluster().pause_requested = asked(&f.run.user);
     });
     assert_eq!(own, Verdict::Warn);
@@ -43,7 +43,7 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
 #[test]
 fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
     let verdict = |bend: Bend| {
-        Fine::new().verdict("backup.snapshot", |f| {
+        Healthy::new().verdict("backup.snapshot", |f| {
             f.intent.waivers = vec![Waiver::AcceptOneWay];
             bend(f);
         })
@@ -70,7 +70,7 @@ fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
 #[test]
 fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let finding = |bend: Bend| {
-        Fine::new().finding("version.one-way-pair", |f| {
+        Healthy::new().finding("version.one-way-pair", |f| {
             f.intent.waivers = vec![Waiver::AllowNoSnapshot];
             bend(f);
         })
@@ -103,7 +103,7 @@ fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
 #[test]
 fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
     let verdict = |bend: Bend| {
-        Fine::new().verdict("backup.snapshot", |f| {
+        Healthy::new().verdict("backup.snapshot", |f| {
             f.resuming = true;
             f.run.from = "2.7.1".parse().expect("a version");
             f.run.snapshot_wanted = Some("/home/other/.ssh/authorized_keys".to_owned());

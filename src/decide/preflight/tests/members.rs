@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Fine, each_is};
+use super::{Healthy, each_is};
 use crate::{
     decide::example::Example,
     model::{
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-impl Fine {
+impl Healthy {
     fn members(&mut self) -> &mut Membership {
         let Fact::Known(list) = &mut self.world.observed.membership else {
             panic!("no list")
@@ -100,7 +100,7 @@ fn dead_server_cleanup_warns_if_it_could_remove_a_server_before_the_run_times_ou
             (|f| f.with_servers(5).cleans_up(20, 3), Pass),
         ],
     );
-    let finding = Fine::new().finding(ID, |f| {
+    let finding = Healthy::new().finding(ID, |f| {
         f.with_servers(5).cleans_up(20, 3);
         f.run.waivers.push(Waiver::WaitForUnseal);
     });

@@ -1,9 +1,9 @@
 //! Tests with an OpenBaoCluster that a restore, a claim or policy reconciliation controls.
 
-use super::{Fine, each_is};
+use super::{Healthy, each_is};
 use crate::model::{cluster::Condition, fact::Fact, finding::Verdict};
 
-fn policies(f: &mut Fine, status: &str) {
+fn policies(f: &mut Healthy, status: &str) {
     let cluster = f.world.cluster();
     cluster.ownership_marks.reconciles_policies = true;
     cluster.status.conditions.push(Condition {
@@ -15,7 +15,7 @@ fn policies(f: &mut Fine, status: &str) {
     });
 }
 
-fn unseen(f: &mut Fine) {
+fn unseen(f: &mut Healthy) {
     f.world.observed.cluster = Fact::Unknown("no answer".to_owned());
 }
 
@@ -69,7 +69,7 @@ fn policies_are_checked_only_if_the_operator_reconciles_them() {
 
 #[test]
 fn the_remedy_for_a_restore_lock_is_the_acknowledge_annotation() {
-    let finding = Fine::new().finding("cluster.restore", |f| {
+    let finding = Healthy::new().finding("cluster.restore", |f| {
         f.world.cluster().ownership_marks.restore_hold = Some("vault/r1".to_owned());
     });
     let remedy = finding.remedy.expect("a remedy");

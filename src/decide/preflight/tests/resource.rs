@@ -1,6 +1,6 @@
 //! Tests of the checks for the OpenBaoCluster and for the current and target versions.
 
-use super::{Bend, Fine, each_is};
+use super::{Bend, Healthy, each_is};
 use crate::{
     decide::example::{Example, image},
     model::{
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-fn lock(f: &mut Fine, holder: &str) {
+fn lock(f: &mut Healthy, holder: &str) {
     f.world.cluster().status.operation_lock = Some(OperationLock {
         operation: "Upgrade".to_owned(),
         holder: holder.to_owned(),
@@ -24,7 +24,7 @@ fn lock(f: &mut Fine, holder: &str) {
 }
 
 /// Adds the status of an unfinished upgrade that the operator started.
-fn unfinished(f: &mut Fine) {
+fn unfinished(f: &mut Healthy) {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     f.world.cluster().status.upgrade = world.cluster().status.upgrade.take();
 }
@@ -51,7 +51,7 @@ fn a_baoctl_lock_passes_and_an_operator_lock_only_warns_with_take_over() {
             ),
         ],
     );
-    let finding = Fine::new().finding("cluster.operation-lock", |f| {
+    let finding = Healthy::new().finding("cluster.operation-lock", |f| {
         lock(f, "openbaocluster/upgrade");
     });
     for value in ["openbaocluster/upgrade", "Upgrade", "pod 2"] {
@@ -154,7 +154,7 @@ fn gitops_tools_are_detected_by_their_field_manager_names() {
         ("kubectl-edit", Verdict::Pass),
         ("helm", Verdict::Pass),
     ] {
-        let verdict = Fine::new().verdict("cluster.gitops-owner", |f| {
+        let verdict = Healthy::new().verdict("cluster.gitops-owner", |f| {
             f.world.cluster().version_owners = vec![owner.to_owned()];
         });
         assert_eq!(verdict, wanted, "{owner}");
@@ -163,7 +163,7 @@ fn gitops_tools_are_detected_by_their_field_manager_names() {
 
 #[test]
 fn a_held_lease_causes_a_warning_that_names_the_holder() {
-    let finding = Fine::new().finding("cluster.lease", |f| {
+    let finding = Healthy::new().finding("cluster.lease", |f| {
         f.survey.lease_holder = Fact::Known(Some("bob@host/x".to_owned()));
     });
     assert_eq!(finding.verdict, Verdict::Warn);
@@ -172,14 +172,14 @@ fn a_held_lease_causes_a_warning_that_names_the_holder() {
 
 #[test]
 fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
-    let demand = |f: &mut Fine| f.world.cluster().spec.pre_upgrade_snapshot = true;
+    let demand = |f: &mut Healthy| f.world.cluster().spec.pre_upgrade_snapshot = true;
     let verdict = |bend: Bend| {
-        Fine::new().verdict("backup.snapshot", |f| {
+        Healthy::new().verdict("backup.snapshot", |f| {
             demand(f);
             bend(f);
         })
     };
-    let to = |f: &mut Fine| f.intent.snapshot = Some("/backup/prod.snap".into());
+    let to = |f: &mut Healthy| f.intent.snapshot = Some("/backup/prod.snap".into());
     assert_eq!(verdict(to), Verdict::Pass);
     assert_eq!(
         verdict(|f| f.intent.waivers = vec![Waiver::AllowNoSnapshot]),
@@ -205,7 +205,7 @@ fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
         }),
         Verdict::Pass
     );
-    let free = Fine::new().verdict("backup.snapshot", |f| {
+    let free = Healthy::new().verdict("backup.snapshot", |f| {
         f.run.from = "2.7.1".parse().expect("a version");
     });
     assert_eq!(free, Verdict::Skipped);
@@ -214,7 +214,7 @@ fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
 #[test]
 fn a_skipped_minor_or_new_major_version_warns_and_a_downgrade_fails() {
     let verdict = |id: &str, from: &str, to: &str| {
-        Fine::new().verdict(id, |f| {
+        Healthy::new().verdict(id, |f| {
             f.run.from = from.parse().expect("a version");
             f.run.target.version = to.parse().expect("a version");
         })
@@ -234,7 +234,7 @@ fn a_skipped_minor_or_new_major_version_warns_and_a_downgrade_fails() {
 
 #[test]
 fn the_largest_possible_minor_version_does_not_overflow() {
-    let verdict = Fine::new().verdict("version.skipped-minor", |f| {
+    let verdict = Healthy::new().verdict("version.skipped-minor", |f| {
         f.run.from = "2.18446744073709551615.0".parse().expect("a version");
     });
     assert_eq!(verdict, Verdict::Pass);
@@ -243,7 +243,7 @@ fn the_largest_possible_minor_version_does_not_overflow() {
 #[test]
 fn a_rollback_fails_once_a_leader_has_made_the_upgrade_irreversible() {
     let back = |active: &str, to: &str| {
-        Fine::new().finding("version.no-downgrade", |f| {
+        Healthy::new().finding("version.no-downgrade", |f| {
             f.run.from = to.parse().expect("a version");
             f.run.target.version = f.run.from.clone();
             f.run.abandoned = Some("2.7.2".parse().expect("a version"));
@@ -255,19 +255,19 @@ fn a_rollback_fails_once_a_leader_has_made_the_upgrade_irreversible() {
     assert!(free.message.contains("back"), "{}", free.message);
     assert_eq!(back("2.7.2", "2.6.2").verdict, Verdict::Fail);
     assert_eq!(back("2.7.2", "2.7.1").verdict, Verdict::Pass);
-    let forward = Fine::new().finding("version.no-downgrade", |f| {
+    let forward = Healthy::new().finding("version.no-downgrade", |f| {
         f.run.abandoned = Some("2.7.1".parse().expect("a version"));
         f.run.newest_active = Some("2.7.1".parse().expect("a version"));
     });
     assert!(forward.message.contains("newer"), "{forward:?}");
-    let same = Fine::new().finding("version.no-downgrade", |f| {
+    let same = Healthy::new().finding("version.no-downgrade", |f| {
         f.run.from = "2.6.2".parse().expect("a version");
         f.run.target.version = f.run.from.clone();
         f.run.newest_active = Some("2.7.2".parse().expect("a version"));
         f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".to_owned())];
     });
     assert_eq!(same.verdict, Verdict::Fail, "whoever has led decides");
-    let older = Fine::new().finding("version.no-downgrade", |f| {
+    let older = Healthy::new().finding("version.no-downgrade", |f| {
         f.run.target.version = "2.6.1".parse().expect("a version");
         f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".to_owned())];
     });
@@ -292,7 +292,7 @@ fn the_image_tag_is_checked_regardless_of_registry_port_or_digest() {
             Verdict::Warn,
         ),
     ] {
-        let verdict = Fine::new().verdict("version.image-tag", |f| {
+        let verdict = Healthy::new().verdict("version.image-tag", |f| {
             f.run.target.image.clone_from(&name);
         });
         assert_eq!(verdict, wanted, "{name}");
@@ -302,7 +302,7 @@ fn the_image_tag_is_checked_regardless_of_registry_port_or_digest() {
 /// If the operator started the upgrade, no run record shows that the new version is leader.
 #[test]
 fn no_consent_or_snapshot_is_needed_if_the_new_version_is_already_leader() {
-    let beyond = |f: &mut Fine| {
+    let beyond = |f: &mut Healthy| {
         if let Fact::Known(health) = &mut f.world.node(0).health {
             health.version = Some("2.7.2".parse().expect("a version"));
         }
@@ -313,6 +313,6 @@ fn no_consent_or_snapshot_is_needed_if_the_new_version_is_already_leader() {
         ("version.one-way-pair", Verdict::Pass),
         ("backup.snapshot", Verdict::Skipped),
     ] {
-        assert_eq!(Fine::new().verdict(id, beyond), verdict, "{id}");
+        assert_eq!(Healthy::new().verdict(id, beyond), verdict, "{id}");
     }
 }

@@ -2,31 +2,31 @@
 
 use std::time::Duration;
 
-use super::{Bend, Fine, each_is};
+use super::{Bend, Healthy, each_is};
 use crate::{
     decide::{example::start, example_parts::certificate},
     model::{fact::Fact, finding::Verdict, names::PodName, raft::Autopilot, waiver::Waiver},
 };
 
-fn version(f: &mut Fine, ordinal: u32, version: Option<&str>) {
+fn version(f: &mut Healthy, ordinal: u32, version: Option<&str>) {
     if let Fact::Known(health) = &mut f.world.node(ordinal).health {
         health.version = version.map(|version| version.parse().expect("a version"));
     }
 }
 
-fn all_versions(f: &mut Fine, text: Option<&str>) {
+fn all_versions(f: &mut Healthy, text: Option<&str>) {
     for ordinal in 0..3 {
         version(f, ordinal, text);
     }
 }
 
-fn committed(f: &mut Fine, index: Option<u64>) {
+fn committed(f: &mut Healthy, index: Option<u64>) {
     if let Fact::Known(answer) = &mut f.world.node(0).leader {
         answer.committed_index = index;
     }
 }
 
-fn autopilot(f: &mut Fine, healthy: Option<bool>) {
+fn autopilot(f: &mut Healthy, healthy: Option<bool>) {
     f.survey.autopilot = Fact::Known(healthy.map(|healthy| Autopilot {
         healthy,
         failure_tolerance: 1,
@@ -36,7 +36,7 @@ fn autopilot(f: &mut Fine, healthy: Option<bool>) {
 
 /// The verdict of `raft.quorum-margin` for `replicas` voters, of which the last `silent` are down.
 fn margin(replicas: u32, silent: u32, resuming: bool) -> Verdict {
-    Fine::new().verdict("raft.quorum-margin", |f| {
+    Healthy::new().verdict("raft.quorum-margin", |f| {
         f.world = crate::decide::example::Example::of("2.6.2", replicas);
         for ordinal in replicas - silent..replicas {
             f.world.down(ordinal);
@@ -67,7 +67,7 @@ fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
         (ahead, Verdict::Fail, Verdict::Pass),
     ] {
         let verdict = |unfinished: Bend| {
-            Fine::new().verdict("bao.versions-uniform", |f| {
+            Healthy::new().verdict("bao.versions-uniform", |f| {
                 bend(f);
                 unfinished(f);
             })
@@ -76,7 +76,7 @@ fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
         assert_eq!(verdict(|f| f.resuming = true), resumed);
         assert_eq!(verdict(|f| f.intent.take_over = true), resumed);
     }
-    let finding = Fine::new().finding("bao.versions-uniform", ahead);
+    let finding = Healthy::new().finding("bao.versions-uniform", ahead);
     assert_eq!(
         finding.message,
         "all servers run 2.7.2, but status.currentVersion is 2.6.2"
@@ -93,7 +93,7 @@ fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
 #[test]
 fn the_certificate_must_be_valid_for_at_least_another_hour() {
     let left = |seconds: u64| {
-        Fine::new().verdict("bao.tls", |f| {
+        Healthy::new().verdict("bao.tls", |f| {
             f.survey.certificate = certificate(start() + Duration::from_secs(seconds));
         })
     };
@@ -104,7 +104,7 @@ fn the_certificate_must_be_valid_for_at_least_another_hour() {
 #[test]
 fn a_shamir_seal_fails_the_auto_unseal_check() {
     let seal = |kind: &str| {
-        Fine::new().verdict("bao.auto-unseal", |f| {
+        Healthy::new().verdict("bao.auto-unseal", |f| {
             f.next(|config| config.seal = Some(kind.to_owned()));
         })
     };
@@ -115,7 +115,7 @@ fn a_shamir_seal_fails_the_auto_unseal_check() {
 #[test]
 fn wait_for_unseal_requires_a_liveness_probe_that_tolerates_a_sealed_server() {
     let left_running = |spares_sealed: Fact<bool>| {
-        Fine::new().verdict("bao.auto-unseal", |f| {
+        Healthy::new().verdict("bao.auto-unseal", |f| {
             f.next(|config| config.seal = None);
             f.intent.waivers = vec![Waiver::WaitForUnseal];
             f.world.voters_mut().spares_sealed = spares_sealed.clone();
@@ -145,7 +145,7 @@ fn missing_cluster_ids_or_server_responses_give_an_unknown_verdict() {
             (|f| f.world.silent(1), Verdict::Unknown),
         ],
     );
-    let verdict = Fine::new().verdict("bao.unsealed", |f| {
+    let verdict = Healthy::new().verdict("bao.unsealed", |f| {
         f.world.voters_mut().replicas = 0;
     });
     assert_eq!(verdict, Verdict::Unknown, "no node is known");
@@ -154,7 +154,7 @@ fn missing_cluster_ids_or_server_responses_give_an_unknown_verdict() {
 #[test]
 fn unresponsive_servers_are_unknown_if_ready_and_fail_the_check_otherwise() {
     for id in ["raft.one-leader", "raft.quorum-margin"] {
-        let finding = Fine::new().finding(id, |f| {
+        let finding = Healthy::new().finding(id, |f| {
             for ordinal in 0..3 {
                 f.world.silent(ordinal);
             }
@@ -164,7 +164,7 @@ fn unresponsive_servers_are_unknown_if_ready_and_fail_the_check_otherwise() {
             finding.message.contains("prod-0, prod-1, prod-2: "),
             "{finding:?}"
         );
-        let verdict = Fine::new().verdict(id, |f| {
+        let verdict = Healthy::new().verdict(id, |f| {
             for ordinal in 0..3 {
                 f.world.down(ordinal);
             }
@@ -175,7 +175,7 @@ fn unresponsive_servers_are_unknown_if_ready_and_fail_the_check_otherwise() {
 
 #[test]
 fn the_leader_is_unknown_if_the_statefulset_cannot_be_read() {
-    let finding = Fine::new().finding("raft.one-leader", |f| {
+    let finding = Healthy::new().finding("raft.one-leader", |f| {
         f.world.observed.voters = Fact::Unknown("no answer".to_owned());
     });
     assert_eq!(finding.verdict, Verdict::Unknown);
@@ -184,7 +184,7 @@ fn the_leader_is_unknown_if_the_statefulset_cannot_be_read() {
 #[test]
 fn a_loopback_raft_address_fails_the_check() {
     for address in ["127.0.0.1:8201", "localhost:8201", "[::1]:8201"] {
-        let verdict = Fine::new().verdict("raft.addresses", |f| {
+        let verdict = Healthy::new().verdict("raft.addresses", |f| {
             if let Fact::Known(membership) = &mut f.world.observed.membership {
                 membership.peers[1].address = address.to_owned();
             }
@@ -196,7 +196,7 @@ fn a_loopback_raft_address_fails_the_check() {
 #[test]
 fn a_stale_leader_address_does_not_stop_a_resumed_run() {
     let verdict = |resuming: bool| {
-        Fine::new().verdict("raft.addresses", |f| {
+        Healthy::new().verdict("raft.addresses", |f| {
             f.resuming = resuming;
             f.world.claims(0, false);
             for standby in [1, 2] {
@@ -212,8 +212,8 @@ fn a_stale_leader_address_does_not_stop_a_resumed_run() {
 
 #[test]
 fn voters_without_a_pod_and_pods_removed_from_raft_are_named() {
-    let no_orphaned_voters = |bend: Bend| Fine::new().finding("raft.no-strangers", bend);
-    let finding = |bend: Bend| Fine::new().finding("raft.voters-are-pods", bend);
+    let no_orphaned_voters = |bend: Bend| Healthy::new().finding("raft.no-strangers", bend);
+    let finding = |bend: Bend| Healthy::new().finding("raft.voters-are-pods", bend);
     let stranger = no_orphaned_voters(|f| {
         if let Fact::Known(membership) = &mut f.world.observed.membership {
             let mut peer = membership.peers[0].clone();
@@ -322,7 +322,7 @@ fn disabled_standby_reads_stop_a_new_upgrade() {
 #[test]
 fn a_stuck_standby_stops_only_a_new_run() {
     for (resuming, verdict) in [(false, Verdict::Fail), (true, Verdict::Warn)] {
-        let finding = Fine::new().finding("raft.in-sync", |f| {
+        let finding = Healthy::new().finding("raft.in-sync", |f| {
             f.resuming = resuming;
             committed(f, Some(101));
             f.supplement.evidence.applied_later = [(PodName::of("prod", 2), 100)].into();
@@ -334,7 +334,7 @@ fn a_stuck_standby_stops_only_a_new_run() {
 
 #[test]
 fn a_sealed_server_fails_its_check_if_another_check_reports_the_cause() {
-    let verdict = Fine::new().verdict("bao.unsealed", |f| {
+    let verdict = Healthy::new().verdict("bao.unsealed", |f| {
         f.world.voters_mut().pods[1].terminating = true;
         if let Fact::Known(health) = &mut f.world.node(1).health {
             health.sealed = true;

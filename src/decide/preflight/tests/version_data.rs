@@ -6,15 +6,15 @@ use crate::{
     model::version_data::{VersionData, tests::with_rows},
 };
 
-fn upgrade(from: &str, to: &str) -> Fine {
-    let mut fine = Fine::new();
+fn upgrade(from: &str, to: &str) -> Healthy {
+    let mut fine = Healthy::new();
     fine.run.from = from.parse().expect("a version");
     fine.run.target.version = to.parse().expect("a version");
     fine.run.target.image = image(to);
     fine
 }
 
-fn checked(fine: &Fine, versions: &VersionData, id: &str) -> Finding {
+fn checked(fine: &Healthy, versions: &VersionData, id: &str) -> Finding {
     let preflight = Preflight {
         intent: &fine.intent,
         run: &fine.run,

@@ -1,6 +1,6 @@
 //! Tests of waivers, and of the checks that only warn on resume because the run waits for them.
 
-use super::{Bend, Fine};
+use super::{Bend, Healthy};
 use crate::{
     decide::preflight::{Invoker, Preflight, check},
     model::{fact::Fact, finding::Verdict, waiver::Waiver},
@@ -12,17 +12,17 @@ fn ignore(id: &str) -> Waiver {
 
 #[test]
 fn a_waiver_covers_only_the_named_check_and_a_resume_tolerates_a_down_server() {
-    let verdict = Fine::new().verdict("raft.one-leader", |f| {
+    let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
         f.intent.waivers = vec![ignore("raft.in-sync")];
     });
     assert_eq!(verdict, Verdict::Fail);
-    let verdict = Fine::new().verdict("raft.one-leader", |f| {
+    let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
         f.intent.waivers = vec![ignore("raft.one-leader")];
     });
     assert_eq!(verdict, Verdict::Ignored);
-    let verdict = Fine::new().verdict("bao.unsealed", |f| {
+    let verdict = Healthy::new().verdict("bao.unsealed", |f| {
         f.world.silent(1);
         f.resuming = true;
     });
@@ -31,7 +31,7 @@ fn a_waiver_covers_only_the_named_check_and_a_resume_tolerates_a_down_server() {
 
 #[test]
 fn a_waiver_in_the_run_record_still_applies() {
-    let verdict = Fine::new().verdict("raft.one-leader", |f| {
+    let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
         f.run.waivers = vec![ignore("raft.one-leader")];
     });
@@ -40,7 +40,7 @@ fn a_waiver_in_the_run_record_still_applies() {
 
 #[test]
 fn a_waived_check_that_passes_is_reported_as_passed() {
-    let verdict = Fine::new().verdict("raft.one-leader", |f| {
+    let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.intent.waivers = vec![ignore("raft.one-leader")];
     });
     assert_eq!(verdict, Verdict::Pass);
@@ -72,14 +72,14 @@ const WAITED_FOR: &[(&str, Bend)] = &[
 #[test]
 fn unhealthy_servers_stop_a_new_run_but_only_warn_on_resume_or_take_over() {
     for (id, bend) in WAITED_FOR {
-        assert!(Fine::new().verdict(id, bend).stops(), "{id}");
-        let resumed = Fine::new().finding(id, |f| {
+        assert!(Healthy::new().verdict(id, bend).stops(), "{id}");
+        let resumed = Healthy::new().finding(id, |f| {
             bend(f);
             f.resuming = true;
         });
         assert_eq!(resumed.verdict, Verdict::Warn, "{id}");
         assert!(resumed.message.contains("waits"), "{}", resumed.message);
-        let taken = Fine::new().verdict(id, |f| {
+        let taken = Healthy::new().verdict(id, |f| {
             bend(f);
             f.intent.take_over = true;
         });
@@ -108,7 +108,7 @@ fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
         }),
     ];
     for (id, bend) in bends {
-        let verdict = Fine::new().verdict(id, |f| {
+        let verdict = Healthy::new().verdict(id, |f| {
             bend(f);
             f.resuming = true;
         });
@@ -118,7 +118,7 @@ fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
 
 #[test]
 fn checks_that_need_a_token_are_skipped_if_the_login_is_deferred() {
-    let mut fine = Fine::new();
+    let mut fine = Healthy::new();
     fine.survey.login_deferred = true;
     fine.survey.login = Fact::Unknown("no account yet".to_owned());
     fine.survey.observed.membership = Fact::Unknown("no account yet".to_owned());

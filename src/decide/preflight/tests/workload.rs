@@ -1,6 +1,6 @@
 //! Tests of the checks for the StatefulSets and their pods.
 
-use super::{Bend, Fine, each_is};
+use super::{Bend, Healthy, each_is};
 use crate::{
     decide::example::Example,
     model::{
@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Adds a StatefulSet with one read replica.
-fn with_replica(f: &mut Fine) -> &mut Workload {
+fn with_replica(f: &mut Healthy) -> &mut Workload {
     let mut workload = f.world.voters().clone();
     workload.name = "prod-read".to_owned();
     workload.replicas = 1;
@@ -87,7 +87,7 @@ fn every_voter_and_read_replica_pod_must_be_ready() {
             ),
         ],
     );
-    let finding = Fine::new().finding("workload.replicas-ready", |f| {
+    let finding = Healthy::new().finding("workload.replicas-ready", |f| {
         with_replica(f);
     });
     assert_eq!(finding.message, "4 of 4");
@@ -98,7 +98,7 @@ fn mixed_pod_revisions_are_accepted_on_resume_or_take_over() {
     let odd: Bend = |f| f.world.voters_mut().pods[1].revision = "other".to_owned();
     let unfinished: [Bend; 2] = [|f| f.resuming = true, |f| f.intent.take_over = true];
     for bend in unfinished {
-        let verdict = Fine::new().verdict("workload.revisions-clean", |f| {
+        let verdict = Healthy::new().verdict("workload.revisions-clean", |f| {
             odd(f);
             bend(f);
         });
@@ -120,7 +120,7 @@ fn a_termination_grace_period_under_30_seconds_causes_a_warning() {
 #[test]
 fn a_single_voter_requires_allow_downtime() {
     let verdict = |bend: Bend| {
-        Fine::new().verdict("workload.downtime", |f| {
+        Healthy::new().verdict("workload.downtime", |f| {
             f.world.voters_mut().replicas = 1;
             bend(f);
         })
@@ -185,7 +185,7 @@ fn an_exhausted_disruption_budget_stops_a_new_run_that_would_evict_pods() {
     );
 }
 
-fn claim(f: &mut Fine, found: Option<(&str, bool)>) {
+fn claim(f: &mut Healthy, found: Option<(&str, bool)>) {
     f.survey.claims = Fact::Known(vec![MountedClaim {
         pod: PodName::of("prod", 1),
         name: "data-prod-1".to_owned(),
@@ -245,7 +245,7 @@ fn a_volume_that_would_not_survive_pod_replacement_stops_the_upgrade() {
     );
 }
 
-fn host(f: &mut Fine, ready: bool, cordoned: bool) {
+fn host(f: &mut Healthy, ready: bool, cordoned: bool) {
     f.survey.kube_nodes = Fact::Known(Some(vec![KubeNode {
         name: "worker-1".to_owned(),
         ready,
@@ -253,7 +253,7 @@ fn host(f: &mut Fine, ready: bool, cordoned: bool) {
     }]));
 }
 
-fn evicted(f: &mut Fine) {
+fn evicted(f: &mut Healthy) {
     f.world.voters_mut().pods[1].disruption = Some(Disruption {
         reason: "EvictionByEvictionAPI".to_owned(),
         message: "Eviction API: evicting".to_owned(),

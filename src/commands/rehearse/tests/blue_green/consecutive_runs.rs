@@ -141,12 +141,12 @@ impl ConsecutiveRuns {
         self.executor.play(clock.sleep(span));
     }
 
-    fn judged(&self, finished: bool) -> Verdict {
+    fn oracle_verdict(&self, finished: bool) -> Verdict {
         self.world.lock().settle(AFTERMATH, finished)
     }
 
     pub(super) fn is_done(&self) {
-        let verdict = self.judged(true);
+        let verdict = self.oracle_verdict(true);
         let objections: Vec<String> = verdict
             .violations
             .iter()

@@ -26,7 +26,7 @@ fn failing() -> Vec<Planned> {
 }
 
 /// Returns the hook and membership actions in order, without consecutive duplicates.
-fn told_of(runs: &ConsecutiveRuns) -> Vec<&'static str> {
+fn reported_events(runs: &ConsecutiveRuns) -> Vec<&'static str> {
     let acts = runs.acts.iter().filter_map(|act| match act {
         Action::RunHook { .. } => Some("run"),
         Action::DeleteHook { .. } => Some("delete"),
@@ -49,7 +49,7 @@ fn the_hook_runs_before_promotion_and_its_job_is_deleted_afterwards() {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());
         let outcome = runs.run(until(Until::Done));
         assert_eq!(outcome.end, End::Finished, "{:#?}", runs.acts);
-        assert_eq!(told_of(&runs), ["run", "vote", "delete"]);
+        assert_eq!(reported_events(&runs), ["run", "vote", "delete"]);
         assert!(!is_left(&runs));
         runs.is_done();
     });
@@ -62,9 +62,9 @@ fn a_run_resumed_after_the_hook_passed_does_not_repeat_the_hook() {
         let outcome = runs.run(until(Until::Ready));
         let (why, safe) = (StopReason::Reached(Until::Ready), true);
         assert_eq!(outcome.end, End::Stopped { why, safe });
-        assert_eq!(told_of(&runs), ["run"]);
+        assert_eq!(reported_events(&runs), ["run"]);
         runs.run(until(Until::Done));
-        assert_eq!(told_of(&runs), ["run", "vote", "delete"]);
+        assert_eq!(reported_events(&runs), ["run", "vote", "delete"]);
         runs.is_done();
     });
 }
@@ -88,10 +88,17 @@ fn a_failed_hook_halts_with_its_log_and_is_retried_on_resume() {
             next.contains("baoctl upgrade abort prod -n vault"),
             "{next}"
         );
-        assert_eq!(told_of(&runs), ["run"], "nothing that serves was touched");
+        assert_eq!(
+            reported_events(&runs),
+            ["run"],
+            "nothing that serves was touched"
+        );
         let outcome = runs.run(until(Until::Done));
         assert_eq!(outcome.end, End::Finished, "{:#?}", runs.acts);
-        assert_eq!(told_of(&runs), ["run", "delete", "run", "vote", "delete"]);
+        assert_eq!(
+            reported_events(&runs),
+            ["run", "delete", "run", "vote", "delete"]
+        );
         runs.is_done();
     });
 }
