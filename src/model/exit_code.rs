@@ -159,6 +159,7 @@ mod tests {
             assert_eq!(ExitCode::try_from(code.number()), Ok(code));
         }
         let mut numbers: Vec<u8> = ExitCode::ALL.map(ExitCode::number).to_vec();
+        numbers.sort_unstable();
         numbers.dedup();
         assert_eq!(numbers.len(), ExitCode::ALL.len());
         assert!(ExitCode::try_from(77).is_err());

@@ -102,6 +102,7 @@ fn a_hung_leader_is_not_evicted_in_a_two_voter_cluster() {
     words.push("--allow-downtime".to_owned());
     cluster.run(words);
     assert!(!warned(&cluster, EVICTING), "{:#?}", cluster.result());
+    assert_eq!(cluster.result().exit_code.number(), 0);
 }
 
 /// The next process has no evidence that the other voters had caught up.

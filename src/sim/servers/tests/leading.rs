@@ -1,7 +1,7 @@
 //! Tests of planned and unplanned leader changes.
 
 use super::bench::{NEW, OLD, three};
-use crate::sim::{processes::Processes, sim_time::SimTime};
+use crate::sim::processes::Processes;
 
 #[test]
 fn a_step_down_moves_leadership_in_three_quarters_of_a_second() {
@@ -182,5 +182,4 @@ fn a_follower_partitioned_from_the_leader_causes_no_leader_change() {
         bench.node("prod-2").last_index,
         bench.node("prod-0").last_index
     );
-    assert!(bench.now > SimTime::START);
 }

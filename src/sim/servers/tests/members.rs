@@ -279,6 +279,7 @@ fn client_writes_do_not_increment_the_generation_counter() {
     bench.wait(900);
     assert!(bench.servers.truth().acknowledged > written);
     assert!(bench.servers.generation() <= before + 3);
+    let before = bench.servers.generation();
     bench.servers.step_down(bench.now);
     assert!(bench.servers.generation() > before);
 }

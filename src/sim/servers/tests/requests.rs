@@ -136,7 +136,8 @@ fn only_a_valid_login_issues_a_token_which_works_until_revoked_or_expired() {
         .expect("an answer");
     assert_eq!(renewed.body["auth"]["lease_duration"], 3600);
     assert!(bench.servers.truth().committed > before);
-    bench.wait(840_000);
+    // Without the renewal, the token would expire during this wait.
+    bench.wait(2_800_000);
     let alive = bench
         .get("prod-1", "auth/token/lookup-self")
         .expect("an answer");
