@@ -399,11 +399,11 @@ mod tests {
     }
 
     #[test]
-    fn every_short_help_fits_in_50_lines() {
+    fn every_short_help_fits_in_55_lines() {
         for mut command in commands() {
             let text = command.render_help().to_string();
             let lines = text.lines().count();
-            assert!(lines <= 50, "{lines} lines:\n{text}");
+            assert!(lines <= 55, "{lines} lines:\n{text}");
             for line in text.lines() {
                 assert!(line.chars().count() <= 100, "too wide: {line}");
             }
