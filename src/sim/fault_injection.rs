@@ -9,7 +9,7 @@ use super::{
     fault_end::FaultEnd,
     fault_target::FaultTarget,
     kubernetes::{Injected, Kind, WriteFault, pinned},
-    other_user::SOMEBODY,
+    other_user::OTHER_USER,
     processes::Processes as _,
     sim_time::SimTime,
     world::World,
@@ -109,7 +109,7 @@ impl World {
                     json!({ "spec": { "template": template } }),
                 );
             }
-            Fault::SetVersion { to } => self.ask_for(to, SOMEBODY, now),
+            Fault::SetVersion { to } => self.ask_for(to, OTHER_USER, now),
             Fault::CannotLead {} => {
                 let image = self.target_image.clone();
                 self.servers.fail_setups(&image, now);

@@ -12,11 +12,11 @@ use super::{
 use crate::model::pause::PauseRequest;
 
 /// The other user's username and field manager name.
-pub(super) const SOMEBODY: &str = "somebody";
+pub(super) const OTHER_USER: &str = "somebody";
 
 impl World {
     pub(super) fn edit(&mut self, kind: Kind, change: Value) {
-        self.edit_as(SOMEBODY, kind, change);
+        self.edit_as(OTHER_USER, kind, change);
     }
 
     /// Replaces the run record, under the name of the manager that owns it.
@@ -56,7 +56,7 @@ impl World {
         let Ok(request) = request else {
             return false;
         };
-        let (caller, now) = (Caller::masters(SOMEBODY), self.now());
+        let (caller, now) = (Caller::masters(OTHER_USER), self.now());
         match self.kubernetes.handle(&request, &caller, now) {
             Handled::Whole(response) => response.status().is_success(),
             Handled::Watch(_) => false,
@@ -75,7 +75,7 @@ impl World {
             None => resource.pointer("/spec/paused").and_then(Value::as_bool),
         };
         let request = PauseRequest {
-            by: SOMEBODY.to_owned(),
+            by: OTHER_USER.to_owned(),
             at: self.now().wall(),
             reason: None,
             paused_before: before,
@@ -106,6 +106,6 @@ impl World {
             "renewTime": now.wall().to_string(),
         } });
         let key = Key::new(Kind::Lease, &self.namespace, &name);
-        self.kubernetes.edit(&key, change, SOMEBODY, now);
+        self.kubernetes.edit(&key, change, OTHER_USER, now);
     }
 }

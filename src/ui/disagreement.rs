@@ -39,7 +39,7 @@ mod tests {
         assert_eq!(describe(&status), None);
         let health = status.health.as_mut().expect("just set");
         health.leader = None;
-        let text = describe(&status).expect("nobody leads");
+        let text = describe(&status).expect("no leader");
         assert!(
             text.starts_with("reports Running") && text.contains("no leader"),
             "{text}"
