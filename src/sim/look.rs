@@ -103,7 +103,7 @@ impl World {
         }
         let truth = self.servers.truth_view();
         view.committed = truth.committed;
-        view.is_past_point_of_no_return = truth.is_past_point_of_no_return;
+        view.door_is_shut = truth.door_is_shut;
         let members = truth.members();
         view.nodes.resize_with(members.len(), NodeSeen::default);
         for (node, member) in view.nodes.iter_mut().zip(members) {

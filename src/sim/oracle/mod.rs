@@ -194,7 +194,7 @@ impl Oracle {
     /// Checks the current cluster state, and tracks server health and leadership.
     pub fn judge(&mut self, view: &View, now: SimTime) {
         self.verdict.judged += 1;
-        if view.is_past_point_of_no_return {
+        if view.door_is_shut {
             self.shut_since.get_or_insert(now);
             self.snapshots.last_old_index.get_or_insert(view.committed);
         }

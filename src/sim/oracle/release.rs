@@ -147,7 +147,7 @@ impl Oracle {
     fn is_stranded(&self, before: &View) -> bool {
         let voters = || before.nodes.iter().filter(|node| node.voter);
         let old = voters().filter(|node| node.version != self.tag).count();
-        before.is_past_point_of_no_return
+        before.door_is_shut
             && !self.back
             && voters().all(|node| node.serving && !node.active)
             && old >= voters().count().min(2)

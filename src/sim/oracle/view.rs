@@ -90,7 +90,7 @@ pub struct View {
     pub hook_owed: bool,
     /// Whether an irreversible upgrade has passed the point of no return, so old servers cannot
     /// lead.
-    pub is_past_point_of_no_return: bool,
+    pub door_is_shut: bool,
 }
 
 /// How many Raft entries a voter may lag and still count as in sync: a few seconds of client

@@ -69,7 +69,7 @@ pub struct Truth {
     pub members: Configuration,
     /// Whether a 2.7 server has made its irreversible storage change, so that no 2.6 server can
     /// become active.
-    pub is_past_point_of_no_return: bool,
+    pub door_is_shut: bool,
     /// Writes acknowledged to the client.
     pub acknowledged: u64,
     /// The number of acknowledged writes that are missing from `log`.
@@ -133,7 +133,7 @@ impl Servers {
             active: serving.map(|node| self.nodes[node].pod.clone()),
             log: log.segments().to_vec(),
             committed,
-            is_past_point_of_no_return: log.is_past_point_of_no_return(u64::MAX),
+            door_is_shut: log.is_past_point_of_no_return(u64::MAX),
             members,
             acknowledged: all,
             lost,

@@ -14,7 +14,7 @@ pub(in crate::sim) struct TruthView<'a> {
     pub(in crate::sim) committed: u64,
     /// Whether a 2.7 server has made its irreversible storage change, so that no 2.6 server can
     /// become active.
-    pub(in crate::sim) is_past_point_of_no_return: bool,
+    pub(in crate::sim) door_is_shut: bool,
 }
 
 /// The parts of a server's state that the invariant checker reads.
@@ -74,8 +74,7 @@ impl Servers {
             servers: self,
             log,
             committed: volume.map_or(0, |volume| volume.committed),
-            is_past_point_of_no_return: log
-                .is_some_and(|log| log.is_past_point_of_no_return(u64::MAX)),
+            door_is_shut: log.is_some_and(|log| log.is_past_point_of_no_return(u64::MAX)),
         }
     }
 }

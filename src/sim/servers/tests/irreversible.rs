@@ -17,7 +17,7 @@ fn early(seed: u64) -> Bench {
 #[test]
 fn a_2_6_server_cannot_become_active_after_a_2_7_server_was_active() {
     let mut bench = early(1);
-    assert!(bench.servers.truth().is_past_point_of_no_return);
+    assert!(bench.servers.truth().door_is_shut);
     let term = bench.node("prod-0").term;
     let uid = bench.uid("prod-2");
     bench.servers.terminate(&uid, bench.now);
@@ -121,7 +121,7 @@ fn a_failed_2_7_activation_still_makes_the_upgrade_irreversible() {
     bench.servers.step_down(bench.now);
     bench.wait(50_000);
     assert_eq!(bench.active(), None);
-    assert!(bench.servers.truth().is_past_point_of_no_return);
+    assert!(bench.servers.truth().door_is_shut);
     for (pod, why) in [
         ("prod-0", "failed to load response wrapping policy"),
         ("prod-1", "failed to setup audit table"),
@@ -139,5 +139,5 @@ fn leader_changes_among_2_6_servers_make_no_irreversible_change() {
     bench.servers.step_down(bench.now);
     bench.wait(2000);
     assert!(bench.active().is_some());
-    assert!(!bench.servers.truth().is_past_point_of_no_return);
+    assert!(!bench.servers.truth().door_is_shut);
 }
