@@ -43,9 +43,7 @@ use crate::{
     },
 };
 
-/// The deadline for a step-down Job. The Job runs the operator's upgrade executor, whose own limit
-/// is 10 min. This deadline is shorter, because it does not take that long to see that a Job cannot
-/// start.
+/// The deadline for a step-down Job. The adapter gives up sooner, unless it cannot read the Job.
 const JOB: Duration = Duration::from_secs(120);
 
 /// The deadline for connecting to a server. Opening a port-forward and TLS takes about seven round

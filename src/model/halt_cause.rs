@@ -18,6 +18,8 @@ pub(crate) enum HaltCause {
     Seal,
     /// The leader rejects the request with which baoctl commits a Raft entry.
     OwnRequest,
+    /// The Job of `--step-down-via job` failed or did not finish.
+    StepDownJob,
 }
 
 impl HaltCause {
@@ -30,7 +32,7 @@ impl HaltCause {
             Self::Seal => {
                 "Check the seal's settings, and the pods' network access and permissions to its service. Restart no unsealed server until the seal works"
             }
-            Self::Mount | Self::OwnRequest => return None,
+            Self::Mount | Self::OwnRequest | Self::StepDownJob => return None,
         };
         Some(NextStep::note(text))
     }

@@ -135,6 +135,13 @@ impl Halted<'_> {
                 ));
                 steps.extend(self.diagnosis());
             }
+            HaltCause::StepDownJob => steps.extend([
+                self.to_resume(AFTER_THE_FIX),
+                NextStep::run(
+                    "To continue without the Job",
+                    self.resume().flag("--step-down-via", "direct"),
+                ),
+            ]),
             HaltCause::OwnRequest => steps.extend([
                 self.to_resume(AFTER_THE_FIX),
                 NextStep::run(

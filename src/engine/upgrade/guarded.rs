@@ -1,8 +1,11 @@
 //! Performs one action under the Lease, and handles its failure.
 
-use std::time::Duration;
+use std::{pin::pin, time::Duration};
 
-use futures::{FutureExt as _, future::LocalBoxFuture};
+use futures::{
+    FutureExt as _,
+    future::{Either, LocalBoxFuture, select},
+};
 use tracing::{Instrument as _, debug_span};
 
 use super::{execute::Act, fence::UNRENEWED, reconcile::Engine, run_state::RunState};
@@ -14,6 +17,7 @@ use crate::{
         action::{Action, ReleaseBy},
         blocker::Blocker,
         halt::{Halt, HaltReason},
+        halt_cause::HaltCause,
         intent::{DriverChange, StepDownVia},
         observation::Observation,
         record_supplement::SharedSupplement,
@@ -111,6 +115,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             self.while_ours(ownership, perform).await
         } else {
             let perform = self.while_held(ownership, perform);
+            let perform = Box::pin(self.acknowledging_stop(run_state, &action, perform));
             let unpaused = Box::pin(self.unpaused(&action, observed));
             unless(perform, unpaused).await.unwrap_or_else(|| {
                 let why = "another user or controller unpaused the operator";
@@ -162,6 +167,23 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 result
             }
         }
+    }
+
+    /// Reports a stop request that arrives while a step-down Job runs, which can take 90 s.
+    async fn acknowledging_stop<T>(
+        &self,
+        run_state: &mut RunState,
+        action: &Action,
+        work: impl Future<Output = T>,
+    ) -> T {
+        let mut work = pin!(work);
+        if matches!(action, Action::StepDown { .. }) && self.step_down == StepDownVia::Job {
+            match select(work.as_mut(), pin!(self.stop.asked())).await {
+                Either::Left((result, _)) => return result,
+                Either::Right((why, _)) => self.report_stopping(run_state, why).await,
+            }
+        }
+        work.await
     }
 
     /// Corrects the run record after a denied step-down. Before the request, baoctl recorded that
@@ -273,6 +295,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 if matches!(action, Action::StepDown { .. })
                     && self.step_down != StepDownVia::Direct =>
             {
+                run_state.cause = Some(HaltCause::StepDownJob);
                 Err(Halt::new(
                     HaltReason::StepDownFailed,
                     format!("{action}: {error}"),

@@ -384,6 +384,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if !run_state.history.begun && !cluster.is_some_and(is_locked) {
             return Some(End::Stopped { why, safe: false });
         }
+        self.report_stopping(run_state, why).await;
+        None
+    }
+
+    /// Reports, once, that the run continues to a safe point.
+    pub(super) async fn report_stopping(&self, run_state: &mut RunState, why: StopReason) {
         if !run_state.stopping_told {
             run_state.stopping_told = true;
             self.emit(EventKind::Stopping {
@@ -395,7 +401,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             })
             .await;
         }
-        None
     }
 
     /// Waits for a watch event, a new stop request, or until `recheck` has passed.

@@ -157,7 +157,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             && run_state
                 .history
                 .pending_step_down()
-                .is_some_and(|step_down| now.saturating_sub(step_down.at) >= STEP_DOWN_IS_SLOW);
+                .is_some_and(|step_down| {
+                    step_down.accepted && now.saturating_sub(step_down.at) >= STEP_DOWN_IS_SLOW
+                });
         if slow && !run_state.slow_step_down_told {
             run_state.slow_step_down_told = true;
             let message =

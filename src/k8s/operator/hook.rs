@@ -1,7 +1,7 @@
 //! Reads, creates and deletes the pre-promotion hook's Job, and finds out why it failed.
 
-use k8s_openapi::api::{batch::v1::Job, core::v1::Pod};
-use kube::{ResourceExt, api::ListParams};
+use k8s_openapi::api::batch::v1::Job;
+use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::{
@@ -23,9 +23,6 @@ use crate::{
     },
     ports::{Clock, PodEvidence, PortError, WriteMode},
 };
-
-/// The label that the Job controller puts on a pod to link it to its Job.
-const CONTROLLER_UID: &str = "batch.kubernetes.io/controller-uid";
 
 impl<C: Clock + 'static> Kube<C> {
     /// Reads the hook's Job from the API server, because the watch does not see a Job without the
@@ -72,20 +69,8 @@ impl<C: Clock + 'static> Kube<C> {
         self.delete_locked(&object, &job.uid, mode).await
     }
 
-    /// Collects the warning events and logs of the Job and its pods. Read errors are ignored.
     pub(crate) async fn gather_hook_evidence(&self, job: &HookJob) -> PodEvidence {
-        // Include the Job's own events, which are the only ones if admission rejects the pod.
-        let mut events = self.warnings_about(&job.uid).await;
-        let mut log = Vec::new();
-        let params = ListParams::default().labels(&format!("{CONTROLLER_UID}={}", job.uid));
-        if let Ok(pods) = self.api::<Pod>().list(&params).await {
-            for pod in pods.items {
-                events.extend(self.warnings_about(&pod.uid().unwrap_or_default()).await);
-                let name = pod.name_any();
-                log.extend(self.log(&name, CONTAINER, false).await);
-            }
-        }
-        PodEvidence { events, log }
+        self.job_evidence(&job.uid, CONTAINER).await
     }
 }
 

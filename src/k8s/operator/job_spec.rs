@@ -1,6 +1,8 @@
 //! Builds the executor Job, which steps the leader down, as the operator itself would
 //! (`docs/facts/operator.md` P29).
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -13,6 +15,12 @@ use crate::{
 const ACTION: &str = "rolling-stepdown-leader";
 /// The maximum length of the readable part of the Job's name.
 const READABLE: usize = 52;
+pub(super) const CONTAINER: &str = "upgrade-executor";
+/// How long baoctl waits for the Job, which normally takes 3 s.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(90);
+/// When Kubernetes ends the Job, so that it cannot move leadership long after baoctl was killed.
+/// This deletes the pod and its log, so it comes after `TIMEOUT`.
+const DEADLINE: Duration = Duration::from_secs(100);
 
 /// Returns the Job's name: a readable part and a hash of the cluster, action and run id. The hashed
 /// text ends in two empty fields, which the operator uses for the blue and green revisions in a
@@ -54,6 +62,7 @@ pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance:
         },
         "spec": {
             "backoffLimit": 0,
+            "activeDeadlineSeconds": DEADLINE.as_secs(),
             "ttlSecondsAfterFinished": 3600,
             "template": {
                 "metadata": { "labels": labels },
@@ -71,7 +80,7 @@ pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance:
                         "seccompProfile": { "type": "RuntimeDefault" },
                     },
                     "containers": [{
-                        "name": "upgrade-executor",
+                        "name": CONTAINER,
                         "image": image,
                         "env": [
                             env("CLUSTER_NAMESPACE", &reference.namespace),

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use k8s_openapi::api::batch::v1::{Job, JobStatus};
-use kube::ResourceExt;
+use k8s_openapi::api::{
+    batch::v1::{Job, JobStatus},
+    core::v1::Pod,
+};
+use kube::{ResourceExt, api::ListParams};
 use serde_json::{Value, json};
 
 use super::{account::executor_image, job_spec};
@@ -14,11 +17,17 @@ use crate::{
         names,
     },
     model::{cluster::Cluster, hook::HookJob, names::PodName, sanitize::sanitized},
-    ports::{Clock, PortError, WriteMode},
+    ports::{Clock, PodEvidence, PortError, WriteMode},
 };
 
 /// How often to poll a Job that baoctl waits for.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The label that the Job controller puts on a pod to link it to its Job.
+const CONTROLLER_UID: &str = "batch.kubernetes.io/controller-uid";
+
+/// How many events, and how many log lines, the error of a step-down Job quotes.
+const QUOTED: usize = 4;
 
 /// The outcome of a Job, by the operator's own rules (`docs/facts/operator.md` P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,6 +99,7 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         leader: &PodName,
     ) -> Result<(), PortError> {
+        let began = self.clock.monotonic();
         let name = job_spec::name(&cluster.reference.name, leader.as_str());
         let what = format!("job {name}");
         let path = path(&self.reference.namespace, &name);
@@ -114,19 +124,56 @@ impl<C: Clock + 'static> Kube<C> {
                 }
                 Err(error) => return Err(error),
             };
-            match outcome(job.status.as_ref()) {
-                // Delete the Job, so that a later upgrade by the operator cannot mistake it for its
-                // own (P6). The step-down has succeeded even if the deletion fails.
-                Outcome::Succeeded => {
-                    if let Err(error) = self.remove_job(&what, &path, &job).await {
-                        tracing::warn!(%error, "could not delete {what}");
-                    }
-                    return Ok(());
+            let waited = self.clock.monotonic().saturating_sub(began);
+            let failure = match outcome(job.status.as_ref()) {
+                Outcome::Running if waited < job_spec::TIMEOUT => {
+                    self.clock.sleep(POLL_INTERVAL).await;
+                    continue;
                 }
-                Outcome::Failed => return Err(PortError::Other(format!("{what} failed"))),
-                Outcome::Running => self.clock.sleep(POLL_INTERVAL).await,
+                Outcome::Running => Some(format!(
+                    "{what} did not finish in {} s",
+                    job_spec::TIMEOUT.as_secs()
+                )),
+                Outcome::Failed => Some(format!("{what} failed")),
+                Outcome::Succeeded => None,
+            };
+            let result = match failure {
+                Some(failure) => Err(Box::pin(self.job_error(failure, &job)).await),
+                None => Ok(()),
+            };
+            // A later upgrade by the operator would mistake a finished Job for its own (P6), and an
+            // unfinished one could still move leadership.
+            if let Err(error) = self.remove_job(&what, &path, &job).await {
+                tracing::warn!(%error, "could not delete {what}");
+            }
+            return result;
+        }
+    }
+
+    /// Adds the Job's newest events and log lines to `failure`.
+    async fn job_error(&self, failure: String, job: &Job) -> PortError {
+        let uid = job.uid().unwrap_or_default();
+        let PodEvidence { events, log } = self.job_evidence(&uid, job_spec::CONTAINER).await;
+        let log = &log[log.len().saturating_sub(QUOTED)..];
+        let mut parts = vec![failure];
+        parts.extend(events.iter().take(QUOTED).map(|it| format!("event: {it}")));
+        parts.extend(log.iter().map(|it| format!("log: {it}")));
+        PortError::Other(parts.join("; "))
+    }
+
+    /// Collects the warning events and logs of a Job and its pods. Read errors are ignored.
+    pub(super) async fn job_evidence(&self, uid: &str, container: &str) -> PodEvidence {
+        // Include the Job's own events, which are the only ones if admission rejects the pod.
+        let mut events = self.warnings_about(uid).await;
+        let mut log = Vec::new();
+        let params = ListParams::default().labels(&format!("{CONTROLLER_UID}={uid}"));
+        if let Ok(pods) = self.api::<Pod>().list(&params).await {
+            for pod in pods.items {
+                events.extend(self.warnings_about(&pod.uid().unwrap_or_default()).await);
+                log.extend(self.log(&pod.name_any(), container, false).await);
             }
         }
+        PodEvidence { events, log }
     }
 
     async fn remove_job(&self, what: &str, path: &str, job: &Job) -> Result<(), PortError> {

@@ -11,7 +11,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                restore_in_place,
-               rights, rolling, seals, shapes, shown, snapshots, stored_token,
+               rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
 
 
@@ -35,4 +35,4 @@ def all_scenarios():
             *migrate.SCENARIOS, *drills_migrate.SCENARIOS, *migrate_speed.SCENARIOS, *drills_postgresql.SCENARIOS,
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
-            *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS]
+            *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS]

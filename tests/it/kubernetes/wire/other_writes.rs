@@ -131,3 +131,28 @@ async fn a_finished_step_down_job_is_removed_and_the_new_one_awaited() {
     assert_eq!(asked[6].body["propagationPolicy"], "Background");
     assert_eq!(asked.len(), 7);
 }
+
+#[tokio::test]
+async fn a_failed_step_down_job_is_deleted_after_its_log_is_read() {
+    let api = Api::default();
+    let kube = api.kube();
+    let cluster = cluster(&api, &kube, "stuck-rolling").await;
+    let job = |status: Value| json!({ "metadata": { "uid": "job" }, "status": status });
+    let list = |items: Value| json!({ "metadata": {}, "items": items });
+    api.answer(200, job(json!({ "active": 1 })))
+        .answer(200, job(json!({ "failed": 1 })))
+        .answer(200, list(json!([])))
+        .answer(
+            200,
+            list(json!([{ "metadata": { "name": "p", "uid": "pod" } }])),
+        )
+        .answer(200, list(json!([])))
+        .answer(200, json!("login failed\n"))
+        .answer(200, json!({ "status": "Success" }));
+    let result = kube.step_down_job(&cluster, &PodName::of("prod", 0)).await;
+    let error = result.expect_err("the Job failed").to_string();
+    assert!(error.ends_with("failed; log: login failed"), "{error}");
+    let deletion = api.asked().pop().expect("a request");
+    assert!(deletion.line.starts_with("DELETE "), "{deletion:?}");
+    assert_eq!(deletion.body["preconditions"]["uid"], "job");
+}
