@@ -71,7 +71,7 @@ pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
     let mut reader = text.as_bytes();
     let mut documents = serde_yaml::read_with_options(&mut reader, options(text));
     let first = documents.next().transpose().map_err(|error| {
-        if matches!(error, serde_yaml::Error::Budget { .. }) {
+        if yaml_limits::is_exceeded(&error) {
             return format!("the kubeconfig {}", yaml_limits::EXCEEDED);
         }
         let line = error.location().map(|at| format!(", line {}", at.line()));
@@ -247,6 +247,17 @@ mod tests {
             assert!(error.contains(expected), "{error}");
             assert!(!error.contains("s3cret"), "{error}");
         }
+    }
+
+    #[test]
+    fn many_merge_keys_are_read_and_exponential_aliases_exceed_the_limit() {
+        let entries = "- {name: a, context: {<<: *c}}\n".repeat(11_000);
+        let config = parse(&format!("c: &c {{cluster: c}}\ncontexts:\n{entries}"));
+        assert_eq!(config.expect("a kubeconfig").contexts.len(), 11_000);
+        let level = |n: u32| format!("a{n}: &a{n} [{}]", format!("*a{},", n - 1).repeat(9));
+        let levels = (1..10).map(level).collect::<Vec<_>>().join("\n");
+        let error = parse(&format!("a0: &a0 [x]\n{levels}")).expect_err("too large");
+        assert!(error.contains(yaml_limits::EXCEEDED), "{error}");
     }
 
     #[test]

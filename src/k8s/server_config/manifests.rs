@@ -39,16 +39,16 @@ impl Manifests {
         options.legacy_octal_numbers = true;
         let documents: Vec<Value> =
             serde_yaml::from_multiple_with_options(text, options).map_err(|error| {
-                match (&error, error.location()) {
-                    (serde_yaml::Error::Budget { .. }, _) => {
+                match error.location() {
+                    _ if yaml_limits::is_exceeded(&error) => {
                         format!("it {}", yaml_limits::EXCEEDED)
                     }
-                    (_, Some(at)) => format!(
+                    Some(at) => format!(
                         "it is not valid YAML at line {}, column {}",
                         at.line(),
                         at.column()
                     ),
-                    (_, None) => "it is not valid YAML".to_owned(),
+                    None => "it is not valid YAML".to_owned(),
                 }
             })?;
         let mut objects = Vec::new();
