@@ -7,7 +7,7 @@ use clap::{CommandFactory, FromArgMatches};
 
 use crate::{
     cli::{Cli, target::TargetArgs},
-    commands::{connect::api_server::connection, wait_for},
+    commands::{connect::api_server::connection, status::all_namespaces::filter, wait_for},
     k8s::{self, ClusterFilter},
     model::names::ClusterRef,
     ports::PortError,
@@ -19,10 +19,10 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// Lists the clusters in the selected namespace. If there are none, lists those of all namespaces
 /// as `NAMESPACE/NAME`.
 pub(super) fn clusters() -> Vec<String> {
-    asked(async |client, namespace| {
-        let here = names(&client, Some(&namespace), |it| it.name).await?;
+    asked(async |client, filter| {
+        let here = names(&client, filter, |it| it.name).await?;
         if here.is_empty() {
-            names(&client, None, |it| it.to_string()).await
+            names(&client, all_namespaces(filter), |it| it.to_string()).await
         } else {
             Ok(here)
         }
@@ -31,18 +31,19 @@ pub(super) fn clusters() -> Vec<String> {
 
 /// Lists the namespaces that have a cluster.
 pub(super) fn namespaces() -> Vec<String> {
-    asked(async |client, _| names(&client, None, |it| it.namespace).await)
+    asked(async |client, filter| names(&client, all_namespaces(filter), |it| it.namespace).await)
+}
+
+const fn all_namespaces(mut filter: ClusterFilter<'_>) -> ClusterFilter<'_> {
+    filter.namespace = None;
+    filter
 }
 
 async fn names(
     client: &k8s::Client,
-    namespace: Option<&str>,
+    filter: ClusterFilter<'_>,
     name: fn(ClusterRef) -> String,
 ) -> Result<Vec<String>, PortError> {
-    let filter = ClusterFilter {
-        namespace,
-        ..ClusterFilter::default()
-    };
     let mut names = BTreeSet::new();
     k8s::each_cluster(client, &filter, |cluster, _, _| {
         names.extend([name(cluster)]);
@@ -63,14 +64,16 @@ pub(super) fn contexts() -> Vec<String> {
 /// `PATIENCE`.
 fn asked<A>(ask: A) -> Vec<String>
 where
-    A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError> + Send + 'static,
+    A: AsyncFn(k8s::Client, ClusterFilter<'_>) -> Result<Vec<String>, PortError> + Send + 'static,
 {
     let (names, found) = mpsc::channel();
-    thread::spawn(move || names.send(read(ask)));
+    thread::spawn(move || names.send(read(&ask)));
     found.recv_timeout(PATIENCE).unwrap_or_default()
 }
 
-fn read<A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError>>(ask: A) -> Vec<String> {
+fn read<A: AsyncFn(k8s::Client, ClusterFilter<'_>) -> Result<Vec<String>, PortError>>(
+    ask: &A,
+) -> Vec<String> {
     let Some(target) = typed() else {
         return Vec::new();
     };
@@ -81,7 +84,8 @@ fn read<A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError>>(ask: 
             .map_err(crate::commands::connect::api_server::unconfigured)?;
         let namespace = target.namespace.clone();
         let namespace = namespace.unwrap_or_else(|| client.default_namespace().to_owned());
-        Ok(ask(client, namespace).await.unwrap_or_default())
+        let filter = filter(&target, Some(&namespace), None);
+        Ok(ask(client, filter).await.unwrap_or_default())
     });
     names.unwrap_or_default()
 }

@@ -22,6 +22,7 @@ fn completion_offers_cluster_namespace_and_context_names() {
     let server = Server::start("completion", "name: x\nto: 2.7.2\n");
     for (line, last, names) in [
         ("baoctl status -n vault", "p", vec!["prod"]),
+        ("baoctl status -n vault --kind statefulset", "p", vec![]),
         // The context's default namespace has no cluster, so the name includes the namespace.
         ("baoctl upgrade rolling", "v", vec!["vault/prod"]),
         ("baoctl status prod -n", "", vec!["vault"]),
