@@ -189,6 +189,9 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
             writeln!(out, "{}", look.line("  ", Tone::Normal, &line))?;
         }
     }
+    if let Some(line) = saved_snapshot(result).filter(|_| result.run.is_some()) {
+        writeln!(out, "{}", look.line("  ", Tone::Normal, &line))?;
+    }
     if let Some(rehearsal) = &result.rehearsal {
         rehearsal_table::verdict(out, look, rehearsal)?;
     }
@@ -232,13 +235,16 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
             point.node, point.version
         ));
     }
-    if let Some(snapshot) = &run.snapshot {
-        lines.push(format!(
-            "snapshot saved to {}, index {}",
-            snapshot.file, snapshot.index
-        ));
-    }
+    lines.extend(saved_snapshot(run));
     lines
+}
+
+fn saved_snapshot(run: &UpgradeResult) -> Option<String> {
+    let snapshot = run.snapshot.as_ref()?;
+    Some(format!(
+        "snapshot saved to {}, index {}",
+        snapshot.file, snapshot.index
+    ))
 }
 
 pub(super) fn section(
