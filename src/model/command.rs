@@ -110,6 +110,12 @@ impl Command {
         }
     }
 
+    /// The index of the argument that follows `-n NAMESPACE`.
+    pub(crate) fn after_namespace(&self) -> Option<usize> {
+        let at = self.args.iter().position(|it| it == "-n")?;
+        Some((at + 2).min(self.args.len()))
+    }
+
     /// Whether the command sets this flag.
     pub(crate) fn has_flag(&self, name: &str) -> bool {
         let mut rests = self.args.iter().filter_map(|it| it.strip_prefix(name));

@@ -206,10 +206,7 @@ impl CarriedFlags {
             *kind = profile.group.resource();
         }
         let args = &command.args;
-        let after_namespace = args
-            .iter()
-            .position(|it| it == "-n")
-            .map(|at| (at + 2).min(args.len()));
+        let after_namespace = command.after_namespace();
         let (at, mut flags) = match command.program.as_str() {
             Command::KUBECTL => {
                 let at = after_namespace.unwrap_or(0);

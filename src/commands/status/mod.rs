@@ -389,9 +389,10 @@ async fn complete_commands<T: Transport, C: Clock + Clone + 'static>(
             is_locked.then_some("--as-operator"),
             cluster.spec.plain_http.then_some("--allow-plain-http"),
         ];
-        for flag in flags.into_iter().flatten() {
-            if command.args.iter().all(|it| it != flag) {
-                command.args.push(flag.to_owned());
+        let at = command.after_namespace().unwrap_or(command.args.len());
+        for flag in flags.into_iter().flatten().rev() {
+            if !command.has_flag(flag) {
+                command.args.insert(at, flag.to_owned());
             }
         }
     }
