@@ -46,12 +46,16 @@ impl Beginning<'_> {
     /// The next step that tells the user to change the image in the tool that manages a Helm chart
     /// cluster's template.
     pub(super) fn change_to(&self, target: impl std::fmt::Display) -> NextStep {
-        let owner = self.cluster.template_owner();
-        let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
         NextStep::run(
-            format!("Change the image to {target} in {owner}, then run"),
+            format!("{}, then run", self.image_change(target)),
             Command::baoctl("upgrade rolling", &self.cluster.reference),
         )
+    }
+
+    pub(super) fn image_change(&self, target: impl std::fmt::Display) -> String {
+        let owner = self.cluster.template_owner();
+        let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
+        format!("Change the image to {target} in {owner}")
     }
 
     /// The step that upgrades an operator cluster with an image that the user names.

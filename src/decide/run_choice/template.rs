@@ -161,7 +161,10 @@ fn version(
             "the template of StatefulSet {} has version {tag}, not {asked}",
             voters.name
         ))
-        .steps([beginning.change_to(asked)])),
+        .hint(format!(
+            "{}, then run this command again",
+            beginning.image_change(asked)
+        ))),
         (None, Some(version)) => Ok(version),
         (None, None) => Err(Refusal::new(format!(
             "the OpenBao version of the template's image {image} cannot be determined from its tag"
