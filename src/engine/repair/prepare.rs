@@ -167,6 +167,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .unknown()
                 .filter(|_| login.capabilities.is_empty())
             {
+                let prefix = PortError::Forbidden(String::new()).to_string();
+                let why = why.strip_prefix(&prefix).unwrap_or(why);
                 return Err(PortError::Forbidden(why.to_owned()).into());
             }
             check_token(&login, &needed)?;
