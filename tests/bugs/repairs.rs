@@ -79,7 +79,11 @@ pub(crate) fn are_caught(named: &BTreeSet<String>) -> bool {
 
 fn result(tests: &Path, case: &str, bug: &str) -> String {
     let output = Command::new(tests)
-        .args(["repair::sweep::whole", "--ignored", "--nocapture"])
+        .args([
+            "repair::sweep::repairs_keep_their_invariants_when_interrupted_at_every_write",
+            "--ignored",
+            "--nocapture",
+        ])
         .envs([("BAOCTL_REPAIR_CASE", case), ("BAOCTL_BUG", bug)])
         // Unoptimized futures need a larger stack.
         .env("RUST_MIN_STACK", "67108864")

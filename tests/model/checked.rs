@@ -11,7 +11,7 @@ use baoctl::model::{halt::HaltReason, intent::Order};
 use stateright::{Model, Property};
 
 use crate::{
-    drive::{Answer, Drive, Kind, Thought, crash, ended},
+    drive::{Answer, Drive, Evaluation, Kind, crash, ended},
     explored::{DONE, Told},
     mutants::Mutant,
     rules,
@@ -78,7 +78,7 @@ pub(crate) struct Checked {
     /// Hashes of the states from which the run is known to terminate without further faults.
     ends: Mutex<HashSet<u64>>,
     /// Cached decisions. The key omits the fault budget, which does not affect a decision.
-    thoughts: Mutex<HashMap<State, Thought>>,
+    thoughts: Mutex<HashMap<State, Evaluation>>,
 }
 
 /// The maximum number of cached decisions, which take about one gigabyte.
@@ -102,7 +102,7 @@ impl Checked {
     }
 
     /// Returns baoctl's decision for a state, from a cache that all fault budgets share.
-    fn think(&self, s: &State, d: usize) -> Thought {
+    fn evaluate(&self, s: &State, d: usize) -> Evaluation {
         let key = State {
             budget: Budget {
                 // Reuse this field for the process index, so that each process has its own cache
@@ -113,17 +113,17 @@ impl Checked {
             ..*s
         };
         let mut thoughts = self.thoughts.lock().expect("no panic while it is held");
-        let thought = thoughts.get(&key).cloned();
-        let mut thought = thought.unwrap_or_else(|| {
+        let evaluation = thoughts.get(&key).cloned();
+        let mut evaluation = evaluation.unwrap_or_else(|| {
             if thoughts.len() >= THOUGHTS {
                 thoughts.clear();
             }
-            let thought = self.drive.think(s, d, false);
-            thoughts.insert(key, thought.clone());
-            thought
+            let evaluation = self.drive.evaluate(s, d, false);
+            thoughts.insert(key, evaluation.clone());
+            evaluation
         });
-        thought.state.budget = s.budget;
-        thought
+        evaluation.state.budget = s.budget;
+        evaluation
     }
 
     fn initial(&self) -> State {
@@ -180,9 +180,9 @@ impl Checked {
     }
 
     /// Applies a decision, with `answer` as the outcome of its write.
-    fn carry_out(&self, thought: &Thought, d: usize, answer: Answer) -> Option<State> {
-        let s = &thought.state;
-        match thought.kind {
+    fn carry_out(&self, evaluation: &Evaluation, d: usize, answer: Answer) -> Option<State> {
+        let s = &evaluation.state;
+        match evaluation.kind {
             Kind::Act(pending) => self.drive.send(s, d, pending, answer),
             _ if answer != Answer::Heard => None,
             Kind::Again => Some(*s),
@@ -242,11 +242,14 @@ impl Checked {
             );
             return;
         }
-        let thought = self.think(s, d);
-        add(Move::Pass(id), self.carry_out(&thought, d, Answer::Heard));
-        match thought.kind {
+        let evaluation = self.evaluate(s, d);
+        add(
+            Move::Pass(id),
+            self.carry_out(&evaluation, d, Answer::Heard),
+        );
+        match evaluation.kind {
             Kind::Act(pending) => {
-                let mut poorer = thought;
+                let mut poorer = evaluation;
                 if s.budget.races > 0 {
                     let mut s = poorer.state;
                     s.budget.races -= 1;
@@ -281,7 +284,7 @@ impl Checked {
             // baoctl polls four times a second, so a wait times out only if further polls show no
             // change.
             Kind::Wait(_)
-                if self.carry_out(&thought, d, Answer::Heard) == Some(*s)
+                if self.carry_out(&evaluation, d, Answer::Heard) == Some(*s)
                     && self.stands_still(s) =>
             {
                 add(Move::Patience(id), self.patience(s, d));
@@ -292,8 +295,8 @@ impl Checked {
 
     /// Returns the state after the current wait of process `d` times out.
     fn patience(&self, s: &State, d: usize) -> Option<State> {
-        let thought = self.drive.think(s, d, true);
-        self.carry_out(&thought, d, Answer::Heard)
+        let evaluation = self.drive.evaluate(s, d, true);
+        self.carry_out(&evaluation, d, Answer::Heard)
     }
 
     /// Whether neither an automatic step nor the passage of time changes the state.
@@ -326,8 +329,8 @@ impl Checked {
         if let Some(pending) = s.drivers[d].pending {
             return self.drive.send(s, d, pending, Answer::Heard);
         }
-        let thought = self.think(s, d);
-        self.carry_out(&thought, d, Answer::Heard)
+        let evaluation = self.evaluate(s, d);
+        self.carry_out(&evaluation, d, Answer::Heard)
             .filter(|next| next != s)
             .or_else(tick)
             .or_else(|| self.patience(s, d).filter(|next| next != s))

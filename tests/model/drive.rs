@@ -42,7 +42,7 @@ pub(crate) enum Answer {
 
 /// The result of observing the cluster and deciding on the next step.
 #[derive(Debug, Clone)]
-pub(crate) struct Thought {
+pub(crate) struct Evaluation {
     /// The state after the observation has updated the process's history.
     pub state: State,
     pub kind: Kind,
@@ -68,7 +68,7 @@ pub(crate) struct Drive {
 impl Drive {
     /// Observes the model state and decides on the next step. If `patience` is set, every wait is
     /// treated as timed out.
-    pub(crate) fn think(&self, last: &State, d: usize, patience: bool) -> Thought {
+    pub(crate) fn evaluate(&self, last: &State, d: usize, patience: bool) -> Evaluation {
         let mut state = *last;
         let view = state.view.unwrap_or_else(|| state.present());
         let mut decision = self.look(&mut state, d, &view, patience);
@@ -79,7 +79,7 @@ impl Drive {
             state.deliver();
             let again = self.look(&mut state, d, &last.present(), patience);
             if matches!(&again, Decision::Act(other) if other != action) {
-                return Thought {
+                return Evaluation {
                     state,
                     kind: Kind::Again,
                 };
@@ -124,7 +124,7 @@ impl Drive {
             Decision::Done => Kind::Done,
             Decision::Halt(halt) => Kind::Halt(halt.reason),
         };
-        Thought { state, kind }
+        Evaluation { state, kind }
     }
 
     fn look(&self, state: &mut State, d: usize, view: &View, patience: bool) -> Decision {

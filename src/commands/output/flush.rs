@@ -41,9 +41,9 @@ mod tests {
     use crate::engine::StopReason;
 
     /// A clock whose `sleep` returns immediately.
-    struct Hasty;
+    struct InstantClock;
 
-    impl Clock for Hasty {
+    impl Clock for InstantClock {
         fn wall(&self) -> Timestamp {
             Timestamp::UNIX_EPOCH
         }
@@ -60,7 +60,7 @@ mod tests {
         let (stopper, stop) = Stop::new();
         let (_screen, shown) = sync_channel(1);
         stopper.ask(StopReason::Terminated);
-        assert!(read_out(shown, &stop, &Hasty).await.is_none());
+        assert!(read_out(shown, &stop, &InstantClock).await.is_none());
     }
 
     #[tokio::test]
@@ -68,11 +68,11 @@ mod tests {
         let (_stopper, stop) = Stop::new();
         let (screen, shown) = sync_channel(1);
         screen.send(Ok(())).expect("room");
-        let ended = read_out(shown, &stop, &Hasty).await;
+        let ended = read_out(shown, &stop, &InstantClock).await;
         assert!(ended.is_some_and(|ended| ended.is_ok()));
         let (screen, shown) = sync_channel::<io::Result<()>>(1);
         drop(screen);
-        let ended = read_out(shown, &stop, &Hasty).await;
+        let ended = read_out(shown, &stop, &InstantClock).await;
         assert!(ended.is_some_and(|ended| ended.is_err()));
     }
 }

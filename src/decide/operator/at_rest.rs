@@ -117,9 +117,9 @@ mod tests {
 
     #[test]
     fn a_cluster_is_idle_only_if_both_versions_match_and_no_operation_is_running() {
-        let rests = |bend: fn(&mut Cluster)| {
+        let rests = |mutate: fn(&mut Cluster)| {
             let mut world = Example::three("2.7.2");
-            bend(world.cluster());
+            mutate(world.cluster());
             at_rest_with(world.cluster(), "2.7.2")
         };
         assert!(rests(|_| ()));

@@ -37,18 +37,18 @@ use crate::{
 };
 
 /// Modifies the healthy fixture for one test case.
-type Bend = fn(&mut Healthy);
+type Mutation = fn(&mut Healthy);
 
-fn each_fails(bends: &[(&str, Bend)]) {
-    for (id, bend) in bends {
-        assert_eq!(Healthy::new().verdict(id, bend), Verdict::Fail, "{id}");
+fn each_fails(mutations: &[(&str, Mutation)]) {
+    for (id, mutate) in mutations {
+        assert_eq!(Healthy::new().verdict(id, mutate), Verdict::Fail, "{id}");
     }
 }
 
-fn each_is(id: &str, cases: &[(Bend, Verdict)]) {
-    for (nth, (bend, wanted)) in cases.iter().enumerate() {
+fn each_is(id: &str, cases: &[(Mutation, Verdict)]) {
+    for (nth, (mutate, wanted)) in cases.iter().enumerate() {
         assert_eq!(
-            Healthy::new().verdict(id, bend),
+            Healthy::new().verdict(id, mutate),
             *wanted,
             "{id}, case {nth}"
         );
@@ -146,21 +146,21 @@ impl Healthy {
     }
 
     /// The verdict of check `id` after the fixture is modified.
-    fn verdict(self, id: &str, bend: impl FnOnce(&mut Self)) -> Verdict {
-        self.finding(id, bend).verdict
+    fn verdict(self, id: &str, mutate: impl FnOnce(&mut Self)) -> Verdict {
+        self.finding(id, mutate).verdict
     }
 
     /// The finding of check `id` after the fixture is modified.
-    fn finding(self, id: &str, bend: impl FnOnce(&mut Self)) -> Finding {
-        self.findings(bend)
+    fn finding(self, id: &str, mutate: impl FnOnce(&mut Self)) -> Finding {
+        self.findings(mutate)
             .into_iter()
             .find(|finding| finding.id == id)
             .unwrap_or_else(|| panic!("there is no finding {id}"))
     }
 
     /// The findings of all checks after the fixture is modified.
-    fn findings(mut self, bend: impl FnOnce(&mut Self)) -> Vec<Finding> {
-        bend(&mut self);
+    fn findings(mut self, mutate: impl FnOnce(&mut Self)) -> Vec<Finding> {
+        mutate(&mut self);
         self.survey.observed = self.world.observed.clone();
         let preflight = Preflight {
             intent: &self.intent,
@@ -207,7 +207,7 @@ fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
 
 #[test]
 fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
-    let bends: &[(&str, Bend)] = &[
+    let mutations: &[(&str, Mutation)] = &[
         ("kube.permissions", |f| {
             f.survey.permissions[0].1 = Fact::Known(false);
         }),
@@ -249,12 +249,12 @@ fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
             f.intent.waivers = vec![Waiver::AcceptOneWay];
         }),
     ];
-    each_fails(bends);
+    each_fails(mutations);
 }
 
 #[test]
 fn each_version_workload_or_server_fault_fails_the_matching_check() {
-    let bends: &[(&str, Bend)] = &[
+    let mutations: &[(&str, Mutation)] = &[
         ("version.no-downgrade", |f| {
             f.run.target.version = "2.6.1".parse().expect("a version");
         }),
@@ -324,12 +324,12 @@ fn each_version_workload_or_server_fault_fails_the_matching_check() {
             }
         }),
     ];
-    each_fails(bends);
+    each_fails(mutations);
 }
 
 #[test]
 fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
-    let bends: &[(&str, Bend)] = &[
+    let mutations: &[(&str, Mutation)] = &[
         ("kube.reachable", |f| {
             f.survey.server_version = Fact::Unknown("x".to_owned());
         }),
@@ -361,8 +361,8 @@ fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
             f.world.cluster().run = Fact::Unknown("format 2".to_owned());
         }),
     ];
-    for (id, bend) in bends {
-        let verdict = Healthy::new().verdict(id, bend);
+    for (id, mutate) in mutations {
+        let verdict = Healthy::new().verdict(id, mutate);
         assert_eq!(verdict, Verdict::Unknown, "{id}");
         assert!(verdict.stops());
     }

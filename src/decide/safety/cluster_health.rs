@@ -171,13 +171,13 @@ mod tests {
     fn an_unobservable_cluster_is_not_at_risk_and_shows_its_last_known_health() {
         let world = Example::three("2.6.2");
         let seen = (world.observed.at, cluster_health(&world.observed, None));
-        let bends: [fn(&mut Example); 2] = [
+        let mutations: [fn(&mut Example); 2] = [
             |world| world.observed.voters = Fact::Unknown("no answer".to_owned()),
             |world| (0..3).for_each(|ordinal| world.silent(ordinal)),
         ];
-        for bend in bends {
+        for mutate in mutations {
             let mut world = world.clone();
-            bend(&mut world);
+            mutate(&mut world);
             assert!(!is_seen(&world.observed));
             assert!(!cluster_health(&world.observed, None).at_risk());
             let last = last_known_health(&world.observed, None, Some(&seen));

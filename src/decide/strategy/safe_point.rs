@@ -119,7 +119,7 @@ mod tests {
     fn stopping_is_unsafe_during_a_pod_replacement_or_a_step_down() {
         let world = Example::under_way("2.6.2", Order::LeaderLast);
         assert!(safe(&world, true));
-        let bends: [fn(&mut Example); 5] = [
+        let mutations: [fn(&mut Example); 5] = [
             |world| {
                 world.voters_mut().pods.remove(1);
             },
@@ -137,9 +137,9 @@ mod tests {
                 world.silent(1);
             },
         ];
-        for bend in bends {
+        for mutate in mutations {
             let mut world = world.clone();
-            bend(&mut world);
+            mutate(&mut world);
             assert!(!safe(&world, true), "{world:?}");
         }
     }

@@ -119,7 +119,7 @@ fn a_pod_is_upgraded_only_if_revision_template_image_and_server_version_match() 
         on_target(pod, world.voters(), &world.run, &world.observed)
     };
     assert!(is(&world));
-    let bends: [fn(&mut Example); 3] = [
+    let mutations: [fn(&mut Example); 3] = [
         |world| world.voters_mut().pods[2].revision = "prod-2.6.2".to_owned(),
         |world| world.voters_mut().image = Some(image("2.7.1")),
         |world| {
@@ -128,9 +128,9 @@ fn a_pod_is_upgraded_only_if_revision_template_image_and_server_version_match() 
             }
         },
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = world.clone();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(!is(&world));
     }
     world.silent(2);

@@ -226,7 +226,7 @@ fn a_cluster_or_statefulset_write_or_a_running_job_resets_the_operator_idle_time
     world.pass(SECOND);
     world.pass(7 * SECOND);
     assert_eq!(world.history.still_for(world.now), 7 * SECOND);
-    let bends: [fn(&mut Example); 4] = [
+    let mutations: [fn(&mut Example); 4] = [
         |world| world.cluster().resource_version.0.push('0'),
         |world| world.voters_mut().resource_version.0.push('0'),
         |world| {
@@ -236,9 +236,9 @@ fn a_cluster_or_statefulset_write_or_a_running_job_resets_the_operator_idle_time
         },
         |world| world.observed.active_jobs = Fact::Known(vec!["upgrade-prod-x".to_owned()]),
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = world.clone();
-        bend(&mut world);
+        mutate(&mut world);
         world.pass(SECOND);
         assert_eq!(world.history.still_for(world.now), Duration::ZERO);
     }

@@ -153,14 +153,14 @@ fn a_resumed_run_repeats_its_begin_step_if_the_record_or_pause_state_differs() {
         )
     };
     assert!(!begins(&mut found()));
-    let bends: [fn(&mut Example); 3] = [
+    let mutations: [fn(&mut Example); 3] = [
         |world| world.cluster().spec.paused = None,
         |world| world.cluster().pause_requested = Some(pause_request(None)),
         |world| world.run.newest_active = None,
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = found();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(begins(&mut world), "{world:?}");
     }
 }
@@ -190,7 +190,7 @@ fn the_run_records_the_value_of_spec_paused_from_before_any_baoctl_change() {
 #[test]
 fn a_run_is_not_in_progress_with_another_lock_another_record_or_a_pause_request() {
     let world = Example::under_way("2.6.2", Order::LeaderLast);
-    let bends: [fn(&mut Example); 3] = [
+    let mutations: [fn(&mut Example); 3] = [
         |world| world.cluster().status.operation_lock = Some(lock("baoctl/bob/20261122-0000")),
         |world| world.cluster().pause_requested = Some(pause_request(None)),
         |world| {
@@ -199,10 +199,10 @@ fn a_run_is_not_in_progress_with_another_lock_another_record_or_a_pause_request(
             }
         },
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = world.clone();
         let run = world.run.clone();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(!is_under_way(&run, world.cluster()));
     }
 }

@@ -233,7 +233,7 @@ fn stopping_is_unsafe_while_a_read_replica_is_being_replaced() {
     let safe = |world: &Example| safe_point(&world.run, &world.observed, &world.history, true);
     let mut world = ready_to_go(Order::LeaderLast);
     assert!(safe(&world));
-    let bends: [fn(&mut Example); 4] = [
+    let mutations: [fn(&mut Example); 4] = [
         |world| replicas(world).pods[1].terminating = true,
         |world| {
             replicas(world).pods.remove(1);
@@ -249,9 +249,9 @@ fn stopping_is_unsafe_while_a_read_replica_is_being_replaced() {
             world.history.released.insert(uid, world.now);
         },
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = world.clone();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(!safe(&world));
     }
     replicas(&mut world).pods[1].ready = false;

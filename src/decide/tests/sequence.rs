@@ -280,14 +280,14 @@ fn a_run_is_in_progress_only_if_the_cluster_has_its_pause_lock_and_record() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let run = world.run.clone();
     assert!(is_under_way(&run, world.cluster()));
-    let bends: [fn(&mut Example); 3] = [
+    let mutations: [fn(&mut Example); 3] = [
         |world| world.cluster().spec.paused = Some(false),
         |world| world.cluster().status.operation_lock = None,
         |world| world.cluster().run = Fact::Known(None),
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = world.clone();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(!is_under_way(&run, world.cluster()));
     }
 }

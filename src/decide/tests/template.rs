@@ -140,14 +140,14 @@ fn a_run_only_writes_its_record_evicts_pods_and_steps_down_the_leader() {
 
 #[test]
 fn a_template_or_replica_change_during_the_run_halts_it() {
-    let bends: [fn(&mut Example); 3] = [
+    let mutations: [fn(&mut Example); 3] = [
         |world| world.voters_mut().update_revision = "prod-newer".to_owned(),
         |world| world.voters_mut().image = Some("openbao:2.6.2".to_owned()),
         |world| world.voters_mut().replicas = 5,
     ];
-    for bend in bends {
+    for mutate in mutations {
         let mut world = begun();
-        bend(&mut world);
+        mutate(&mut world);
         assert!(
             matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::TargetChanged)
         );

@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// Introduces one fault into a healthy cluster.
-type Bend = fn(&mut Example);
+type Mutation = fn(&mut Example);
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
@@ -54,7 +54,7 @@ fn not_ready(world: &mut Example, container: ContainerState) {
 
 #[test]
 fn each_wait_has_its_own_timeout_and_halt_reason() {
-    let bends: [(Bend, Duration, HaltReason); 12] = [
+    let mutations: [(Mutation, Duration, HaltReason); 12] = [
         (
             |world| world.observed.cluster = Fact::Unknown("no answer".to_owned()),
             2 * MINUTE,
@@ -135,9 +135,9 @@ fn each_wait_has_its_own_timeout_and_halt_reason() {
             HaltReason::WaitedTooLong,
         ),
     ];
-    for (bend, patience, reason) in bends {
+    for (mutate, patience, reason) in mutations {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-        bend(&mut world);
+        mutate(&mut world);
         assert_eq!(halt_after(&mut world, patience).reason, reason);
     }
 }

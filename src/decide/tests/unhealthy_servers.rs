@@ -26,12 +26,12 @@ fn a_lock_held_by_another_operation_halts_the_run() {
 }
 
 /// Introduces one fault into a healthy cluster.
-type Bend = fn(&mut Example);
+type Mutation = fn(&mut Example);
 
 #[test]
 fn any_unhealthy_voter_blocks_pod_replacement() {
     let fine = Example::under_way("2.6.2", Order::LeaderLast);
-    let bends: [(&str, Bend); 7] = [
+    let mutations: [(&str, Mutation); 7] = [
         ("NodeSilent", |world| world.silent(1)),
         ("PodNotReady", |world| {
             world.voters_mut().pods[1].ready = false;
@@ -58,9 +58,9 @@ fn any_unhealthy_voter_blocks_pod_replacement() {
             world.observed.membership = Fact::Unknown("403".to_owned());
         }),
     ];
-    for (code, bend) in bends {
+    for (code, mutate) in mutations {
         let mut world = fine.clone();
-        bend(&mut world);
+        mutate(&mut world);
         let decision = world.decide();
         assert!(codes(&decision).contains(&code), "{code}: {decision:?}");
     }

@@ -239,7 +239,7 @@ mod tests {
     use super::*;
 
     /// Parses a StatefulSet as chart 0.29.2 renders it, without the fields that are not read.
-    fn rendered(bend: impl FnOnce(&mut Value)) -> Option<Cluster> {
+    fn rendered(mutate: impl FnOnce(&mut Value)) -> Option<Cluster> {
         let labels = json!({ "app.kubernetes.io/name": "openbao",
             "app.kubernetes.io/instance": "bao", "component": "server" });
         let mut set = json!({
@@ -255,7 +255,7 @@ mod tests {
                 }] } },
             },
         });
-        bend(&mut set);
+        mutate(&mut set);
         let reference = ClusterRef {
             namespace: "vault".to_owned(),
             name: "bao-openbao".to_owned(),

@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_one_capped_line_without_control_characters() {
+    fn error_text_is_truncated_to_one_line_without_control_characters() {
         assert_eq!(clean("a\u{1b}[31m\n\n b"), "a [31m b");
         assert_eq!(clean("a\u{202e}b\u{9b}c"), "a b c");
         assert_eq!(capped("abcdef", 3), "abc…");

@@ -14,7 +14,7 @@ pub struct ServersShape {
     pub namespace: String,
     /// OpenBao's cluster id, a UUID.
     pub cluster_id: String,
-    /// OpenBao's own name for the cluster, `vault-cluster-92134195`.
+    /// The `cluster_name` that `sys/health` reports, such as `vault-cluster-92134195`.
     pub cluster_name: String,
     /// The seal type: `static` for auto-unseal, or `shamir` for manual unseal.
     pub seal: String,

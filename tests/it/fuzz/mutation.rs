@@ -100,8 +100,8 @@ pub(crate) fn spoiling() -> impl Strategy<Value = Spoiling> {
 /// Generates random strings, known problematic strings, and combinations of both.
 pub(crate) fn text() -> impl Strategy<Value = String> {
     (any::<u32>(), any::<u8>(), vec(any::<char>(), 0..24)).prop_map(|(which, join, any)| {
-        let hurtful = hurtful();
-        let known = &hurtful[which as usize % hurtful.len()];
+        let edge_case_strings = edge_case_strings();
+        let known = &edge_case_strings[which as usize % edge_case_strings.len()];
         let any: String = any.into_iter().collect();
         match join % 4 {
             0 => any,
@@ -113,7 +113,7 @@ pub(crate) fn text() -> impl Strategy<Value = String> {
 }
 
 /// Strings that often cause bugs: terminal escapes, and unusual timestamps, numbers and paths.
-fn hurtful() -> &'static [String] {
+fn edge_case_strings() -> &'static [String] {
     static TEXTS: LazyLock<Vec<String>> = LazyLock::new(hurtful_texts);
     &TEXTS
 }
@@ -219,8 +219,8 @@ pub(crate) fn respoilt(document: &Value, changes: &[(u8, u32, u32)]) -> Value {
 }
 
 fn mutate(node: &mut Value, change: u8, with: u32) {
-    let hurtful = hurtful();
-    let text = hurtful[with as usize % hurtful.len()].clone();
+    let edge_case_strings = edge_case_strings();
+    let text = edge_case_strings[with as usize % edge_case_strings.len()].clone();
     let with = with as usize;
     match change % 20 {
         0 => *node = Value::Null,

@@ -11,7 +11,7 @@ use baoctl::model::{blue_green::Colour, halt::HaltReason};
 use stateright::{Model, Property};
 
 use super::{
-    drive::{Answer, Drive, Kind, Thought},
+    drive::{Answer, Drive, Evaluation, Kind},
     mutants::Mutant,
     rules,
     state::{
@@ -67,7 +67,7 @@ pub(crate) struct Checked {
     /// Hashes of the states from which the run is known to terminate without further faults.
     ends: Mutex<HashSet<u64>>,
     /// Cached decisions. The key omits the fault budget, which does not affect a decision.
-    thoughts: Mutex<HashMap<State, Thought>>,
+    thoughts: Mutex<HashMap<State, Evaluation>>,
 }
 
 /// The maximum number of cached decisions, which take about one gigabyte.
@@ -84,7 +84,7 @@ impl Checked {
     }
 
     /// Returns baoctl's decision for a state, from a cache that all fault budgets share.
-    fn think(&self, s: &State) -> Thought {
+    fn evaluate(&self, s: &State) -> Evaluation {
         let key = State {
             budget: Budget::default(),
             ..*s
@@ -93,12 +93,12 @@ impl Checked {
         if thoughts.len() >= THOUGHTS {
             thoughts.clear();
         }
-        let thought = thoughts.entry(key);
-        let mut thought = thought
-            .or_insert_with_key(|key| self.drive.think(key))
+        let evaluation = thoughts.entry(key);
+        let mut evaluation = evaluation
+            .or_insert_with_key(|key| self.drive.evaluate(key))
             .clone();
-        thought.state.budget = s.budget;
-        thought
+        evaluation.state.budget = s.budget;
+        evaluation
     }
 
     /// The initial state: green's servers are ready and have joined as non-voters.
@@ -160,14 +160,14 @@ impl Checked {
     }
 
     /// Applies a decision, with `answer` as the outcome of its write.
-    fn carry_out(&self, thought: &Thought, answer: Answer) -> Option<State> {
-        let s = &thought.state;
+    fn carry_out(&self, evaluation: &Evaluation, answer: Answer) -> Option<State> {
+        let s = &evaluation.state;
         let ended = |end| State {
             end: Some(end),
             mem: Mem::default(),
             ..*s
         };
-        match thought.kind {
+        match evaluation.kind {
             Kind::Act(act) => self.drive.send(s, act, answer),
             _ if answer != Answer::Heard => None,
             Kind::Wait => Some(*s),
@@ -184,9 +184,9 @@ impl Checked {
             add(Move::Write, self.drive.send(s, act, Answer::Heard));
             return;
         }
-        let mut thought = self.think(s);
-        add(Move::Pass, self.carry_out(&thought, Answer::Heard));
-        let Kind::Act(act) = thought.kind else {
+        let mut evaluation = self.evaluate(s);
+        add(Move::Pass, self.carry_out(&evaluation, Answer::Heard));
+        let Kind::Act(act) = evaluation.kind else {
             return;
         };
         // Only these actions can race. Writes to the `OpenBaoCluster` are conditional on its
@@ -196,15 +196,15 @@ impl Checked {
             Act::Change(..) | Act::StepDown(_) | Act::MoveService(_) | Act::Scale(_)
         );
         if s.budget.races > 0 && races {
-            let mut s = thought.state;
+            let mut s = evaluation.state;
             s.budget.races -= 1;
             s.pending = Some(act);
             add(Move::Look, Some(s));
         }
         if s.budget.answers > 0 {
-            thought.state.budget.answers -= 1;
+            evaluation.state.budget.answers -= 1;
             for answer in [Answer::Lost, Answer::Dropped] {
-                add(Move::Unlucky(answer), self.carry_out(&thought, answer));
+                add(Move::Unlucky(answer), self.carry_out(&evaluation, answer));
             }
         }
     }
@@ -220,7 +220,7 @@ impl Checked {
         if let Some(act) = s.pending {
             return self.drive.send(s, act, Answer::Heard);
         }
-        self.carry_out(&self.think(s), Answer::Heard)
+        self.carry_out(&self.evaluate(s), Answer::Heard)
             .filter(|next| next != s)
             .or_else(|| world.after(s, Step::Tick))
     }

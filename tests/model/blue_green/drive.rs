@@ -29,7 +29,7 @@ pub(crate) enum Answer {
 
 /// The result of observing the cluster and deciding on the next step.
 #[derive(Debug, Clone)]
-pub(crate) struct Thought {
+pub(crate) struct Evaluation {
     /// The state after the observation has updated the process's history.
     pub state: State,
     pub kind: Kind,
@@ -60,7 +60,7 @@ impl Drive {
     }
 
     /// Observes the model state and decides on the next step.
-    pub(crate) fn think(&self, last: &State) -> Thought {
+    pub(crate) fn evaluate(&self, last: &State) -> Evaluation {
         let mut state = *last;
         let decision = self.look(&mut state);
         let kind = match decision {
@@ -76,7 +76,7 @@ impl Drive {
             Decision::Done => Kind::Done,
             Decision::Halt(halt) => Kind::Halt(halt.reason),
         };
-        Thought { state, kind }
+        Evaluation { state, kind }
     }
 
     fn look(&self, state: &mut State) -> Decision {

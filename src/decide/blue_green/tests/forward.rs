@@ -255,13 +255,13 @@ fn a_voter_without_a_pod_blocks_promotion() {
 
 #[test]
 fn a_reverted_spec_version_or_image_halts_the_run() {
-    for bend in [
+    for mutate in [
         |spec: &mut ClusterSpec| spec.version = "2.6.2".to_owned(),
         |spec: &mut ClusterSpec| spec.image = Some(image("2.6.2")),
     ] {
         let mut stage = Stage::of("2.6.2");
         stage.run_until(|_, decision| promotes(decision));
-        bend(&mut stage.world.cluster().spec);
+        mutate(&mut stage.world.cluster().spec);
         let decision = stage.world.decide();
         assert!(
             matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::TargetChanged),

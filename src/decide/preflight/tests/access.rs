@@ -1,6 +1,6 @@
 //! Tests of the checks for Kubernetes and OpenBao permissions, and of their remedies.
 
-use super::{Bend, Healthy};
+use super::{Healthy, Mutation};
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
     fact::Fact,
@@ -122,7 +122,7 @@ fn a_denied_write_fails_the_check_only_if_the_chosen_pod_order_needs_it() {
 
 #[test]
 fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
-    let bends: &[(Bend, Verdict)] = &[
+    let mutations: &[(Mutation, Verdict)] = &[
         (
             |f| {
                 f.survey.dry_runs[0].1 = DryRun::Forbidden {
@@ -142,8 +142,8 @@ fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
             Verdict::Unknown,
         ),
     ];
-    for (bend, wanted) in bends {
-        assert_eq!(Healthy::new().verdict("kube.admission", bend), *wanted);
+    for (mutate, wanted) in mutations {
+        assert_eq!(Healthy::new().verdict("kube.admission", mutate), *wanted);
     }
 }
 
@@ -186,7 +186,7 @@ fn a_token_needs_only_the_capabilities_that_the_run_uses() {
     const STATE: &str = "sys/storage/raft/autopilot/state";
     const PEERS: &str = "sys/storage/raft/configuration";
     const SNAPSHOT: &str = "sys/storage/raft/snapshot";
-    let cases: &[(Bend, Verdict)] = &[
+    let cases: &[(Mutation, Verdict)] = &[
         (|f| grant(f, STEP_DOWN, &["sudo"]), Verdict::Fail),
         (|f| grant(f, STEP_DOWN, &["root"]), Verdict::Pass),
         (
@@ -230,28 +230,28 @@ fn a_token_needs_only_the_capabilities_that_the_run_uses() {
             Verdict::Pass,
         ),
     ];
-    for (nth, (bend, wanted)) in cases.iter().enumerate() {
-        assert_eq!(Healthy::new().verdict(ID, bend), *wanted, "case {nth}");
+    for (nth, (mutate, wanted)) in cases.iter().enumerate() {
+        assert_eq!(Healthy::new().verdict(ID, mutate), *wanted, "case {nth}");
     }
 }
 
-fn bent(bend: impl FnOnce(&mut Login)) -> impl FnOnce(&mut Healthy) {
+fn mutated(mutate: impl FnOnce(&mut Login)) -> impl FnOnce(&mut Healthy) {
     |fine| {
         if let Fact::Known(login) = &mut fine.survey.login {
-            bend(login);
+            mutate(login);
         }
     }
 }
 
 #[test]
 fn a_root_token_is_refused() {
-    let root = bent(|login| login.policies = vec!["root".to_owned()]);
+    let root = mutated(|login| login.policies = vec!["root".to_owned()]);
     assert_eq!(Healthy::new().verdict("auth.not-root", root), Verdict::Fail);
 }
 
 #[test]
 fn a_step_down_needs_both_the_sudo_and_update_capabilities() {
-    let update = bent(|login| login.capabilities[0].1 = vec!["update".to_owned()]);
+    let update = mutated(|login| login.capabilities[0].1 = vec!["update".to_owned()]);
     let verdict = Healthy::new().verdict("auth.capabilities", update);
     assert_eq!(verdict, Verdict::Fail);
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Bend, Healthy, each_is};
+use super::{Healthy, Mutation, each_is};
 use crate::decide::{example::image, example_parts::blue_green_run};
 use crate::model::{
     blue_green::PromotionHook,
@@ -50,7 +50,7 @@ fn with_volumes(f: &mut Healthy) {
 
 #[test]
 fn a_blue_green_run_requires_the_blue_green_strategy_on_the_cluster() {
-    let cases: [(Bend, Verdict); 4] = [
+    let cases: [(Mutation, Verdict); 4] = [
         (with_blue_green, Verdict::Pass),
         (
             |f| {
@@ -79,7 +79,7 @@ fn a_blue_green_run_requires_the_blue_green_strategy_on_the_cluster() {
 
 #[test]
 fn leftover_green_volumes_fail_the_check_unless_their_deletion_is_allowed() {
-    let cases: [(Bend, Verdict); 4] = [
+    let cases: [(Mutation, Verdict); 4] = [
         (with_blue_green, Verdict::Pass),
         (with_volumes, Verdict::Fail),
         (
@@ -103,7 +103,7 @@ fn leftover_green_volumes_fail_the_check_unless_their_deletion_is_allowed() {
 
 #[test]
 fn the_voter_statefulset_must_belong_to_a_revision_of_the_run() {
-    let cases: [(Bend, Verdict); 2] = [
+    let cases: [(Mutation, Verdict); 2] = [
         (with_blue_green, Verdict::Pass),
         (
             |f| {
@@ -139,7 +139,7 @@ fn with_hook(f: &mut Healthy) {
 
 #[test]
 fn the_hook_check_fails_if_another_job_has_the_name_of_the_hook() {
-    let cases: [(Bend, Verdict); 6] = [
+    let cases: [(Mutation, Verdict); 6] = [
         (with_blue_green, Verdict::Pass),
         (
             |f| {
@@ -184,7 +184,7 @@ fn demoted_blue_servers_are_accepted_only_when_resuming() {
             list.peers.iter_mut().for_each(|peer| peer.voter = false);
         }
     }
-    let cases: [(Bend, Verdict); 2] = [
+    let cases: [(Mutation, Verdict); 2] = [
         (demoted, Verdict::Fail),
         (
             |f| {
@@ -217,7 +217,7 @@ fn with_quota(f: &mut Healthy, left: i64, scoped: bool) {
 
 #[test]
 fn resource_quotas_must_allow_the_green_pods() {
-    let cases: [(Bend, Verdict); 5] = [
+    let cases: [(Mutation, Verdict); 5] = [
         // Quotas are not read if green already exists.
         (with_blue_green, Verdict::Skipped),
         (|f| with_quota(f, 3000, false), Verdict::Pass),
@@ -236,7 +236,7 @@ fn resource_quotas_must_allow_the_green_pods() {
 
 #[test]
 fn the_certificate_must_be_valid_for_the_green_pods() {
-    let cases: [(Bend, Verdict); 3] = [
+    let cases: [(Mutation, Verdict); 3] = [
         (with_blue_green, Verdict::Pass),
         (
             |f| {
@@ -266,7 +266,7 @@ fn the_certificate_must_be_valid_for_the_green_pods() {
 
 #[test]
 fn a_blue_green_run_needs_the_capabilities_to_change_raft_membership() {
-    let cases: [(Bend, Verdict); 2] = [
+    let cases: [(Mutation, Verdict); 2] = [
         (with_blue_green, Verdict::Fail),
         (
             |f| {
@@ -291,7 +291,7 @@ fn a_blue_green_run_needs_the_capabilities_to_change_raft_membership() {
 
 #[test]
 fn an_irreversible_upgrade_needs_no_consent_if_the_run_stops_before_promotion() {
-    let cases: [(Bend, Verdict); 2] = [
+    let cases: [(Mutation, Verdict); 2] = [
         (
             |f| {
                 with_blue_green(f);

@@ -1,6 +1,6 @@
 //! Tests of the checks that need explicit consent: irreversible upgrades and another user's pause.
 
-use super::{Asked, Bend, Healthy};
+use super::{Asked, Healthy, Mutation};
 use crate::{
     decide::example::start,
     model::{finding::Verdict, pause::PauseRequest, waiver::Waiver},
@@ -42,10 +42,10 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
 
 #[test]
 fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
-    let verdict = |bend: Bend| {
+    let verdict = |mutate: Mutation| {
         Healthy::new().verdict("backup.snapshot", |f| {
             f.intent.waivers = vec![Waiver::AcceptOneWay];
-            bend(f);
+            mutate(f);
         })
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);
@@ -69,10 +69,10 @@ fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
 
 #[test]
 fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
-    let finding = |bend: Bend| {
+    let finding = |mutate: Mutation| {
         Healthy::new().finding("version.one-way-pair", |f| {
             f.intent.waivers = vec![Waiver::AllowNoSnapshot];
-            bend(f);
+            mutate(f);
         })
     };
     let refused = finding(|_| ());
@@ -83,32 +83,32 @@ fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
         f.intent.waivers = vec![Waiver::IgnoreCheck("version.one-way-pair".to_owned())];
     });
     assert_eq!(by_id.verdict, Verdict::Fail);
-    let bends: [Bend; 3] = [
+    let mutations: [Mutation; 3] = [
         |f| f.run.waivers = vec![Waiver::AcceptOneWay],
         |f| f.intent.waivers = vec![Waiver::AcceptOneWay],
         |f| f.asked = Asked::Yes,
     ];
-    for bend in bends {
-        assert_eq!(finding(bend).verdict, Verdict::Warn);
+    for mutate in mutations {
+        assert_eq!(finding(mutate).verdict, Verdict::Warn);
     }
-    let free: [Bend; 2] = [
+    let free: [Mutation; 2] = [
         |f| f.run.from = "2.7.1".parse().expect("a version"),
         |f| f.run.newest_active = Some(f.run.target.version.clone()),
     ];
-    for bend in free {
-        assert_eq!(finding(bend).verdict, Verdict::Pass);
+    for mutate in free {
+        assert_eq!(finding(mutate).verdict, Verdict::Pass);
     }
 }
 
 #[test]
 fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
-    let verdict = |bend: Bend| {
+    let verdict = |mutate: Mutation| {
         Healthy::new().verdict("backup.snapshot", |f| {
             f.resuming = true;
             f.run.from = "2.7.1".parse().expect("a version");
             f.run.snapshot_wanted = Some("/home/other/.ssh/authorized_keys".to_owned());
             f.intent.waivers = Vec::new();
-            bend(f);
+            mutate(f);
         })
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);

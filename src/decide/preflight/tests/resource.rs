@@ -1,6 +1,6 @@
 //! Tests of the checks for the OpenBaoCluster and for the current and target versions.
 
-use super::{Bend, Healthy, each_is};
+use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::example::{Example, image},
     model::{
@@ -173,10 +173,10 @@ fn a_held_lease_causes_a_warning_that_names_the_holder() {
 #[test]
 fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
     let demand = |f: &mut Healthy| f.world.cluster().spec.pre_upgrade_snapshot = true;
-    let verdict = |bend: Bend| {
+    let verdict = |mutate: Mutation| {
         Healthy::new().verdict("backup.snapshot", |f| {
             demand(f);
-            bend(f);
+            mutate(f);
         })
     };
     let to = |f: &mut Healthy| f.intent.snapshot = Some("/backup/prod.snap".into());

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Bend, Healthy, each_is};
+use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::{example::start, example_parts::certificate},
     model::{fact::Fact, finding::Verdict, names::PodName, raft::Autopilot, waiver::Waiver},
@@ -60,15 +60,15 @@ fn the_quorum_check_passes_only_if_one_more_voter_can_be_lost() {
 
 #[test]
 fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
-    let two: Bend = |f| version(f, 1, Some("2.7.2"));
-    let ahead: Bend = |f| all_versions(f, Some("2.7.2"));
-    for (bend, stopped, resumed) in [
+    let two: Mutation = |f| version(f, 1, Some("2.7.2"));
+    let ahead: Mutation = |f| all_versions(f, Some("2.7.2"));
+    for (mutate, stopped, resumed) in [
         (two, Verdict::Fail, Verdict::Skipped),
         (ahead, Verdict::Fail, Verdict::Pass),
     ] {
-        let verdict = |unfinished: Bend| {
+        let verdict = |unfinished: Mutation| {
             Healthy::new().verdict("bao.versions-uniform", |f| {
-                bend(f);
+                mutate(f);
                 unfinished(f);
             })
         };
@@ -212,8 +212,8 @@ fn a_stale_leader_address_does_not_stop_a_resumed_run() {
 
 #[test]
 fn voters_without_a_pod_and_pods_removed_from_raft_are_named() {
-    let no_orphaned_voters = |bend: Bend| Healthy::new().finding("raft.no-strangers", bend);
-    let finding = |bend: Bend| Healthy::new().finding("raft.voters-are-pods", bend);
+    let no_orphaned_voters = |mutate: Mutation| Healthy::new().finding("raft.no-strangers", mutate);
+    let finding = |mutate: Mutation| Healthy::new().finding("raft.voters-are-pods", mutate);
     let stranger = no_orphaned_voters(|f| {
         if let Fact::Known(membership) = &mut f.world.observed.membership {
             let mut peer = membership.peers[0].clone();

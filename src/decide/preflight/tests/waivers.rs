@@ -1,6 +1,6 @@
 //! Tests of waivers, and of the checks that only warn on resume because the run waits for them.
 
-use super::{Bend, Healthy};
+use super::{Healthy, Mutation};
 use crate::{
     decide::preflight::{Invoker, Preflight, check},
     model::{fact::Fact, finding::Verdict, waiver::Waiver},
@@ -47,7 +47,7 @@ fn a_waived_check_that_passes_is_reported_as_passed() {
 }
 
 /// Faults that a resumed run waits out before each step, each with the check that detects it.
-const WAITED_FOR: &[(&str, Bend)] = &[
+const WAITED_FOR: &[(&str, Mutation)] = &[
     ("raft.one-leader", |f| f.world.claims(0, false)),
     ("raft.in-sync", |f| f.world.silent(0)),
     ("raft.voters-are-pods", |f| {
@@ -71,16 +71,16 @@ const WAITED_FOR: &[(&str, Bend)] = &[
 
 #[test]
 fn unhealthy_servers_stop_a_new_run_but_only_warn_on_resume_or_take_over() {
-    for (id, bend) in WAITED_FOR {
-        assert!(Healthy::new().verdict(id, bend).stops(), "{id}");
+    for (id, mutate) in WAITED_FOR {
+        assert!(Healthy::new().verdict(id, mutate).stops(), "{id}");
         let resumed = Healthy::new().finding(id, |f| {
-            bend(f);
+            mutate(f);
             f.resuming = true;
         });
         assert_eq!(resumed.verdict, Verdict::Warn, "{id}");
         assert!(resumed.message.contains("waits"), "{}", resumed.message);
         let taken = Healthy::new().verdict(id, |f| {
-            bend(f);
+            mutate(f);
             f.intent.take_over = true;
         });
         assert_eq!(taken, Verdict::Warn, "{id}");
@@ -89,7 +89,7 @@ fn unhealthy_servers_stop_a_new_run_but_only_warn_on_resume_or_take_over() {
 
 #[test]
 fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
-    let bends: &[(&str, Bend)] = &[
+    let mutations: &[(&str, Mutation)] = &[
         ("kube.reachable", |f| {
             f.survey.server_version = Fact::Unknown("x".to_owned());
         }),
@@ -107,9 +107,9 @@ fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
             }
         }),
     ];
-    for (id, bend) in bends {
+    for (id, mutate) in mutations {
         let verdict = Healthy::new().verdict(id, |f| {
-            bend(f);
+            mutate(f);
             f.resuming = true;
         });
         assert!(verdict.stops(), "{id}");

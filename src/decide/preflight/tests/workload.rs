@@ -1,6 +1,6 @@
 //! Tests of the checks for the StatefulSets and their pods.
 
-use super::{Bend, Healthy, each_is};
+use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::example::Example,
     model::{
@@ -95,12 +95,12 @@ fn every_voter_and_read_replica_pod_must_be_ready() {
 
 #[test]
 fn mixed_pod_revisions_are_accepted_on_resume_or_take_over() {
-    let odd: Bend = |f| f.world.voters_mut().pods[1].revision = "other".to_owned();
-    let unfinished: [Bend; 2] = [|f| f.resuming = true, |f| f.intent.take_over = true];
-    for bend in unfinished {
+    let odd: Mutation = |f| f.world.voters_mut().pods[1].revision = "other".to_owned();
+    let unfinished: [Mutation; 2] = [|f| f.resuming = true, |f| f.intent.take_over = true];
+    for mutate in unfinished {
         let verdict = Healthy::new().verdict("workload.revisions-clean", |f| {
             odd(f);
-            bend(f);
+            mutate(f);
         });
         assert_eq!(verdict, Verdict::Skipped);
     }
@@ -119,10 +119,10 @@ fn a_termination_grace_period_under_30_seconds_causes_a_warning() {
 
 #[test]
 fn a_single_voter_requires_allow_downtime() {
-    let verdict = |bend: Bend| {
+    let verdict = |mutate: Mutation| {
         Healthy::new().verdict("workload.downtime", |f| {
             f.world.voters_mut().replicas = 1;
-            bend(f);
+            mutate(f);
         })
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);

@@ -110,12 +110,12 @@ impl ConsecutiveRuns {
         }
     }
 
-    /// Runs the engine with the stored run record or a new one, after `bend` has modified it.
+    /// Runs the engine with the stored run record or a new one, after `mutate` has modified it.
     /// Restarts the engine if it is killed.
-    pub(super) fn run(&mut self, bend: impl Fn(&mut RunRecord)) -> Outcome {
+    pub(super) fn run(&mut self, mutate: impl Fn(&mut RunRecord)) -> Outcome {
         for _ in 0..3 {
             self.begun += 1;
-            let run = drive(&self.world, &self.scenario, self.begun, &bend);
+            let run = drive(&self.world, &self.scenario, self.begun, &mutate);
             match self.executor.play(Box::pin(run)) {
                 Ended::With((outcome, acts)) => {
                     self.acts.extend(acts);
@@ -164,7 +164,7 @@ async fn drive(
     world: &Shared,
     scenario: &Scenario,
     number: u32,
-    bend: &impl Fn(&mut RunRecord),
+    mutate: &impl Fn(&mut RunRecord),
 ) -> (Outcome, Vec<Action>) {
     let cli =
         Cli::try_parse_from(command_line(scenario, Purpose::Upgrade)).expect("a command line");
@@ -232,7 +232,7 @@ async fn drive(
             }),
         }
     });
-    bend(&mut run);
+    mutate(&mut run);
     let (events, mut receiver) = Events::channel();
     let (_stopper, stop) = Stop::new();
     let engine = Engine {

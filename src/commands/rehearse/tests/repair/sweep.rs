@@ -166,7 +166,7 @@ fn sweep(cases: &[String]) {
     println!("ran {} cases: {failed} failed", cases.len());
     assert_eq!(
         failed, 0,
-        "for a transcript, run: BAOCTL_REPAIR_CASE='CASE' cargo test --lib repair::sweep::whole -- --ignored --nocapture"
+        "for a transcript, run: BAOCTL_REPAIR_CASE='CASE' cargo test --lib repair::sweep::repairs_keep_their_invariants_when_interrupted_at_every_write -- --ignored --nocapture"
     );
 }
 
@@ -177,7 +177,7 @@ fn a_sample_of_interrupted_repairs_keeps_the_invariants() {
 
 #[test]
 #[ignore = "takes minutes; .ci/full runs it"]
-fn whole() {
+fn repairs_keep_their_invariants_when_interrupted_at_every_write() {
     if let Ok(case) = env::var("BAOCTL_REPAIR_CASE") {
         let (terminal, result) = case::run(&case);
         println!("{}", terminal.world.lock().repair.transcript.join("\n"));
