@@ -1,8 +1,9 @@
 //! Packaging: the Krew plugin manifest, package file lists and the container image.
 
+use std::{fs, path::Path};
+#[cfg(target_os = "linux")]
 use std::{
-    fs,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Command, Output},
 };
 
@@ -13,6 +14,7 @@ fn read(name: &str) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
+#[cfg(target_os = "linux")]
 fn binary() -> PathBuf {
     PathBuf::from(env!("CARGO_BIN_EXE_baoctl"))
 }
@@ -31,7 +33,9 @@ fn plugin(name: &str, line: &str) -> String {
     String::from_utf8(text).expect("UTF-8")
 }
 
+#[cfg(target_os = "linux")]
 const RELEASE_URL: &str = "https://downloads.example.com/baoctl/latest";
+#[cfg(target_os = "linux")]
 const ARCHIVES: [&str; 2] = ["baoctl-x86_64-linux.tar.gz", "baoctl-aarch64-linux.tar.gz"];
 
 /// Runs the manifest generator in a directory of its own. Each archive contains its name.
