@@ -9,7 +9,7 @@ import threading
 from collections.abc import Iterator, Mapping
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from fixture import pki
+from fixture import names, pki
 from fixture.chart import ChartCluster, build_chart
 from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
@@ -34,6 +34,8 @@ def stays_with_its_cluster(ctx: Context) -> Entry:
     token = log_in(ctx, own, str(home))
 
     with _ingress(ctx, own) as environment:
+        # Both releases name this object, and Helm refuses one that belongs to another release.
+        own.api.delete(names.path("clusterrolebindings", name=f"{NAME}-server-binding"))
         chart, _ = built(ctx, FROM, make=build_chart, namespace="chart", replicas=1, extra_config=_AUDIT_DEVICE)
         _check_withheld(ctx, chart, _CHART_AUDIT_LOG, token, environment)
         operated, _ = built(ctx, FROM, namespace="operated", replicas=1, audit_file=_OPERATOR_AUDIT_LOG)
