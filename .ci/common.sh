@@ -62,7 +62,3 @@ extract_release() {
 	mkdir "$cache/release"
 	git archive "$release" | tar --extract --touch --directory "$cache/release"
 }
-
-rehearse() {
-	cargo run --locked --release --quiet -- rehearse "$@"
-}
