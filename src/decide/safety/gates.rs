@@ -193,7 +193,7 @@ pub fn step_trouble(
 }
 
 /// Whether a pod has the target revision and, if its server reports one, the target version (S7).
-/// Health is checked separately by [`incoming_blockers`]. The revision is compared instead of the pod's
+/// Health is checked separately by [`trouble`]. The revision is compared instead of the pod's
 /// image, because an admission webhook may rewrite that image.
 #[must_use]
 pub fn on_target(
