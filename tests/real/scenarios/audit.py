@@ -59,7 +59,9 @@ def is_change(entry):
     """
     ref = entry.get("objectRef", {})
     where = (ref.get("resource"), ref.get("subresource"))
-    return (entry["verb"] in _CHANGES and "dryRun=All" not in entry["requestURI"]
+    # A DELETE request has its options in the body.
+    dry_run = "dryRun=All" in entry["requestURI"] or entry.get("requestObject", {}).get("dryRun") == ["All"]
+    return (entry["verb"] in _CHANGES and not dry_run
             and where[0] not in _QUESTIONS and where not in _WAYS_IN)
 
 

@@ -55,7 +55,7 @@ def member_killed(ctx: Context) -> Entry:
     cluster.helm_upgrade(extra_config=_INITIALIZE)
     audit = Audit(ctx.stack, PLAIN_ADMIN)
     case.refused("repair member", "prod-1", saying="initialize stanzas")
-    check(not audit.changes(), "a refused repair wrote")
+    check(not (changes := audit.changes()), f"a refused repair wrote: {changes}")
     cluster.helm_upgrade(extra_config="")
     with KeyHolder(cluster, after=8), Writer(cluster) as writer:
         run = case.start(*case.words("repair member", "prod-1"), output="human").finish()

@@ -9,7 +9,7 @@ from .network import API_SERVER, API_SERVICE_IP, NODE_IP, SERVICE_RANGE
 _AUDIT_POLICY = """apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
-rules: [{level: Metadata}]
+rules: [{level: Request, verbs: [delete]}, {level: Metadata}]
 """
 
 
