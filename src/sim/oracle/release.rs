@@ -144,8 +144,13 @@ impl Oracle {
 
     /// Whether all voters are up but none is active, and enough of them run the old version to keep
     /// winning elections although they can no longer lead.
+    ///
+    /// A voter from outside the StatefulSet has no server and cannot end the outage, so it is
+    /// ignored. A missing pod of the StatefulSet returns, so baoctl must wait for it.
     fn is_stranded(&self, before: &View) -> bool {
-        let voters = || before.nodes.iter().filter(|node| node.voter);
+        let has_all_pods = before.pods.len() >= before.set.replicas as usize;
+        let is_foreign = |node: &NodeSeen| has_all_pods && node.version.is_empty();
+        let voters = || before.nodes.iter().filter(|it| it.voter && !is_foreign(it));
         let old = voters().filter(|node| node.version != self.tag).count();
         before.door_is_shut
             && !self.back

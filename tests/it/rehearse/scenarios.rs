@@ -51,10 +51,17 @@ pub(crate) fn examples() -> Vec<PathBuf> {
 }
 
 /// The first seeds cover a request lost before the run starts, which must not hang (440, 451), and
-/// the release of the Lease (70), including when a run is killed at its very end (90).
+/// the release of the Lease (70), including when a run is killed at its very end (90). In 524,
+/// the old voters can no longer lead, and the Raft configuration has a voter without a pod.
 #[test]
 fn regression_seeds_keep_every_invariant() {
-    for (faults, seed) in [("all", 440), ("all", 451), ("some", 70), ("some", 90)] {
+    for (faults, seed) in [
+        ("all", 440),
+        ("all", 451),
+        ("all", 524),
+        ("some", 70),
+        ("some", 90),
+    ] {
         let line = format!("--to 2.7.2 --faults {faults} --seeds {seed}..{}", seed + 1);
         assert_invariants_hold(&line, 1);
     }
