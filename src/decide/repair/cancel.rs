@@ -118,12 +118,29 @@ fn stop_foreign(stored: &Repair, view: &View) -> Vec<Step> {
     }
 }
 
+/// The servers whose new files may have been moved, but whose pods were not replaced yet. Each can
+/// still run on those files, even if it does not respond.
+fn half_discarded(stored: &Repair) -> Vec<PodName> {
+    let discarded = |step: &Step| match step {
+        Step::Discard { pod } => Some(pod.clone()),
+        _ => None,
+    };
+    let completed = stored
+        .steps
+        .iter()
+        .take(stored.done)
+        .rev()
+        .map_while(discarded);
+    completed.chain(stored.step().and_then(discarded)).collect()
+}
+
 /// A server whose files were just moved must not keep running on them.
 fn finish_discard(stored: &Repair) -> Vec<Step> {
-    match (stored.completed().last(), stored.step()) {
-        (_, Some(Step::Discard { pod })) => temporary::discards(vec![pod.clone()]),
-        (Some(Step::Discard { pod }), _) => vec![Step::replace(pod)],
-        _ => Vec::new(),
+    let pods = half_discarded(stored);
+    match stored.step() {
+        _ if pods.is_empty() => Vec::new(),
+        Some(step @ Step::Discard { .. }) => vec![step.clone(), Step::Replace { pods }],
+        _ => vec![Step::Replace { pods }],
     }
 }
 
@@ -159,8 +176,13 @@ fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
         .reached()
         .any(|it| matches!(it, Step::Unblock { .. }))
     {
-        let has_started =
-            |pod: &&PodName| *pod == first || view.responds(pod) || stored.was_never_blocked(pod);
+        let unstopped = half_discarded(stored);
+        let has_started = |pod: &&PodName| {
+            *pod == first
+                || view.responds(pod)
+                || stored.was_never_blocked(pod)
+                || unstopped.contains(pod)
+        };
         steps = temporary::discards(blocked.iter().filter(has_started).cloned().collect());
     }
     steps.extend(put_back(stored));

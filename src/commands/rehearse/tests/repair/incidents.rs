@@ -97,6 +97,17 @@ fn a_snapshot_is_restored_into_a_new_helm_release_with_ordered_ready_pods() {
 }
 
 #[test]
+fn cancelling_a_restore_stops_an_unreachable_server_of_the_temporary_cluster() {
+    passes("new-release start:before:delete-prod-1#1:isolated-1 format-3 cancel");
+    for interruption in ["before:delete-prod-1#1", "after:discard-prod-1#1"] {
+        exits(
+            &format!("new-release start:{interruption}:isolated-1 cancel"),
+            OK,
+        );
+    }
+}
+
+#[test]
 fn a_member_repair_can_be_cancelled_before_the_peer_is_removed() {
     exits(
         "member start:before:remove-peer-prod-2#1:corrupt-1 cancel",
