@@ -96,7 +96,7 @@ impl ExitCode {
                 "halted with progress saved; the cluster is serving, as far as baoctl can observe"
             }
             Self::HaltedAtRisk => {
-                "halted; cluster at risk (no leader, a sealed server, or a bare quorum with two voters down)"
+                "halted; cluster at risk (for example, no leader, a sealed server or two separate clusters)"
             }
             Self::Paused => "paused at a safe point on request",
             Self::Declined => "confirmation was declined, or was required and there is no terminal",

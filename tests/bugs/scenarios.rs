@@ -61,7 +61,7 @@ faults:
     what: { crash: { side: noReply, away: 60s } }
   - when: { write: 9, after: 1s }
     what: { unpause: {} }
-expect: { exit: 5 }
+expect: { exit: 6 }
 "
     LEADER_LAST: "
 name: nothing goes wrong, and a pod is passed over the leader
