@@ -6,13 +6,14 @@ import signal
 from typing import Any
 
 from fixture.cluster import OpenBaoCluster
+from fixture.shape import EXECUTOR
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, built, check, entry, resume, upgrade, watched
 from .chart_case import Entry
 from .events import on, started
-from .typed import type_in
+from .typed import advised, type_in
 
 _FROM, _TO = "2.6.2", "2.7.2"
 _IMAGE = "localhost/executor:missing"
@@ -49,6 +50,22 @@ def halts(ctx: Context) -> Entry:
     return entry(_FROM, _TO, [run, resumed], beside)
 
 
+def _set_image(cluster: OpenBaoCluster, image: str) -> None:
+    change = {"spec": {"upgrade": {"image": image}}}
+    cluster.patch("openbaoclusters", cluster.name, change, "kubectl-client-side-apply")
+
+
+def resumes_after_fix(ctx: Context) -> Entry:
+    cluster, _ = built(ctx, _FROM, (_TO, EXECUTOR), upgrade_spec={"image": EXECUTOR})
+    with watched(ctx, cluster, _TO) as beside:
+        _set_image(cluster, _IMAGE)
+        run = _waiting_for_job(ctx, cluster).finish(expect=5, seconds=150)
+        check("job" in advised(run, "resume"), f"the printed command omits the Job: {advised(run, 'resume')}")
+        _set_image(cluster, EXECUTOR)
+        resumed = type_in(ctx, run, "resume").finish()
+    return entry(_FROM, _TO, [run, resumed], beside)
+
+
 def expires(ctx: Context) -> Entry:
     cluster, _ = built(ctx, _FROM, _TO, upgrade_spec={"image": _IMAGE})
     with watched(ctx, cluster, _TO) as beside:
@@ -68,5 +85,6 @@ def expires(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("step-down-job-stuck", 1, "a step-down Job that cannot start halts the run and is deleted", halts),
+    Scenario("step-down-job-fixed", 1, "the printed resume works after the image is corrected", resumes_after_fix),
     Scenario("step-down-job-killed", 1, "a step-down Job expires after baoctl is killed", expires),
 ]
