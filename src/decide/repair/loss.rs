@@ -70,7 +70,8 @@ pub(super) fn pending(repair: &Repair, view: &View) -> Option<Loss> {
         // A server keeps its files open, and accepts writes until its pod is deleted.
         Step::Replace { pods } if follows_discard => {
             let is_up = |pod: &&PodName| {
-                view.responds(pod) && view.observed.pod(pod).is_some_and(|it| !it.terminating)
+                (view.responds(pod) || view.is_unreached(pod))
+                    && view.observed.pod(pod).is_some_and(|it| !it.terminating)
             };
             pods.iter()
                 .filter(is_up)
@@ -101,6 +102,15 @@ fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
             .contains(pod)
             .then(|| initialized_by_another(pod));
     };
+    // The other servers are discarded while they start, so only a Ready one counts.
+    let may_serve = view.observed.pod(pod).is_some_and(|it| {
+        !it.terminating && (pod == first || it.ready && repair.was_never_blocked(pod))
+    });
+    if may_serve && view.is_unreached(pod) {
+        let why =
+            format!("{pod} does not respond but may be running, so clients may have written to it");
+        return Some(Loss::new(why).remedy(format!("If {pod} is starting, run this command again. Otherwise, check its node and the connection to it")));
+    }
     if pod != first && !view.is_unsealed(pod) {
         return None;
     }

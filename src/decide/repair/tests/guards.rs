@@ -141,6 +141,32 @@ fn a_replaced_claim_halts_a_repair_and_its_cancellation_leaves_the_claim_unchang
 }
 
 #[test]
+fn discarding_an_emptied_server_needs_consent_if_it_is_unreachable_but_not_if_it_has_stopped() {
+    let mut case = reinitialize();
+    let stored = case.at(|it| matches!(it, Step::Bootstrap { .. }));
+    (0..3).for_each(|ordinal| case.world.down(ordinal));
+    let refusal = case.cancelled(&stored).expect_err("a refusal");
+    assert!(
+        refusal.message.contains("prod-0 does not respond"),
+        "{refusal:?}"
+    );
+
+    case.request.options.accepts_data_loss = true;
+    let mut cancelled = case.cancelled(&stored).expect("a plan");
+    case.request.options.accepts_data_loss = false;
+    while matches!(cancelled.step(), Some(Step::Discard { .. })) {
+        cancelled = cancelled.advanced();
+    }
+    assert_eq!(
+        case.cancelled(&cancelled).map_err(|it| it.message),
+        Err(refusal.message)
+    );
+
+    case.world.voters_mut().pods[0].container = ContainerState::Absent;
+    assert_eq!(case.cancelled(&stored).map(drop), Ok(()));
+}
+
+#[test]
 fn a_survivor_that_receives_entries_needs_new_consent() {
     let mut case = quorum();
     let stored = case.at(|it| matches!(it, Step::SetAside { .. }));
