@@ -4,7 +4,7 @@ use super::{Act, Decision, Pass, files, store};
 use crate::{
     decide::{
         facts::pod_failure,
-        repair::{plan, steps, survivor},
+        repair::{plan, steps, survivor, temporary},
     },
     model::{
         names::{PodName, PodRef},
@@ -122,9 +122,18 @@ impl Pass<'_> {
             (Some(pod), None) => Decision::Wait(format!("{} is terminating", pod.pod.name)),
             // The marker belonged to the cluster that is now gone.
             (None, None) if self.follows_discard() && self.repair.temporary_server().is_some() => {
-                store(Repair {
+                let next = Repair {
                     marker: None,
                     ..self.repair.advanced()
+                };
+                // A server that got its volume after its `Discard` can have joined that cluster. A restore
+                // that continues checks this before it initializes the next one.
+                let mut late = temporary::latecomers(&next, self.view);
+                late.retain(|it| next.goal == Goal::Cancel && names.contains(it));
+                store(if late.is_empty() {
+                    next
+                } else {
+                    next.preceded_by(temporary::discards(late))
                 })
             }
             (None, None) => Decision::Done,

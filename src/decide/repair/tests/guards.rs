@@ -167,6 +167,38 @@ fn discarding_an_emptied_server_needs_consent_if_it_is_unreachable_but_not_if_it
 }
 
 #[test]
+fn a_cancellation_discards_a_server_again_if_it_has_received_a_volume_since() {
+    let mut case = reinitialize();
+    let stored = case.at(|it| matches!(it, Step::Bootstrap { .. }));
+    (0..3).for_each(|ordinal| case.world.down(ordinal));
+    case.world.voters_mut().pods.clear();
+    let mut repair = case.cancelled(&stored).expect("a plan");
+    while matches!(repair.step(), Some(Step::Discard { .. })) {
+        repair = repair.advanced();
+    }
+    repair.replacing = Some(Vec::new());
+    let following = |view: &View| match next(
+        repair.step().expect("a step"),
+        &repair,
+        view,
+        &Memory::default(),
+    ) {
+        Decision::Store(it) => it.step().cloned(),
+        other => panic!("{other:?}"),
+    };
+    let mut view = case.view().0;
+    assert_eq!(following(&view), Some(Step::PutBack { pod: pod(0) }));
+    let claim = Claim {
+        name: "data-prod-2".to_owned(),
+        volume: None,
+        uid: "new".to_owned(),
+        state: ClaimState::Bound,
+    };
+    view.claims.insert(pod(2), Fact::Known(Some(claim)));
+    assert_eq!(following(&view), Some(Step::Discard { pod: pod(2) }));
+}
+
+#[test]
 fn a_survivor_that_receives_entries_needs_new_consent() {
     let mut case = quorum();
     let stored = case.at(|it| matches!(it, Step::SetAside { .. }));
