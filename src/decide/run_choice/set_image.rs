@@ -35,7 +35,10 @@ pub(super) fn chosen(
         let why = format!(
             "{owner} manages the template of {reference} and would revert the image during the upgrade"
         );
-        return Err(Refusal::new(why).steps([beginning.change_to(version)]));
+        return Err(Refusal::new(why).hint(format!(
+            "{}, then run this command without --set-image or --image",
+            beginning.image_change(version)
+        )));
     }
     let voters = template::voters(beginning)?;
     if let Some(run) = stored.filter(|run| has_set_its_image(run, voters))

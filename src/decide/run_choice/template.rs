@@ -35,7 +35,10 @@ pub(super) fn chosen(
         let why = format!(
             "{reference} uses the Helm chart, so the StatefulSet's template sets the image"
         );
-        let refusal = Refusal::new(why).steps([beginning.change_to(image)]);
+        let refusal = Refusal::new(why).hint(format!(
+            "{}, then run this command without --image",
+            beginning.image_change(image)
+        ));
         return Err(if beginning.cluster.template_owner().is_none() {
             refusal.hint("Or add --set-image to let baoctl change the template")
         } else {
