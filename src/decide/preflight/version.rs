@@ -66,8 +66,8 @@ pub(super) fn check(
         Finding::fail(
             check_id::VERSION_NO_DOWNGRADE,
             format!(
-                "a {newest} server has been the leader, so a {to} server can no longer become \
-                 leader"
+                "a {newest} server may have been the leader, after which a {to} server can \
+                 no longer become leader"
             ),
         )
         .steps(after_point_of_no_return(preflight, record))

@@ -199,7 +199,7 @@ pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
     Some(Halt::new(
         HaltReason::BeyondTheDoor,
         format!(
-            "a {newest} server has been leader, so {target} servers can no longer become \
+            "a {newest} server may have been leader, after which {target} servers can no longer become \
              leader; continuing would leave the cluster without a leader"
         ),
     ))
