@@ -15,14 +15,19 @@ const FAILED_START: SignedDuration = SignedDuration::from_secs(10);
 /// Whether a server does not respond although its container was last seen running. This includes
 /// the pods of a node that has stopped reporting, because the node may only be cut off.
 pub(crate) fn may_run(pod: &Pod, observed: &Observation) -> bool {
-    let ContainerState::Running { since } = pod.container else {
+    let is_running = matches!(pod.container, ContainerState::Running { .. });
+    let is_restarting = pod.restarts > 0 && is_starting(pod, observed);
+    let node = observed.node(&pod.pod.name);
+    is_running && node.is_none_or(|it| it.health.known().is_none()) && !is_restarting
+}
+
+/// Whether a container has started so recently that its server may not listen yet, or may have
+/// exited without the kubelet reporting it.
+pub(crate) fn is_starting(pod: &Pod, observed: &Observation) -> bool {
+    let ContainerState::Running { since: Some(since) } = pod.container else {
         return false;
     };
-    let is_restarting = !pod.container_ready
-        && pod.restarts > 0
-        && since.is_some_and(|it| observed.at.duration_since(it).abs() < FAILED_START);
-    let node = observed.node(&pod.pod.name);
-    node.is_none_or(|it| it.health.known().is_none()) && !is_restarting
+    !pod.container_ready && observed.at.duration_since(since).abs() < FAILED_START
 }
 
 /// Returns the evidence that the servers that baoctl cannot reach have a leader, if there is any.

@@ -5,7 +5,7 @@ use super::{
     temporary::{self, Data},
 };
 use crate::{
-    decide::run_choice::Refusal,
+    decide::{facts::unreached, run_choice::Refusal},
     model::{
         names::{ClusterRef, PodName},
         raft::quorum,
@@ -104,7 +104,9 @@ fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
     };
     // The other servers are discarded while they start, so only a Ready one counts.
     let may_serve = view.observed.pod(pod).is_some_and(|it| {
-        !it.terminating && (pod == first || it.ready && repair.was_never_blocked(pod))
+        !it.terminating
+            && !unreached::is_starting(it, &view.observed)
+            && (pod == first || it.ready && repair.was_never_blocked(pod))
     });
     if may_serve && view.is_unreached(pod) {
         let why =

@@ -141,10 +141,11 @@ fn a_replaced_claim_halts_a_repair_and_its_cancellation_leaves_the_claim_unchang
 }
 
 #[test]
-fn discarding_an_emptied_server_needs_consent_if_it_is_unreachable_but_not_if_it_has_stopped() {
+fn discarding_an_unreachable_server_needs_consent_unless_it_is_stopped_or_starting() {
     let mut case = reinitialize();
     let stored = case.at(|it| matches!(it, Step::Bootstrap { .. }));
     (0..3).for_each(|ordinal| case.world.down(ordinal));
+    case.world.voters_mut().pods[0].container = ContainerState::Running { since: None };
     let refusal = case.cancelled(&stored).expect_err("a refusal");
     assert!(
         refusal.message.contains("prod-0 does not respond"),
@@ -162,8 +163,11 @@ fn discarding_an_emptied_server_needs_consent_if_it_is_unreachable_but_not_if_it
         Err(refusal.message)
     );
 
-    case.world.voters_mut().pods[0].container = ContainerState::Absent;
-    assert_eq!(case.cancelled(&stored).map(drop), Ok(()));
+    let since = Some(case.world.observed.at);
+    for container in [ContainerState::Absent, ContainerState::Running { since }] {
+        case.world.voters_mut().pods[0].container = container;
+        assert_eq!(case.cancelled(&stored).map(drop), Ok(()));
+    }
 }
 
 #[test]
