@@ -99,12 +99,18 @@ fn a_snapshot_is_restored_into_a_new_helm_release_with_ordered_ready_pods() {
 #[test]
 fn cancelling_a_restore_stops_an_unreachable_server_of_the_temporary_cluster() {
     passes("new-release start:before:delete-prod-1#1:isolated-1 format-3 cancel");
-    for interruption in ["before:delete-prod-1#1", "after:discard-prod-1#1"] {
-        exits(
-            &format!("new-release start:{interruption}:isolated-1 cancel"),
-            OK,
-        );
-    }
+    exits(
+        "new-release start:before:delete-prod-1#1:isolated-1 cancel",
+        OK,
+    );
+}
+
+#[test]
+fn cancelling_a_restore_is_refused_while_the_emptied_server_is_unreachable() {
+    exits(
+        "reinitialize start:before:init#1:isolated-0 cancel",
+        REFUSED,
+    );
 }
 
 #[test]
