@@ -24,6 +24,21 @@ use crate::{
 /// How long to watch whether the survivor of a quorum recovery still receives entries.
 const STANDSTILL: Duration = Duration::from_secs(3);
 
+const DRY_RUN_ATTEMPTS: usize = 5;
+
+/// Repeats a dry run if its object changed meanwhile, as the pod of a crashing server often does.
+async fn retry_conflicts<T, F: Future<Output = Result<T, PortError>>>(
+    mut request: impl FnMut() -> F,
+) -> Result<T, PortError> {
+    for _ in 1..DRY_RUN_ATTEMPTS {
+        match request().await {
+            Err(PortError::Conflict { .. }) => {}
+            result => return result,
+        }
+    }
+    request().await
+}
+
 pub(crate) struct Prepared {
     pub(crate) view: View,
     pub(crate) plan: Result<Plan, Failure>,
@@ -214,10 +229,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     pub(crate) async fn check_deletion(&self, view: &View) -> Result<(), PortError> {
         match view.observed.workloads().flat_map(|set| &set.pods).next() {
             Some(pod) => {
-                self.api(
-                    self.kube
-                        .delete_server(&pod.pod, Deletion::Graceful, WriteMode::DryRun),
-                )
+                retry_conflicts(|| {
+                    self.api(self.kube.delete_server(
+                        &pod.pod,
+                        Deletion::Graceful,
+                        WriteMode::DryRun,
+                    ))
+                })
                 .await
             }
             None => Ok(()),
@@ -261,13 +279,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             }
             Step::Renew { pod, .. } => {
                 for claim in view.claims_of(pod).unwrap_or_default() {
-                    self.api(self.kube.retire_claim(claim, WriteMode::DryRun))
+                    retry_conflicts(|| self.api(self.kube.retire_claim(claim, WriteMode::DryRun)))
                         .await?;
                 }
             }
             Step::HideSelfInit => {
-                self.api(self.kube.hide_self_init(WriteMode::DryRun))
-                    .await?;
+                retry_conflicts(|| self.api(self.kube.hide_self_init(WriteMode::DryRun))).await?;
             }
             Step::Lead {
                 pod,
@@ -332,5 +349,27 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .collect::<Result<_, _>>()?;
         }
         Ok(repair)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_dry_run_is_repeated_only_after_a_conflict_and_a_limited_number_of_times() {
+        let conflict = PortError::Conflict {
+            what: "pod prod-0".to_owned(),
+        };
+        let forbidden = PortError::Forbidden("pods".to_owned());
+        let after = |error: &PortError, count| {
+            let mut errors = std::iter::repeat_n(error.clone(), count);
+            retry_conflicts(|| std::future::ready(errors.next().map_or(Ok(()), Err))).now_or_never()
+        };
+        assert_eq!(after(&conflict, DRY_RUN_ATTEMPTS - 1), Some(Ok(())));
+        assert_eq!(after(&conflict, DRY_RUN_ATTEMPTS), Some(Err(conflict)));
+        assert_eq!(after(&forbidden, 1), Some(Err(forbidden)));
     }
 }
