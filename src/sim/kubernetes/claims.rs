@@ -15,7 +15,7 @@ use super::{
 };
 
 /// The finalizer that keeps a PersistentVolumeClaim while a pod uses it.
-const PROTECTION: &str = "kubernetes.io/pvc-protection";
+pub(super) const PROTECTION: &str = "kubernetes.io/pvc-protection";
 
 /// How long the PVC protection controller takes to react and remove its finalizer.
 const REACTION: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(40)];
@@ -82,6 +82,13 @@ impl Kubernetes {
             },
         });
         self.complete(key, &mut claim);
+        #[cfg(test)]
+        if self.storage.is_some() {
+            claim["metadata"]["annotations"] = json!({});
+            claim["status"] = json!({ "phase": "Pending" });
+            self.commit(key, claim);
+            return;
+        }
         let uid = super::object::meta(&claim, "uid");
         let volume = format!("pv-{}", uid.get(..13).unwrap_or(uid));
         claim["spec"]["volumeName"] = json!(volume);
@@ -109,6 +116,10 @@ impl Kubernetes {
     }
 
     pub(super) fn noticed_claim(&mut self, key: &Key, object: &Object, deleted: bool) {
+        #[cfg(test)]
+        if self.notify_storage(key, deleted) {
+            return;
+        }
         if deleted {
             self.claims.wiped.push(user(key).to_owned());
         } else if object.deleting() {
@@ -130,7 +141,7 @@ impl Kubernetes {
         }
     }
 
-    fn release_claim(&mut self, key: &Key) {
+    pub(super) fn release_claim(&mut self, key: &Key) {
         let at = self.now + self.rng.between(REACTION[0], REACTION[1]);
         self.timers.add(at, Task::Claim(key.clone()));
     }
@@ -146,10 +157,12 @@ impl Kubernetes {
         if deleting && !used {
             self.erase(key);
         }
+        #[cfg(test)]
+        self.sync_volumes();
     }
 }
 
 /// The pod that uses a claim, such as `prod-2` for `data-prod-2`.
-fn user(claim: &Key) -> &str {
+pub(super) fn user(claim: &Key) -> &str {
     claim.name.split_once('-').map_or("", |(_, pod)| pod)
 }

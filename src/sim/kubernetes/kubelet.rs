@@ -89,7 +89,10 @@ impl Kubernetes {
             });
             return;
         }
-        if self.waits_for_claims(uid) {
+        let waits = self.waits_for_claims(uid);
+        #[cfg(test)]
+        let waits = self.waits_for_node(uid, waits);
+        if waits {
             self.to(uid, RESCHEDULE, |pod| {
                 pod.trouble = Some("FailedScheduling");
             });

@@ -35,6 +35,8 @@ mod mounts;
 mod object;
 mod owners;
 mod patch;
+#[cfg(test)]
+mod placement;
 mod pod;
 mod pod_status;
 mod pre_stop;
@@ -53,6 +55,8 @@ mod slices;
 mod statefulset;
 mod status_body;
 pub(super) mod status_field_owners;
+#[cfg(test)]
+mod storage;
 mod store;
 mod termination;
 mod timers;
@@ -70,6 +74,10 @@ use std::{collections::BTreeMap, sync::Arc};
 use hyper::body::Bytes;
 use serde_json::Value;
 
+#[cfg(test)]
+pub(in crate::sim) use self::storage::DiskEvent;
+#[cfg(test)]
+pub(crate) use self::storage::Provisioner;
 pub use self::{
     admission::Lock,
     answer::Handled,
@@ -138,6 +146,10 @@ pub struct Kubernetes {
     api_outage: ApiOutage,
     claims: Claims,
     slices: Slices,
+    #[cfg(test)]
+    storage: Option<storage::Storage>,
+    #[cfg(test)]
+    placement: placement::Placement,
 }
 
 impl Kubernetes {
@@ -169,6 +181,10 @@ impl Kubernetes {
             api_outage: ApiOutage::default(),
             claims: Claims::default(),
             slices: Slices::default(),
+            #[cfg(test)]
+            storage: None,
+            #[cfg(test)]
+            placement: placement::Placement::default(),
         }
     }
 

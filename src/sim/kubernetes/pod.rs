@@ -212,6 +212,10 @@ impl Kubernetes {
 
     pub(super) fn noticed_pod(&mut self, key: &Key, object: &Object, deleted: bool) {
         let set = self.pods.get(object.uid()).map(|pod| pod.set.clone());
+        #[cfg(test)]
+        if deleted && let Some(pod) = self.pods.get(object.uid()).cloned() {
+            self.leave_attached(&pod);
+        }
         if deleted
             && let Some(pod) = self.pods.remove(object.uid())
             && pod.stage == Stage::Running

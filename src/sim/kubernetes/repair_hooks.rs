@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{Key, Kubernetes, object::stamp};
+use super::{Key, Kubernetes};
 
 impl Kubernetes {
     /// Changes an object without validation, admission or field ownership.
@@ -49,31 +49,7 @@ impl Kubernetes {
         self.now += span;
     }
 
-    pub(in crate::sim) fn is_node_down(&self, server: &str) -> bool {
-        self.node_is_back(server).is_some()
-    }
-
-    /// Restarts the node of a server, whose process does not survive.
-    pub(in crate::sim) fn reboot_node(&mut self, namespace: &str, server: &str) {
-        self.faults.lost_nodes.remove(server);
-        if let Some(uid) = self.pod_uid(namespace, server).map(str::to_owned) {
-            self.later(&uid, self.now);
-            self.kills.push(uid);
-        }
-    }
-
-    /// The server on whose node a helper pod runs.
-    pub(in crate::sim) fn server_of(helper: &Value) -> Option<&str> {
-        helper["metadata"]["labels"]["baoctl.openbao.org/helper"].as_str()
-    }
-
-    /// Marks a helper pod as terminating if no kubelet can confirm its deletion.
-    pub(super) fn keeps_helper(&mut self, key: &Key) -> bool {
-        let server = self.object(key).and_then(Self::server_of);
-        let (is_kept, now) = (server.is_some_and(|it| self.is_node_down(it)), self.now);
-        if is_kept {
-            self.overwrite(key, |pod| pod["metadata"]["deletionTimestamp"] = stamp(now));
-        }
-        is_kept
+    pub(in crate::sim) fn is_crashing(&self, server: &str) -> bool {
+        self.faults.crashing.contains_key(server)
     }
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use super::{NAMESPACE, NEW_VERSION, PODS, shell};
-use crate::sim::world::World;
+use serde_json::json;
+
+use super::{NAMESPACE, NEW_VERSION, PODS, key, shell};
+use crate::sim::{kubernetes::Kind, world::World};
 
 const DAY: Duration = Duration::from_secs(25 * 3600);
-/// How long the node controller waits before it marks the pods of a silent node as not Ready.
-const NODE_GRACE: Duration = Duration::from_secs(40);
 const WRITE_INTERVAL: Duration = Duration::from_secs(3);
 /// How long clients write after any change, so that the checker can detect lost data.
 const WRITE_PERIOD: Duration = Duration::from_secs(40);
@@ -29,6 +29,14 @@ pub(crate) enum Change {
     /// A server and baoctl are cut off from the other servers.
     Minority(usize),
     DeadNode(usize),
+    /// The node of a server gets the out-of-service taint.
+    OutOfService(usize),
+    /// The claim of a running server is deleted by mistake, and stays Terminating.
+    ClaimDeleted(usize),
+    /// The StatefulSet is scaled to one replica.
+    ScaledDown,
+    /// Whatever was lost or scaled away comes back.
+    Back,
     Corrupt(usize),
     /// A server's pod is deleted.
     Deleted(usize),
@@ -71,13 +79,35 @@ impl World {
                 }
             }
             Change::DeadNode(pod) => {
-                self.kubernetes
-                    .faults()
-                    .lost_nodes
-                    .insert(PODS[pod].to_owned(), now + DAY);
+                self.kubernetes.kill_node(PODS[pod], now);
                 if let Some(uid) = self.kubernetes.pod_uid(NAMESPACE, PODS[pod]) {
                     self.servers.pause(uid, now);
                 }
+            }
+            Change::OutOfService(pod) => {
+                let node = self
+                    .kubernetes
+                    .node_of(PODS[pod])
+                    .expect("a node")
+                    .to_owned();
+                self.kubernetes.set_out_of_service(&node, true);
+            }
+            Change::ClaimDeleted(pod) => {
+                // Without a running pod, the volume would be gone before baoctl could react.
+                let stays = self
+                    .kubernetes
+                    .pods()
+                    .iter()
+                    .any(|it| it.key.name == PODS[pod] && it.ip.is_some() && !it.terminating);
+                if !stays {
+                    return;
+                }
+                let claim = key(Kind::PersistentVolumeClaim, &format!("data-{}", PODS[pod]));
+                self.kubernetes.delete_claim(&claim);
+            }
+            Change::ScaledDown => self.scale(1),
+            Change::Back => {
+                self.bring_back();
             }
             Change::Crashing(pod) => {
                 self.kubernetes
@@ -121,40 +151,54 @@ impl World {
                 self.repair.next_client_write = now + WRITE_INTERVAL;
                 self.servers.write_as_client(now);
             }
-            match change {
-                Change::InitJob if self.servers.initialize_any(now) => {
-                    self.note("a job initializes an empty server");
-                    self.repair.changes[index].0 = Change::None;
-                }
-                Change::DeadNode(pod) if now >= began + NODE_GRACE => {
-                    let ready = self
-                        .kubernetes
-                        .pods_of("prod")
-                        .find(|it| it.name == PODS[pod] && it.ready);
-                    if let Some(uid) = ready.map(|it| it.uid.to_owned()) {
-                        self.kubernetes.node_not_ready(&uid, now);
-                    }
-                }
-                _ => {}
+            if change == Change::InitJob && self.servers.initialize_any(now) {
+                self.note("a job initializes an empty server");
+                self.repair.changes[index].0 = Change::None;
             }
         }
     }
 
-    /// Ends the partitions and restarts the dead nodes. Returns false if there were none.
-    pub(crate) fn heal(&mut self) -> bool {
+    /// Ends the partitions. Returns false if there were none.
+    pub(crate) fn heal_network(&mut self) -> bool {
         let changes = std::mem::take(&mut self.repair.changes);
         for &(change, began) in &changes {
-            match change {
-                Change::Isolated(pod) | Change::Minority(pod) => {
-                    for other in PODS {
-                        self.servers.mend(PODS[pod], other, self.now);
-                    }
-                }
-                Change::DeadNode(pod) => self.kubernetes.reboot_node(NAMESPACE, PODS[pod]),
-                _ => self.repair.changes.push((change, began)),
+            if let Change::Isolated(pod) | Change::Minority(pod) = change {
+                self.reconnect(PODS[pod]);
+            } else {
+                self.repair.changes.push((change, began));
             }
         }
         changes.len() > self.repair.changes.len()
+    }
+
+    pub(super) fn reconnect(&mut self, pod: &str) {
+        for other in PODS {
+            self.servers.mend(pod, other, self.now);
+        }
+    }
+
+    /// Restarts the dead nodes, fixes the crashing servers and scales the StatefulSet back. Returns
+    /// false if nothing was missing.
+    pub(crate) fn bring_back(&mut self) -> bool {
+        let was_scaled_down = self.wanted_pods().len() < PODS.len();
+        if was_scaled_down {
+            self.scale(PODS.len());
+        }
+        let crashing = std::mem::take(&mut self.kubernetes.faults().crashing);
+        self.kubernetes.restore_nodes() || was_scaled_down || !crashing.is_empty()
+    }
+
+    pub(crate) fn scale(&mut self, replicas: usize) {
+        let (set, patch) = (
+            key(Kind::StatefulSet, "prod"),
+            json!({ "spec": { "replicas": replicas } }),
+        );
+        assert!(self.kubernetes.edit(&set, patch, "kubectl", self.now));
+    }
+
+    /// Sends one write to each server that accepts it.
+    pub(crate) fn write_as_client(&mut self) {
+        self.servers.write_as_client(self.now);
     }
 
     pub(crate) fn skip_day(&mut self) {
@@ -170,10 +214,11 @@ impl World {
     }
 
     pub(super) fn is_reachable(&self, pod: &str) -> bool {
-        self.repair.changes.iter().all(|(change, _)| match *change {
-            Change::Isolated(ordinal) | Change::DeadNode(ordinal) => PODS[ordinal] != pod,
-            Change::Minority(ordinal) => PODS[ordinal] == pod,
-            _ => true,
-        })
+        !self.kubernetes.is_node_down(pod)
+            && self.repair.changes.iter().all(|(change, _)| match *change {
+                Change::Isolated(ordinal) => PODS[ordinal] != pod,
+                Change::Minority(ordinal) => PODS[ordinal] == pod,
+                _ => true,
+            })
     }
 }

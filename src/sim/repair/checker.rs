@@ -3,8 +3,9 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-use super::{OLD_VERSION, PODS};
+use super::{OLD_VERSION, PODS, key};
 use crate::sim::{
+    kubernetes::Kind,
     servers::recovery::{Data, Incident},
     world::World,
 };
@@ -18,6 +19,7 @@ pub(crate) enum Invariant {
     SuccessIsTrue,
     RepairFinishes,
     AdviceWorks,
+    AdviceIsSafe,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +39,12 @@ pub(crate) struct Checker {
     recent: BTreeSet<u32>,
     /// The writes that restored data may lack, because the user requested that restore.
     replaced: BTreeSet<u32>,
+    /// The writes that were acknowledged on restored data.
+    after_restore: BTreeSet<u32>,
+    /// Whether the user has accepted that the current repair's recovery loses writes.
+    may_lose: bool,
+    /// The remedy that would have made the current repair unnecessary, if it was not printed first.
+    unmentioned_remedy: Option<&'static str>,
     /// The writes whose loss the user has accepted.
     abandoned: BTreeSet<u32>,
     /// The writes that may have arrived between a backup and the upload that follows it.
@@ -62,6 +70,13 @@ impl Checker {
         self.read_history(world)?;
         self.command = words.to_vec();
         self.recent.clear();
+        if self.has("quorum") {
+            if world.repair_record().is_none() {
+                self.may_lose = false;
+                self.unmentioned_remedy = world.unmentioned_remedy();
+            }
+            self.may_lose |= self.has("--accept-data-loss");
+        }
         self.may_upgrade |= self.has("--accept-new-version");
         self.may_restore |= self.has("restore")
             && (world.repair_record().is_none() || self.has("--accept-data-loss"));
@@ -76,11 +91,8 @@ impl Checker {
         snapshots: &Path,
     ) -> Result<(), Violation> {
         self.read_history(world)?;
-        if self.has("--accept-data-loss")
-            && (self.has("cancel") || self.has("quorum"))
-            && !world.repair.writes.is_empty()
-        {
-            self.abandoned.extend(&self.acknowledged);
+        if self.has("--accept-data-loss") && self.has("cancel") && !world.repair.writes.is_empty() {
+            self.abandoned.extend(&self.after_restore);
         }
         if let Some(write) = std::mem::take(&mut world.repair.disruptions).first() {
             require(
@@ -100,10 +112,15 @@ impl Checker {
     fn read_history(&mut self, world: &mut World) -> Result<(), Violation> {
         for incident in world.servers.take_history() {
             match incident {
-                Incident::Acknowledged(write) => {
+                Incident::Acknowledged {
+                    write,
+                    is_after_restore,
+                } => {
                     self.acknowledged.insert(write);
                     self.recent.insert(write);
+                    self.after_restore.extend(is_after_restore.then_some(write));
                 }
+                Incident::Recovered { kept } => self.recover(&kept, world)?,
                 Incident::Restored => {
                     if std::mem::take(&mut self.may_restore) {
                         self.replaced.extend(&self.acknowledged);
@@ -138,6 +155,22 @@ impl Checker {
         Ok(())
     }
 
+    /// Consent covers one recovery, and only the writes that its survivor lacks at that moment.
+    fn recover(&mut self, kept: &BTreeSet<u32>, world: &World) -> Result<(), Violation> {
+        if !std::mem::take(&mut self.may_lose) {
+            return Ok(());
+        }
+        let lost = &(&self.acknowledged - kept) - &self.abandoned;
+        self.abandoned.extend(&lost);
+        match self.unmentioned_remedy {
+            Some(verb) if !lost.is_disjoint(&world.servers.stored_writes(true)) => Err(Violation(
+                Invariant::WritesKept,
+                format!("`kubectl {verb}` would have lost nothing, and was not printed first"),
+            )),
+            _ => Ok(()),
+        }
+    }
+
     pub(crate) fn check_data(
         &mut self,
         world: &mut World,
@@ -169,7 +202,9 @@ impl Checker {
             (&self.acknowledged - &stored).is_subset(&self.unsaved),
             Invariant::OldDataKept,
             "acknowledged writes are on no volume and in no snapshot",
-        )
+        )?;
+        let harmful = world.repair.advice.harmful.take();
+        harmful.map_or(Ok(()), |why| Err(Violation(Invariant::AdviceIsSafe, why)))
     }
 
     fn check_success(&self, world: &World) -> Result<(), Violation> {
@@ -191,8 +226,10 @@ impl Checker {
         if world.repair.is_change_late || self.has("start") {
             return Ok(());
         }
-        let pods: Vec<&str> = PODS
-            .into_iter()
+        let pods: Vec<&str> = world
+            .wanted_pods()
+            .iter()
+            .copied()
             .filter(|pod| !self.has("member") || self.has(pod))
             .collect();
         let data = world
@@ -223,13 +260,20 @@ impl World {
 
     /// Checks that all servers are Ready voters with the same data, and that no repair remains.
     pub(crate) fn check_health(&self) -> Result<(), String> {
-        self.common_data(&PODS)?;
+        self.common_data(self.wanted_pods())?;
+        let is_deleted = |pod: &&str| {
+            let claim = key(Kind::PersistentVolumeClaim, &format!("data-{pod}"));
+            let claim = self.kubernetes.object(&claim);
+            claim.is_some_and(|it| it["metadata"]["deletionTimestamp"].is_string())
+        };
         let ready = self
             .kubernetes
             .pods_of("prod")
             .filter(|it| it.ready && !it.terminating);
-        let problem = if ready.count() < PODS.len() {
+        let problem = if ready.count() < self.wanted_pods().len() {
             "a pod is not Ready"
+        } else if PODS.iter().any(is_deleted) {
+            "a claim is Terminating"
         } else if self.repair_record().is_some() {
             "a repair is unfinished"
         } else if self

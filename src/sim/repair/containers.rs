@@ -33,7 +33,7 @@ impl World {
         let pods = self.kubernetes.objects(Kind::Pod, NAMESPACE);
         let helpers: Vec<(Key, String, bool)> = pods
             .filter(|(_, pod)| {
-                Kubernetes::server_of(pod).is_some_and(|it| !self.kubernetes.is_node_down(it))
+                Kubernetes::server_of(pod).is_some() && !self.kubernetes.is_stranded(pod)
             })
             .map(|(key, pod)| {
                 (
@@ -70,14 +70,12 @@ impl World {
         }
     }
 
-    /// Returns `None` if the pod cannot start because its claim does not exist.
+    /// Returns `None` if the pod cannot start because of its node or its claim.
     fn start_helper(&mut self, helper: &Key) -> Option<Output> {
+        self.kubernetes.place_helper(helper).then_some(())?;
+        self.update_disks();
         let spec = self.kubernetes.object(helper)?["spec"].clone();
         let claim = spec["volumes"][0]["persistentVolumeClaim"]["claimName"].as_str();
-        if let Some(claim) = claim {
-            self.kubernetes
-                .object(&key(Kind::PersistentVolumeClaim, claim))?;
-        }
         let container = &spec["containers"][0];
         let mount = container["volumeMounts"][0]["mountPath"].as_str();
         let server = mount.and(claim).and_then(|it| it.strip_prefix("data-"));

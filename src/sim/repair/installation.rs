@@ -4,9 +4,13 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Change, NAMESPACE, NEW_VERSION, OLD_VERSION, PODS, key};
+use super::{Access, Change, NAMESPACE, NEW_VERSION, OLD_VERSION, PODS, key};
 use crate::sim::{
-    fixture, kubernetes::Kind, scenario::Scenario, servers::recovery::Data, world::World,
+    fixture,
+    kubernetes::{Kind, Provisioner},
+    scenario::Scenario,
+    servers::recovery::Data,
+    world::World,
 };
 
 #[derive(Debug, Clone, Copy)]
@@ -18,6 +22,12 @@ pub(crate) struct Installation {
     pub(crate) retry_join: &'static [usize],
     /// Whether the operator's upgrade ServiceAccount exists.
     pub(crate) has_login: bool,
+    pub(crate) provisioner: Provisioner,
+    /// How long the provisioner takes to create a volume.
+    pub(crate) provisioning: Duration,
+    pub(crate) access: Access,
+    /// Whether `prod-0` misses the last writes before the damage.
+    pub(crate) has_lagging_server: bool,
     pub(crate) damage: Damage,
     /// Makes the snapshot differ from the cluster in more than its writes.
     pub(crate) edit_snapshot: fn(&mut Data),
@@ -47,6 +57,11 @@ impl Installation {
             world.go_on_alone(world.now + Duration::from_secs(seconds));
         };
         world.repair.is_enabled = true;
+        world.repair.access = self.access;
+        world.kubernetes.spread_pods(NAMESPACE);
+        world
+            .kubernetes
+            .enable_storage(NAMESPACE, self.provisioner, self.provisioning);
         if scenario.cluster.is_chart() {
             world.set_version(OLD_VERSION);
             world
@@ -84,6 +99,14 @@ impl Installation {
             world.servers.write_as_client(world.now);
         }
         wait(&mut world, 2);
+        if self.has_lagging_server {
+            for other in &PODS[1..] {
+                world.servers.cut(PODS[0], other, world.now);
+            }
+            wait(&mut world, 30);
+            world.write_as_client();
+            wait(&mut world, 2);
+        }
         match self.damage {
             Damage::Changes(changes) => changes.iter().for_each(|it| world.begin_change(*it)),
             Damage::LostClaims(ordinals) => {
@@ -96,6 +119,9 @@ impl Installation {
             }
         }
         wait(&mut world, 60);
+        if self.has_lagging_server {
+            world.reconnect(PODS[0]);
+        }
         world.servers.forget_deletions();
         (world, snapshot)
     }

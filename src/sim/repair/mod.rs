@@ -1,6 +1,7 @@
 //! The simulated environment of `repair` and `restore`: containers that run real shell commands,
 //! interruptions, changes to the cluster, and a checker. It exists only in tests.
 
+mod advice;
 mod change;
 mod checker;
 mod containers;
@@ -10,10 +11,7 @@ mod shell;
 mod transport;
 mod volumes;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 pub(crate) use self::{
     change::Change,
@@ -21,6 +19,7 @@ pub(crate) use self::{
     installation::{Damage, Installation},
     requests::{Interruption, Moment},
     shell::Scratch,
+    volumes::Access,
 };
 use super::{
     kubernetes::{Key, Kind},
@@ -48,8 +47,8 @@ pub(crate) struct Environment {
     changes: Vec<(Change, SimTime)>,
     /// Whether a failure hit a healthy cluster, and baoctl has only cleaned up since then.
     is_change_late: bool,
-    /// The PersistentVolumes whose reclaim policy is `Retain`.
-    retained: BTreeSet<String>,
+    access: Access,
+    advice: advice::Advice,
     next_tick: SimTime,
     next_client_write: SimTime,
     /// The pods that the StatefulSet was already about to start when the template changed.
@@ -79,12 +78,20 @@ impl World {
     }
 
     pub(super) fn advance_repair_environment(&mut self) {
+        self.update_disks();
         if self.now >= self.repair.next_tick {
             self.repair.next_tick = self.now + Duration::from_millis(100);
+            self.kubernetes.sync_nodes();
             self.run_helpers();
             self.update_active_labels();
             self.continue_changes();
         }
+    }
+
+    /// The pods within the StatefulSet's replica count.
+    fn wanted_pods(&self) -> &'static [&'static str] {
+        let set = self.kubernetes.set(&key(Kind::StatefulSet, "prod"));
+        &PODS[..set.map_or(0, |it| it.replicas as usize)]
     }
 
     fn record_holder(&self) -> Key {

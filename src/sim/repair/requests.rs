@@ -102,7 +102,8 @@ impl World {
             self.crash.strike();
         }
         self.note(format!("interrupted: {moment:?}"));
-        self.repair.is_change_late = change.is_failure() && self.common_data(&PODS).is_ok();
+        self.repair.is_change_late =
+            change.is_failure() && self.common_data(self.wanted_pods()).is_ok();
         self.begin_change(change);
     }
 
@@ -172,11 +173,13 @@ impl World {
         if let Some(reply) = self.handle_cluster_scope(request) {
             return reply;
         }
-        let handled = self.kubernetes.handle(request, caller, self.now);
-        if body(request)["gracePeriodSeconds"] == 0 {
-            self.leave_dead_nodes();
+        let logged = request.uri().path().strip_suffix("/log").map(last_segment);
+        if logged.is_some_and(|pod| self.kubernetes.is_node_down(pod)) {
+            let failure =
+                json!({ "status": "Failure", "code": 500, "message": "no route to host" });
+            return reply(500, failure.to_string());
         }
-        match handled {
+        match self.kubernetes.handle(request, caller, self.now) {
             Handled::Whole(response) => Reply::Whole(response),
             Handled::Watch(watching) => Reply::Watch(watching),
         }

@@ -1,51 +1,80 @@
-//! PersistentVolumes, and the nodes that they tie a pod to.
+//! Serves the cluster-scoped objects: nodes, PersistentVolumes and StorageClasses.
 
-use http::Request;
+use http::{Method, Request};
 use hyper::body::Bytes;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{
-    Change, NAMESPACE, PODS, key,
-    requests::{body, reply},
-};
-use crate::sim::{kubernetes::Kind, network::Reply, world::World, write_effect};
+use super::requests::{body, reply};
+use crate::sim::{kubernetes::DiskEvent, network::Reply, world::World, write_effect};
+
+const VOLUMES: &str = "/api/v1/persistentvolumes";
+const CLASSES: &str = "/apis/storage.k8s.io/v1/storageclasses";
+
+/// Which cluster-scoped objects the user may access.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// The user may only get and patch PersistentVolumes by name.
+    #[default]
+    Volumes,
+    Cluster,
+}
+
+fn failure(code: u16, reason: &str, message: &str) -> Reply {
+    let status = json!({ "status": "Failure", "code": code, "reason": reason, "message": message });
+    reply(code, status.to_string())
+}
+
+fn list(api_version: &str, kind: &str, items: &[Value]) -> Value {
+    json!({ "apiVersion": api_version, "kind": kind, "metadata": {}, "items": items })
+}
 
 impl World {
-    /// Responds to a request for a node or a volume. The user may not read nodes.
+    /// Returns `None` if the API server handles the request as it does during an upgrade.
     pub(super) fn handle_cluster_scope(&mut self, request: &Request<Bytes>) -> Option<Reply> {
-        const POLICY: &str = "persistentVolumeReclaimPolicy";
         let path = request.uri().path();
-        if path.starts_with("/api/v1/nodes/") {
-            let status = json!({ "status": "Failure", "code": 403, "reason": "Forbidden", "message": "nodes is forbidden" });
-            return Some(reply(403, status.to_string()));
+        let is_restricted =
+            path.starts_with("/api/v1/nodes") || path.starts_with(CLASSES) || path == VOLUMES;
+        if is_restricted && self.repair.access == Access::Volumes {
+            return Some(failure(403, "Forbidden", &format!("{path} is forbidden")));
         }
-        let name = path.strip_prefix("/api/v1/persistentvolumes/")?;
-        let is_retained =
-            body(request)["spec"][POLICY] == "Retain" || self.repair.retained.contains(name);
-        if is_retained && write_effect::is_write(request) {
-            self.repair.retained.insert(name.to_owned());
-            let is_owner = |pod: &&str| {
-                self.kubernetes
-                    .object(&key(Kind::PersistentVolumeClaim, &format!("data-{pod}")))
-                    .is_some_and(|it| it["spec"]["volumeName"] == name)
-            };
-            self.servers.retain_volume(PODS.into_iter().find(is_owner)?);
-        }
-        let policy = if is_retained { "Retain" } else { "Delete" };
-        Some(reply(
-            200,
-            json!({ "spec": { POLICY: policy } }).to_string(),
-        ))
+        let found = if path == VOLUMES {
+            let volumes: Vec<Value> = self.kubernetes.volumes().cloned().collect();
+            Some(list("v1", "PersistentVolumeList", &volumes))
+        } else if path == CLASSES {
+            let classes = [self.kubernetes.storage_class()?];
+            Some(list("storage.k8s.io/v1", "StorageClassList", &classes))
+        } else if let Some(name) = path.strip_prefix(CLASSES) {
+            let class = self.kubernetes.storage_class();
+            class.filter(|it| it["metadata"]["name"] == name[1..])
+        } else {
+            self.handle_volume(&path.strip_prefix(VOLUMES)?[1..], request)
+        };
+        Some(match found {
+            Some(object) => reply(200, object.to_string()),
+            None => failure(404, "NotFound", &format!("{path} not found")),
+        })
     }
 
-    /// Lets a pod leave its dead node once it has been force-deleted.
-    pub(super) fn leave_dead_nodes(&mut self) {
-        for (change, _) in &mut self.repair.changes {
-            if let Change::DeadNode(pod) = *change
-                && self.kubernetes.pod_uid(NAMESPACE, PODS[pod]).is_none()
-            {
-                self.kubernetes.faults().lost_nodes.remove(PODS[pod]);
-                *change = Change::None;
+    fn handle_volume(&mut self, name: &str, request: &Request<Bytes>) -> Option<Value> {
+        let mut volume = self.kubernetes.volume(name)?.clone();
+        if request.method() != Method::GET {
+            assert_eq!(request.method(), Method::PATCH, "this is not simulated");
+            if write_effect::is_write(request) {
+                return self.kubernetes.patch_volume(name, &body(request));
+            }
+            json_patch::merge(&mut volume, &body(request));
+        }
+        Some(volume)
+    }
+
+    /// Gives each server the files of the volume that its claim is bound to.
+    pub(super) fn update_disks(&mut self) {
+        for event in self.kubernetes.take_disk_events() {
+            self.note(format!("disk: {event:?}"));
+            match event {
+                DiskEvent::Bound { pod, source } => self.servers.attach_disk(&pod, &source),
+                DiskEvent::Released { pod } => self.servers.detach_disk(&pod),
+                DiskEvent::Erased { source } => self.servers.erase_disk(&source),
             }
         }
     }

@@ -61,6 +61,8 @@ impl Servers {
         if own + granted.len() < list.quorum() && !transferred {
             return false;
         }
+        #[cfg(test)]
+        self.learn_term(candidate, &peers);
         let heard = if transferred { &peers } else { &granted };
         let terms = heard.iter().map(|peer| self.volume(*peer).term);
         let term = terms.fold(self.volume(candidate).term, u64::max) + 1;

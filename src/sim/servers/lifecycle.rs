@@ -71,10 +71,6 @@ impl Processes for Servers {
     fn wipe(&mut self, pod: &str, now: SimTime) {
         self.advance(now);
         self.settle(now);
-        #[cfg(test)]
-        if self.recovery.is_enabled {
-            return self.discard_files(pod);
-        }
         if self.running(pod).is_none()
             && let Some(volume) = self.volumes.iter_mut().find(|volume| volume.pod == pod)
         {

@@ -82,24 +82,30 @@ impl Servers {
         self.recovery.disks.insert(pod.to_owned(), after);
     }
 
-    pub(in crate::sim::servers) fn discard_files(&mut self, pod: &str) {
-        let files = self.recovery.disks.remove(pod).unwrap_or_default();
-        if let Some(at) = self.recovery.retained.iter().position(|it| it == pod) {
-            self.recovery.retained.remove(at);
-            let kept = files
-                .into_iter()
-                .map(|(path, it)| (format!("retained/{path}"), it));
-            let name = format!("volume {}", self.serial());
-            self.recovery.disks.insert(name, kept.collect());
-        } else {
-            self.recovery
-                .history
-                .push(Incident::Deleted(format!("the volume of {pod}")));
+    pub(in crate::sim) fn attach_disk(&mut self, pod: &str, source: &str) {
+        let recovery = &mut self.recovery;
+        recovery.sources.insert(pod.to_owned(), source.to_owned());
+        if let Some(files) = recovery.detached.remove(source) {
+            recovery.disks.insert(pod.to_owned(), files);
         }
     }
 
-    pub(in crate::sim) fn retain_volume(&mut self, pod: &str) {
-        self.recovery.retained.push(pod.to_owned());
+    pub(in crate::sim) fn detach_disk(&mut self, pod: &str) {
+        let recovery = &mut self.recovery;
+        let files = recovery.disks.remove(pod);
+        let source = recovery.sources.remove(pod);
+        recovery.detached.extend(source.zip(files));
+    }
+
+    /// Deletes a directory or disk, even if a pod uses it.
+    pub(in crate::sim) fn erase_disk(&mut self, source: &str) {
+        let recovery = &mut self.recovery;
+        recovery.detached.remove(source);
+        for (pod, _) in recovery.sources.iter().filter(|it| it.1 == source) {
+            recovery.disks.remove(pod);
+        }
+        let incident = Incident::Deleted(format!("the volume {source}"));
+        recovery.history.push(incident);
     }
 
     /// Keeps the damage that a test starts from out of the checker's history.
@@ -182,7 +188,10 @@ impl Servers {
             return false;
         };
         disk.remove(PEERS);
-        if self.can_elect_without(&pod) {
+        let data = self.volume(node).logged_data();
+        let kept = data.map(|it| it.writes.clone()).unwrap_or_default();
+        self.recovery.history.push(Incident::Recovered { kept });
+        if self.can_elect_among(&|it| it != pod) {
             self.recovery.history.push(Incident::SplitBrain(pod));
         }
         let members = peers

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{
     Condition, Data,
-    files::{DATABASE, number},
+    files::{DATABASE, Files, number},
 };
 use crate::sim::{
     servers::{Configuration, Release, Servers, volume::Volume},
@@ -14,7 +14,15 @@ use crate::sim::{
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Incident {
     /// A client's write was acknowledged.
-    Acknowledged(u32),
+    Acknowledged {
+        write: u32,
+        /// Whether the server's data descends from a restored snapshot.
+        is_after_restore: bool,
+    },
+    /// A server that has these writes read `peers.json`.
+    Recovered {
+        kept: BTreeSet<u32>,
+    },
     /// A leader applied an uploaded snapshot.
     Restored,
     Unsealed {
@@ -51,8 +59,11 @@ impl Servers {
             {
                 let write = self.serial();
                 data.writes.insert(write);
+                self.recovery.history.push(Incident::Acknowledged {
+                    write,
+                    is_after_restore: data.restore != 0,
+                });
                 self.store(node, data, now);
-                self.recovery.history.push(Incident::Acknowledged(write));
             }
         }
     }
@@ -130,16 +141,13 @@ impl Servers {
     }
 
     fn databases(&self, pod: &str) -> impl Iterator<Item = (&str, &Volume)> {
-        self.recovery
-            .disks
-            .get(pod)
-            .into_iter()
-            .flat_map(move |disk| {
-                let paths = disk.keys().filter(|path| path.contains(DATABASE));
-                paths.filter_map(move |path| {
-                    Some((path.as_str(), &self.volumes[number(disk, path)?]))
-                })
-            })
+        let disk = self.recovery.disks.get(pod).into_iter();
+        disk.flat_map(|disk| self.databases_on(disk))
+    }
+
+    fn databases_on<'a>(&'a self, disk: &'a Files) -> impl Iterator<Item = (&'a str, &'a Volume)> {
+        let paths = disk.keys().filter(|path| path.contains(DATABASE));
+        paths.filter_map(move |path| Some((path.as_str(), &self.volumes[number(disk, path)?])))
     }
 
     /// The intact database that a pod's server would start with, if it has the users' data.
@@ -147,6 +155,10 @@ impl Servers {
         self.databases(pod)
             .find(|(path, it)| *path == DATABASE && it.is_usable())
             .map(|it| it.1)
+    }
+
+    pub(in crate::sim) fn has_data(&self, pod: &str) -> bool {
+        self.usable(pod).is_some()
     }
 
     pub(crate) fn has_usable_data(&self) -> bool {
@@ -158,11 +170,9 @@ impl Servers {
 
     /// The writes in all files on the volumes, or only in those that are not corrupt.
     pub(in crate::sim) fn stored_writes(&self, only_intact: bool) -> BTreeSet<u32> {
-        let all = self
-            .recovery
-            .disks
-            .keys()
-            .flat_map(|pod| self.databases(pod));
+        let disks = self.recovery.disks.values();
+        let disks = disks.chain(self.recovery.detached.values());
+        let all = disks.flat_map(|disk| self.databases_on(disk));
         let all = all.filter(|(_, it)| !only_intact || it.is_usable());
         all.filter_map(|(_, it)| it.logged_data())
             .flat_map(|it| &it.writes)
@@ -170,15 +180,14 @@ impl Servers {
             .collect()
     }
 
-    pub(super) fn can_elect_without(&self, pod: &str) -> bool {
-        let others = self.recovery.disks.keys().filter(|it| *it != pod);
-        others
+    /// Whether the servers for which `runs` holds could elect a leader with their current files.
+    pub(in crate::sim) fn can_elect_among(&self, runs: &dyn Fn(&str) -> bool) -> bool {
+        let candidates = self.recovery.disks.keys().filter(|it| runs(it));
+        candidates
             .filter_map(|it| self.usable(it)?.log.configuration())
             .any(|list| {
-                list.voters()
-                    .filter(|it| *it != pod && self.usable(it).is_some())
-                    .count()
-                    >= list.quorum()
+                let voters = list.voters().filter(|it| runs(it) && self.has_data(it));
+                voters.count() >= list.quorum()
             })
     }
 

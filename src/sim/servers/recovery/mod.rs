@@ -23,8 +23,10 @@ pub(super) struct Recovery {
     pub(super) is_enabled: bool,
     /// The files in each pod's Raft path.
     disks: BTreeMap<String, Files>,
-    /// The pods whose current volume outlives its claim.
-    retained: Vec<String>,
+    /// The directory or disk that each pod's claim is bound to.
+    sources: BTreeMap<String, String>,
+    /// The files of each directory or disk that has outlived its claim.
+    detached: BTreeMap<String, Files>,
     /// The pods that the `retry_join` stanzas list.
     retry_join: Vec<String>,
     history: Vec<Incident>,
@@ -92,6 +94,16 @@ impl Servers {
             Task::Receive => self.receive(node, at),
             Task::Initialize { key, shares } => self.finish_initialization(node, key, shares, at),
             Task::Restore => self.apply_upload(node, at),
+        }
+    }
+
+    /// A candidate adopts the highest term among the responses to its pre-vote. Former voters that
+    /// form a quorum of their own list therefore win a later term than a recovered server's, and
+    /// depose it.
+    pub(super) fn learn_term(&mut self, candidate: usize, peers: &[usize]) {
+        let highest = peers.iter().map(|it| self.volume(*it).term).max();
+        if let Some(term) = highest.filter(|_| self.recovery.is_enabled) {
+            self.volume_mut(candidate).enter(term);
         }
     }
 

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::{
     setups,
-    terminal::{Terminal, has, words},
+    terminal::{ACCEPT, Terminal, has, words},
     user,
 };
 use crate::{
@@ -28,6 +28,15 @@ pub(super) fn begin(case: &str) -> (Terminal, Result<(), Violation>) {
     let mut parts = case.split_whitespace();
     let setup = setups::named(parts.next().unwrap_or_default());
     let mut terminal = Terminal::new(&setup.installation);
+    if let Some(cautious) = setup.command.strip_suffix(ACCEPT)
+        && case.contains(" start")
+    {
+        // A user learns about the flag from a refusal, which may also print a better remedy.
+        if let Err(violation) = terminal.baoctl(&words(cautious)) {
+            return (terminal, Err(violation));
+        }
+        terminal.history.clear();
+    }
     let result = parts.try_for_each(|part| {
         let fields: Vec<&str> = part.split(':').collect();
         match fields[0] {
@@ -110,6 +119,8 @@ fn parse_change(text: &str) -> Change {
         ("none", _) => Change::None,
         ("writes", _) => Change::Writes,
         ("return", _) => Change::Return,
+        ("back", _) => Change::Back,
+        ("claim-deleted", pod) => Change::ClaimDeleted(pod),
         ("day", _) => Change::Day,
         ("image", _) => Change::Image,
         ("init-job", _) => Change::InitJob,

@@ -1,8 +1,10 @@
 //! Runs `repair` and `restore` against the simulated cluster, through their command lines.
 
 mod case;
+mod environment;
 mod held;
 mod incidents;
+mod kubectl;
 mod setups;
 mod sweep;
 mod terminal;

@@ -1,6 +1,11 @@
 //! The damaged clusters that the tests start from, each with the command that repairs it.
 
-use crate::sim::repair::{Change, Damage, Installation};
+use std::time::Duration;
+
+use crate::sim::{
+    kubernetes::Provisioner,
+    repair::{Access, Change, Damage, Installation},
+};
 
 pub(super) struct Setup {
     pub(super) name: &'static str,
@@ -11,6 +16,10 @@ pub(super) struct Setup {
 
 const MEMBER: &str = "baoctl repair member prod -n vault prod-2";
 const QUORUM: &str = "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1";
+const DEAD_NODES: &str = "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 \
+                          --node-off node-1,node-2 --accept-data-loss";
+const ALONE: &str = "baoctl repair quorum prod -n vault --survivor prod-0 --accept-data-loss";
+const NEW_VOLUME: &str = "baoctl repair member prod -n vault prod-2 --new-volume";
 const RESTORE: &str = "baoctl restore prod -n vault FILE";
 const REINITIALIZE: &str = "baoctl restore prod -n vault FILE --reinitialize";
 
@@ -19,6 +28,10 @@ const PARALLEL: Installation = Installation {
     pod_management: "Parallel",
     retry_join: &[0, 1, 2],
     has_login: true,
+    provisioner: Provisioner::Local,
+    provisioning: Duration::ZERO,
+    access: Access::Volumes,
+    has_lagging_server: false,
     damage: Damage::Changes(&[]),
     edit_snapshot: |_| {},
 };
@@ -39,6 +52,31 @@ const OPERATOR: Installation = Installation {
 
 const ONE_CORRUPT: Damage = Damage::Changes(&[Change::Corrupt(2)]);
 const TWO_CORRUPT: Damage = Damage::Changes(&[Change::Corrupt(0), Change::Corrupt(1)]);
+
+const TWO_DEAD_NODES: Damage =
+    Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2), Change::Writes]);
+const SCALED_DOWN: Damage = Damage::Changes(&[Change::ScaledDown, Change::Writes]);
+const CLAIMS_DELETED: Damage = Damage::Changes(&[
+    Change::ClaimDeleted(0),
+    Change::ClaimDeleted(1),
+    Change::ClaimDeleted(2),
+]);
+
+/// A cluster with other storage, whose user may read all of it.
+const fn stored_on(provisioner: Provisioner, installation: Installation) -> Installation {
+    Installation {
+        provisioner,
+        access: Access::Cluster,
+        ..installation
+    }
+}
+
+const fn lagging(installation: Installation) -> Installation {
+    Installation {
+        has_lagging_server: true,
+        ..installation
+    }
+}
 
 const fn setup(name: &'static str, command: &'static str, installation: Installation) -> Setup {
     Setup {
@@ -68,14 +106,10 @@ pub(super) const MAIN: &[Setup] = &[
     ),
     setup("quorum", QUORUM, damaged(PARALLEL, TWO_CORRUPT)),
     setup("restore", RESTORE, PARALLEL),
-    setup(
-        "new-volume",
-        "baoctl repair member prod -n vault prod-2 --new-volume",
-        PARALLEL,
-    ),
+    setup("new-volume", NEW_VOLUME, PARALLEL),
     setup(
         "dead-nodes",
-        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1,node-2",
         damaged(
             ORDERED,
             Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2)]),
@@ -114,7 +148,7 @@ pub(super) const VARIANTS: &[Setup] = &[
     ),
     setup(
         "dead-node",
-        "baoctl repair member prod -n vault prod-2 --node-off node-1",
+        "baoctl repair member prod -n vault prod-2 --node-off node-2",
         damaged(SHAMIR, Damage::Changes(&[Change::DeadNode(2)])),
     ),
     setup("restore-shamir", RESTORE, SHAMIR),
@@ -134,6 +168,68 @@ pub(super) const VARIANTS: &[Setup] = &[
 
 /// Setups that only individual tests use.
 const OTHERS: &[Setup] = &[
+    setup("scaled-down", ALONE, damaged(ORDERED, SCALED_DOWN)),
+    setup(
+        "scaled-down-lagging",
+        ALONE,
+        lagging(damaged(PARALLEL, SCALED_DOWN)),
+    ),
+    setup(
+        "scaled-down-reinitialize",
+        REINITIALIZE,
+        damaged(ORDERED, SCALED_DOWN),
+    ),
+    setup(
+        "old-directory",
+        DEAD_NODES,
+        stored_on(
+            Provisioner::NamedDirectory,
+            damaged(ORDERED, TWO_DEAD_NODES),
+        ),
+    ),
+    setup(
+        "old-directory-late",
+        DEAD_NODES,
+        Installation {
+            provisioning: Duration::from_secs(30),
+            ..stored_on(
+                Provisioner::NamedDirectory,
+                damaged(PARALLEL, TWO_DEAD_NODES),
+            )
+        },
+    ),
+    setup(
+        "old-directory-member",
+        NEW_VOLUME,
+        stored_on(Provisioner::NamedDirectory, PARALLEL),
+    ),
+    setup(
+        "network-volumes",
+        DEAD_NODES,
+        stored_on(
+            Provisioner::Network,
+            lagging(damaged(PARALLEL, TWO_DEAD_NODES)),
+        ),
+    ),
+    setup(
+        "tainted-nodes",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --accept-data-loss",
+        lagging(damaged(
+            PARALLEL,
+            Damage::Changes(&[
+                Change::DeadNode(1),
+                Change::DeadNode(2),
+                Change::OutOfService(1),
+                Change::OutOfService(2),
+            ]),
+        )),
+    ),
+    setup("claims-deleted", RESTORE, damaged(PARALLEL, CLAIMS_DELETED)),
+    setup(
+        "no-provisioner",
+        NEW_VOLUME,
+        stored_on(Provisioner::None, PARALLEL),
+    ),
     setup(
         "restore-no-login",
         RESTORE,

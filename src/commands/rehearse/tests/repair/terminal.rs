@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, ffi::OsString, fs, rc::Rc, sync::Arc, time::Duration};
 
+use super::kubectl;
 use crate::{
     cli::{Cli, Parsed, output::Format, recovery::Task},
     commands::{
@@ -19,13 +20,14 @@ use crate::{
         clock::VirtualClock,
         executor::{Ended, Executor, Pace},
         nodes::WorldTransport,
-        repair::{Checker, Installation, Invariant, NEW_VERSION, PODS, Scratch, Violation},
+        repair::{Checker, Installation, Invariant, NEW_VERSION, Scratch, Violation},
         scenario::Scenario,
         world::{Death, Shared},
     },
     ui::document::{Document, UpgradeResult},
 };
 
+pub(super) const ACCEPT: &str = "--accept-data-loss";
 /// Shorter than the default, because each halt polls for this long.
 const STEP_TIMEOUT: &str = "--step-timeout=90s";
 
@@ -143,6 +145,7 @@ impl Terminal {
             }
         }
         let has_succeeded = printed.code == Some(ExitCode::Ok);
+        self.review(&printed.steps);
         self.history.push(printed);
         self.checker
             .after_command(has_succeeded, &mut self.world.lock(), &self.directory.0)
@@ -254,40 +257,24 @@ impl Terminal {
         for step in &steps {
             self.note(format!("  next: {step}"));
         }
+        self.review(&steps);
         steps
     }
 
     /// Runs a `kubectl` or `helm` command that changes the cluster.
     pub(super) fn other(&self, command: &[String]) -> Result<(), Violation> {
         self.note(format!("$ {}", command.join(" ")));
-        let mut world = self.world.lock();
-        let now = world.now();
-        let mut pods = PODS.into_iter().filter(|pod| has(command, pod));
-        let tag = command
-            .iter()
-            .flat_map(|it| it.split(','))
-            .find_map(|word| {
-                word.strip_prefix("server.image.tag=")
-                    .or_else(|| Some(word.strip_prefix("openbao=")?.rsplit_once(':')?.1))
-            });
-        if let Some(tag) = tag {
-            world.set_version(tag);
-        } else if has(command, "delete") && (has(command, "pod") || has(command, "pods")) {
-            pods.for_each(|pod| {
-                world
-                    .kubernetes
-                    .delete_pod("vault", pod, has(command, "--force"), now);
-            });
-        } else {
-            let exec = pods.next().zip(command.splitn(2, |it| it == "--").nth(1));
-            exec.and_then(|(pod, command)| world.exec(pod, command))
-                .ok_or_else(|| {
-                    Violation(
-                        Invariant::AdviceWorks,
-                        format!("`{}` failed", command.join(" ")),
-                    )
-                })?;
-        }
-        Ok(())
+        kubectl::run(command, &mut self.world.lock()).ok_or_else(|| {
+            Violation(
+                Invariant::AdviceWorks,
+                format!("`{}` failed", command.join(" ")),
+            )
+        })
+    }
+
+    fn review(&self, steps: &[NextStep]) {
+        let lines = steps.iter().filter_map(|it| it.command.as_ref());
+        let commands: Vec<Vec<String>> = lines.map(|it| words(&it.to_string())).collect();
+        self.world.lock().review_advice(&commands);
     }
 }

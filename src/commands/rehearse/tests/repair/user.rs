@@ -1,15 +1,19 @@
 //! A user who runs the commands that baoctl prints until the cluster is healthy.
 
-use super::terminal::{Printed, Terminal, has, words};
+use super::terminal::{ACCEPT, Printed, Terminal, has, words};
 use crate::{
     model::{exit_code::ExitCode, next_step::NextStep},
     sim::repair::{Invariant, NEW_VERSION, OLD_VERSION, PODS, Violation},
 };
 
-const ACCEPT: &str = "--accept-data-loss";
-const MAX_COMMANDS: usize = 14;
+const MAX_COMMANDS: usize = 20;
+/// Long enough for returning servers to start and elect a leader.
+const RETURN_SECONDS: u64 = 45;
 /// The longest restart backoff of a container, plus the time to join and be promoted.
 const BACKOFF_SECONDS: u64 = 360;
+
+/// The line in a transcript which shows that the printed commands alone were not enough.
+pub(super) const NEEDED_RETURN: &str = "no command remained before that return";
 
 pub(super) struct User<'a> {
     terminal: &'a mut Terminal,
@@ -20,7 +24,8 @@ pub(super) struct User<'a> {
 }
 
 /// Runs the commands that baoctl suggests until the cluster is healthy, starting with the last
-/// command's suggestions.
+/// command's suggestions. Whatever was lost or scaled away comes back only once the cluster is
+/// healthy without it, or no command remains.
 pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Result<(), Violation> {
     let mut user = User {
         terminal,
@@ -30,15 +35,19 @@ pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Resu
     let mut has_waited = false;
     for _ in 0..MAX_COMMANDS {
         let last = user.terminal.history.last().cloned().unwrap_or_default();
-        if user.terminal.world.lock().heal() {
-            user.terminal.note("the network and the nodes recover");
+        if user.terminal.world.lock().heal_network() {
+            user.terminal.note("the network recovers");
             user.terminal.wait(30);
         }
         if user.becomes_healthy(45) {
-            return user.terminal.check_data();
-        }
-        if let Some(command) = user.choose(&last) {
+            user.write_and_check()?;
+            if !user.bring_back()? {
+                return Ok(());
+            }
+        } else if let Some(command) = user.choose(&last) {
             user.run(&command)?;
+        } else if user.bring_back()? {
+            user.terminal.note(NEEDED_RETURN);
         } else if std::mem::replace(&mut has_waited, true) {
             break;
         } else {
@@ -72,7 +81,7 @@ fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
     let changes = |it: &Vec<String>| match it[0].as_str() {
         "baoctl" => matches!(it[1].as_str(), "repair" | "restore" | "upgrade") && !has(it, "POD"),
         // The simulated key holders unseal servers without being asked.
-        "kubectl" | "helm" => !["get", "describe", "logs", "history", "unseal"]
+        "kubectl" | "helm" => !["get", "describe", "logs", "history", "unseal", "wait"]
             .iter()
             .any(|verb| has(it, verb)),
         _ => false,
@@ -98,6 +107,24 @@ impl User<'_> {
                 self.terminal.wait(3);
                 self.terminal.world.lock().check_health().is_ok()
             })
+    }
+
+    fn write_and_check(&mut self) -> Result<(), Violation> {
+        self.terminal.world.lock().write_as_client();
+        self.terminal.wait(1);
+        self.terminal.check_data()
+    }
+
+    /// Returns false if nothing was lost or scaled away.
+    fn bring_back(&mut self) -> Result<bool, Violation> {
+        if !self.terminal.world.lock().bring_back() {
+            return Ok(false);
+        }
+        self.terminal
+            .note("whatever was lost or scaled away returns");
+        self.terminal.wait(RETURN_SECONDS);
+        self.tried.clear();
+        self.write_and_check().map(|()| true)
     }
 
     fn choose(&self, last: &Printed) -> Option<Vec<String>> {
