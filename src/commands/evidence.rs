@@ -17,6 +17,7 @@ use crate::{
         backends::{Backends, NamespaceSeals},
         dead_servers::Cleanup,
         fact::Fact,
+        inventory::Inventory,
         names::PodName,
         node::NodeView,
         observation::Observation,
@@ -42,19 +43,21 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     Evidence {
         namespaces: Box::pin(namespace_seals(session, observed)).await,
-        claims: Box::pin(engine::gather_claims(
-            session.kubernetes.kube.as_ref(),
-            &session.kubernetes.clock,
-            observed,
-            |_| false,
-        ))
-        .await,
+        inventory: Box::pin(inventory(session, observed)).await,
         markers: Box::pin(markers(session, observed))
             .await
             .unwrap_or_default(),
         servers,
         ..evidence
     }
+}
+
+pub(super) async fn inventory<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Inventory {
+    let kubernetes = &session.kubernetes;
+    engine::gather_inventory(kubernetes.kube.as_ref(), &kubernetes.clock, observed, None).await
 }
 
 /// Reads the configuration of a chart cluster's servers, and asks those for their storage type that

@@ -678,6 +678,7 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
             repair,
             &cluster.reference,
             self.engine.interrupted_run().as_ref(),
+            &Box::pin(self.engine.inventory(repair, before)).await,
         );
         steps.extend(restart_read_replicas(repair, before).into_iter().flatten());
         if repair.goal == Goal::Cancel {

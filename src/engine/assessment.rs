@@ -9,14 +9,13 @@ use super::{Kube, Ports};
 use crate::{
     decide::{
         assessment::{lagging, shows_symptom},
-        facts::{cluster_ids, held_back, leadership},
+        facts::{cluster_ids, leadership},
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence, fact::Fact, names::PodName, node::NodeView, observation::Observation,
-        repair::Claim, seal_service, workload::Pod,
+        assessment::Evidence, node::NodeView, observation::Observation, seal_service, workload::Pod,
     },
-    ports::{BaoNodes, Clock, Workloads, repair::RepairKube, within},
+    ports::{BaoNodes, Clock, Workloads},
 };
 
 /// How many times, and at what interval, to read the index of a standby that is behind. Under load,
@@ -50,6 +49,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         reads: reads.into_iter().collect(),
         external_seal: Box::pin(seal_of_stalled_cluster(ports, observed)).await,
         applied_later: indexes.into_iter().flatten().collect(),
+        leader_later: Box::pin(leader_later(ports, observed)).await,
         ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
         ..Evidence::default()
     };
@@ -59,7 +59,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let is_split = cluster_ids::groups(observed).len() > 1;
     let unconfirmed =
         leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
-    let lists = pods().filter(|pod| is_split || unconfirmed == Some(pod));
+    let lists =
+        pods().filter(|pod| is_split || unconfirmed == Some(pod) || !has_leader && serves(pod));
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));
@@ -89,25 +90,21 @@ async fn ready_nodes(kube: &impl Workloads, observed: &Observation) -> BTreeMap<
         .collect()
 }
 
-/// Reads the claims of the withheld pods, and of those for which `is_wanted` is true.
-pub(crate) async fn gather_claims(
-    kube: &impl RepairKube,
-    clock: &impl Clock,
+/// Reads the leader's index again if a standby seems to be ahead. Under load, that is usually only
+/// because the standby responded later.
+async fn leader_later<K, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
     observed: &Observation,
-    is_wanted: impl Fn(&PodName) -> bool,
-) -> BTreeMap<PodName, Fact<Vec<Claim>>> {
-    const TIMEOUT: Duration = Duration::from_secs(15);
-    let Some(set) = observed.voters.known() else {
-        return BTreeMap::new();
-    };
-    let pods = set
-        .pod_names()
-        .filter(|pod| is_wanted(pod) || held_back::holder(pod, observed).is_some());
-    let reads = pods.map(async |pod| {
-        let claims = within(clock, TIMEOUT, kube.claims_of(&set.name, &pod)).await;
-        (pod, claims.into())
-    });
-    join_all(reads).await.into_iter().collect()
+) -> Option<u64> {
+    let leader = observed.node(&leadership::followed(observed)?)?;
+    let end = leader.last_index();
+    let mut others = observed.nodes.values();
+    others.find(|it| it.applied_index() > end)?;
+    let later = ports
+        .nodes
+        .probe(leadership::sole_claimant(observed)?)
+        .await;
+    later.last_index().filter(|_| later.is_active())
 }
 
 async fn seal_of_stalled_cluster<K, B: BaoNodes, C: Clock>(

@@ -5,6 +5,7 @@ mod answers;
 mod assessment;
 mod blue_green;
 mod emit;
+mod inventory;
 mod late_pods;
 mod leader_evidence;
 mod lease;
@@ -15,8 +16,9 @@ mod stop;
 mod upgrade;
 mod with_deadlines;
 
-pub(crate) use assessment::{gather_claims, gather_evidence};
+pub(crate) use assessment::gather_evidence;
 pub use emit::Events;
+pub(crate) use inventory::gather_inventory;
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;
 pub use stop::{Stop, StopReason, Stopper};

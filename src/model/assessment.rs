@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::{
-    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, names::PodName,
-    next_step::NextStep, raft::Membership, repair::Claim, server_config, version::Version,
+    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
+    names::PodName, next_step::NextStep, raft::Membership, server_config, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -194,10 +194,16 @@ problems! {
         "Restore access to the seal's service. Restart no server, because it could not unseal.";
     NoLeader "no-leader" Critical true,
         "No leader has a majority, so writes fail.",
-        "Fix the problems of the servers. Do not restart a server that responds.";
+        "Fix the problems of the servers, and undo a scale-down. Do not restart a server that responds.";
     StorageChange "storage-change" Critical false,
         "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
         "Restart no pod. Revert the Helm values, or [migrate](migrate.md) a standalone server to Raft.";
+    ClaimDeleting "claim-deleting" Critical false,
+        "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
+        "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
+    AheadOfLeader "ahead-of-leader" Critical false,
+        "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes.",
+        "[Replace the member](#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
         "[Replace the member](#replace-a-member).";
@@ -236,7 +242,7 @@ problems! {
         "Correct or revert the Helm values. Restart no pod until then.";
     NodeLost "node-lost" Error true,
         "A server does not respond, and its node is not Ready or no longer exists.",
-        "Wait for the node. If it is off for good, give the server [a new volume](repair.md#use-a-new-volume).";
+        "Wait for the node, or power it off and [move the server](repair.md#lost-nodes) with its volume. If the volume cannot move, give the server [a new one](repair.md#use-a-new-volume).";
     VolumeUnavailable "volume-unavailable" Error true,
         "No available node can attach or mount a server's volume.",
         "Check the volume and its node. If it is lost, give the server [a new volume](repair.md#use-a-new-volume).";
@@ -297,13 +303,15 @@ pub(crate) struct Evidence {
     /// The logs of the servers that show a symptom.
     pub(crate) logs: BTreeMap<PodName, Vec<String>>,
     /// The log lines that list Raft members, if the servers belong to several clusters or no
-    /// majority of the pods confirms the leader.
+    /// majority of the pods confirms a leader.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     /// Whether each server handled a read itself. A standby that redirects the read to the leader
     /// may have failed its setup.
     pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
+    /// The end of the leader's log, read again after a standby seemed to be ahead of it.
+    pub(crate) leader_later: Option<u64>,
     /// The last Raft configuration that a run read. It determines the quorum if no leader reports
     /// the current one.
     pub(crate) last_members: Option<Membership>,
@@ -317,9 +325,7 @@ pub(crate) struct Evidence {
     /// Whether each server has the marker of an unfinished restore. A server that may lack it only
     /// because it is behind is omitted.
     pub(crate) markers: BTreeMap<PodName, bool>,
-    /// The claims that the StatefulSet has created for a pod. They are read for missing pods, and for
-    /// those that a repair may give new volumes.
-    pub(crate) claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
+    pub(crate) inventory: Inventory,
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ pub mod hook;
 pub(crate) mod http_status;
 pub mod image;
 pub mod intent;
+pub(crate) mod inventory;
 pub mod json_template;
 pub mod kube_node;
 pub(crate) mod login_failure;

@@ -39,6 +39,13 @@ impl PodName {
         Self(format!("{statefulset}-{ordinal}"))
     }
 
+    /// The ordinal, if this is the name of one of the StatefulSet's pods.
+    pub(crate) fn ordinal_in(&self, statefulset: &str) -> Option<u32> {
+        let suffix = self.0.strip_prefix(statefulset)?.strip_prefix('-')?;
+        let ordinal = suffix.parse().ok()?;
+        (Self::of(statefulset, ordinal) == *self).then_some(ordinal)
+    }
+
     /// The name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {

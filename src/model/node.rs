@@ -54,6 +54,12 @@ impl NodeView {
     pub fn applied_index(&self) -> Option<u64> {
         self.leader.known().and_then(|leader| leader.applied_index)
     }
+
+    /// The last index in the server's Raft log (`docs/facts/openbao.md` O14).
+    pub(crate) fn last_index(&self) -> Option<u64> {
+        let reported = self.leader.known()?;
+        reported.committed_index.max(reported.applied_index)
+    }
 }
 
 /// The body of a `sys/health` response. It is present with every status code.

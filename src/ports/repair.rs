@@ -1,12 +1,17 @@
 //! The Kubernetes and OpenBao operations that only a repair needs.
 
-use std::{collections::BTreeSet, fs::File, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs::File,
+    time::Duration,
+};
 
 use secrecy::SecretString;
 
 use super::{PortError, WriteMode};
 use crate::model::{
     fact::Fact,
+    inventory::{PersistentVolume, Supply},
     names::{PodName, PodRef},
     record::RunRecord,
     repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
@@ -98,8 +103,16 @@ pub(crate) trait RepairKube {
     /// Returns a PersistentVolumeClaim, or `None` if it does not exist.
     async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError>;
 
-    /// Returns the claims that exist for a pod from its StatefulSet's claim templates.
-    async fn claims_of(&self, statefulset: &str, pod: &PodName) -> Result<Vec<Claim>, PortError>;
+    /// Returns every claim from the StatefulSet's claim templates, including those beyond its replicas.
+    async fn claims_by_pod(
+        &self,
+        set: &Workload,
+    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError>;
+
+    /// Returns a PersistentVolume, or `None` if it does not exist.
+    async fn volume(&self, name: &str) -> Result<Option<PersistentVolume>, PortError>;
+
+    async fn supply(&self, statefulset: &str) -> Result<Supply, PortError>;
 
     /// Sets the reclaim policy of a claim's volume to `Retain`, and then deletes the claim.
     async fn retire_claim(&self, claim: &Claim, mode: WriteMode) -> Result<(), PortError>;
@@ -124,7 +137,8 @@ pub(crate) trait RepairKube {
     /// longer start.
     async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError>;
 
-    /// Creates a server's pod as its StatefulSet would, unless the template has changed since `set`.
+    /// Creates a server's pod and its missing claims as its StatefulSet would, unless the template has
+    /// changed since `set`.
     async fn create_server(
         &self,
         set: &Workload,

@@ -204,7 +204,10 @@ impl<C: Connector> Operations<'_, C> {
         let observe = Box::pin(status::observed(&session));
         let observed = session.reusing_token(&mut token, observe).await;
         *kept = token.map(|token| (uid.clone(), token));
-        let evidence = Box::pin(crate::engine::gather_evidence(session.ports(), &observed)).await;
+        let mut evidence =
+            Box::pin(crate::engine::gather_evidence(session.ports(), &observed)).await;
+        evidence.inventory =
+            Box::pin(crate::commands::evidence::inventory(&session, &observed)).await;
         Ok((observed, evidence))
     }
 

@@ -8,7 +8,6 @@ use crate::{
     },
     model::{
         assessment::{Problem, ProblemId},
-        fact::Fact,
         names::PodName,
         next_step::NextStep,
         workload::{Disruption, Pod},
@@ -35,7 +34,9 @@ impl Context<'_> {
             .ready_nodes
             .get(node)
             .map_or_else(|| shows_lost_node(pod), |is_ready| !is_ready);
-        is_lost.then(|| Problem::new(ProblemId::NodeLost, format!("{name} does not respond, and its node {node} is not Ready")).steps([NextStep::note(format!("If {node} returns, or Kubernetes can attach the volume to another node, {name} continues with its data"))]))
+        let message = format!("{name} does not respond, and its node {node} is not Ready");
+        let note = format!("If {node} returns, {name} continues with its data");
+        is_lost.then(|| Problem::new(ProblemId::NodeLost, message).steps([NextStep::note(note)]))
     }
 
     fn unavailable_volume(self, pod: &Pod) -> Option<Problem> {
@@ -64,22 +65,28 @@ impl Context<'_> {
                 .chain(warning)
                 .find(is_about_volume)?,
         );
+        let remedy = if pod.unschedulable.is_some() {
+            "If the volume's node is cordoned or off, bring that node back first"
+        } else {
+            "A volume can stay attached to a lost node for six minutes. Wait that long first"
+        };
         Some(
             Problem::new(
                 ProblemId::VolumeUnavailable,
                 format!("pod {name} cannot start, because its volume is unavailable"),
             )
             .evidence([why.clone()])
-            .steps([self.details(name)]),
+            .steps([NextStep::note(remedy), self.details(name)]),
         )
     }
 
     fn withheld(self, name: &PodName) -> Option<Problem> {
         let why = held_back::reason(name, self.observed)
             .filter(|_| !leadership::is_claimed(self.observed))?;
-        let evidence = match self.evidence.claims.get(name) {
-            Some(Fact::Known(claims)) if claims.is_empty() => return None,
-            Some(Fact::Known(claims)) => claims
+        let inventory = &self.evidence.inventory;
+        let evidence = match inventory.claims_of(name) {
+            Some([]) => return None,
+            Some(claims) => claims
                 .iter()
                 .map(|it| {
                     format!(
@@ -89,8 +96,10 @@ impl Context<'_> {
                     )
                 })
                 .collect(),
-            Some(Fact::Unknown(why)) => vec![format!("its claims are unknown: {why}")],
-            None => Vec::new(),
+            None => vec![format!(
+                "its claims are unknown: {}",
+                inventory.claims.unknown()?
+            )],
         };
         Some(Problem::new(ProblemId::Withheld, why).evidence(evidence))
     }

@@ -1,6 +1,7 @@
 //! Assesses a cluster from what its servers report. `docs/problems.md` describes the result.
 
 mod certificate;
+mod claims;
 mod clusters;
 mod infrastructure;
 mod repair;
@@ -15,13 +16,13 @@ mod too_old;
 use self::servers::Context;
 pub(crate) use self::{
     clusters::{ways_to_keep, without},
-    repair::has_data_of,
+    repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
     servers::{lagging, shows_symptom},
     template::template_problem,
 };
 use super::{
-    facts::{cluster_ids, leadership, storage_type},
+    facts::{absent_servers, cluster_ids, leadership, storage_type},
     observed::voters_from_logs,
     safety::{cluster_health::cluster_health, quorum},
 };
@@ -34,6 +35,7 @@ use crate::model::{
     next_step::NextStep,
     node::NodeView,
     observation::Observation,
+    raft::Membership,
     workload::Workload,
 };
 
@@ -47,7 +49,18 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         observed: own,
         evidence,
     };
-    let mut health = cluster_health(own, evidence.last_members.as_ref());
+    let logged = logged_members(own, evidence);
+    // A log can be outdated, so it only adds the voters that a scale-down has left without a pod.
+    let has_absent = |list: &&Membership| {
+        own.voters.known().is_some_and(|set| {
+            let mut pods = list
+                .voters()
+                .filter_map(|it| absent_servers::pod_of(it, set));
+            pods.any(|it| it.ordinal_in(&set.name) >= Some(set.replicas))
+        })
+    };
+    let before = logged.as_ref().filter(has_absent);
+    let mut health = cluster_health(own, evidence.last_members.as_ref().or(before));
     let (mut servers, mut problems) = (Vec::new(), Vec::new());
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);
@@ -77,11 +90,15 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             add(&mut problems, problem, pod);
         }
     }
-    if let Some(recovered) = after_recovery(&servers, own, evidence) {
+    if let Some(recovered) = logged
+        .as_ref()
+        .and_then(|it| after_recovery(&servers, own, it))
+    {
         health = recovered;
     }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
+    problems.extend(claims::deleting(observed, &evidence.inventory, &servers));
     problems.extend(storage::pending_change(own, &evidence.servers));
     let other_storage = storage_type::in_use(own, &evidence.servers);
     if other_storage.is_none() {
@@ -124,6 +141,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         Some(_) => storage::without_quorum(&mut assessment, own),
         None => repair::add_steps(&mut assessment, own, returning.as_ref()),
     }
+    repair::add_remedies(&mut assessment, own, &evidence.inventory, logged.as_ref());
     storage::add_migration(&mut assessment, own, other_storage);
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
@@ -146,31 +164,43 @@ fn add(problems: &mut Vec<Problem>, problem: Problem, pod: PodName) {
     }
 }
 
-/// The health of a cluster whose unfinished repair has left it with fewer voters than pods. The
-/// voters come from the leader's log, because a leader that no majority confirms gets no token.
+/// The newest member list in the logs of the unsealed servers. If one of them claims to lead, only
+/// its log counts.
+fn logged_members(observed: &Observation, evidence: &Evidence) -> Option<Membership> {
+    let claimant = leadership::sole_claimant(observed).map(|it| &it.pod.name);
+    let logs = evidence.member_lists.iter().filter(|(pod, _)| {
+        claimant.is_none_or(|it| it == *pod)
+            && observed.node(pod).is_some_and(NodeView::is_unsealed)
+    });
+    let lines = logs.flat_map(|(_, lines)| lines).map(String::as_str);
+    let names: Vec<PodName> = observed.possible_voters().collect();
+    Some(voters_from_logs::newest(lines, &names)?.members)
+}
+
+/// The health of a cluster whose unfinished repair has left it with fewer voters than pods. `list`
+/// comes from the leader's log, because a leader that no majority confirms gets no token.
 fn after_recovery(
     servers: &[Server],
     observed: &Observation,
-    evidence: &Evidence,
+    list: &Membership,
 ) -> Option<ClusterHealth> {
     let leader = &leadership::sole_claimant(observed)?.pod.name;
-    let names: Vec<PodName> = observed.possible_voters().collect();
-    let lines = evidence
-        .member_lists
-        .get(leader)?
-        .iter()
-        .map(String::as_str);
-    let list = voters_from_logs::newest(lines, &names)?.members;
-    // Without a blocked server, the leader could be a new cluster beside the original one.
+    // Without a blocked server or the record of a repair, the leader could be a new cluster beside
+    // the original one.
     let unlisted = || {
         servers
             .iter()
             .filter(|it| list.peer(&it.pod).is_none() && observed.pod(&it.pod).is_some())
             .map(|it| it.condition)
     };
-    let is_repair = unlisted().any(|it| it == Some(ProblemId::Blocked))
-        && unlisted().all(|it| matches!(it, Some(ProblemId::Blocked | ProblemId::Empty)));
-    let health = cluster_health(observed, Some(&list));
+    let is_recorded = observed
+        .cluster
+        .known()
+        .is_some_and(|it| it.has_unfinished_repair());
+    let is_repair = is_recorded && unlisted().all(|it| it.is_some())
+        || unlisted().any(|it| it == Some(ProblemId::Blocked))
+            && unlisted().all(|it| matches!(it, Some(ProblemId::Blocked | ProblemId::Empty)));
+    let health = cluster_health(observed, Some(list));
     (is_repair && health.serving >= health.quorum).then(|| ClusterHealth {
         leader: Some(leader.clone()),
         ..health

@@ -1,16 +1,49 @@
 //! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
 use crate::{
-    decide::facts::{held_back, members, unreached},
+    decide::facts::{absent_servers, held_back, members, out_of_service, unreached},
     model::{
         assessment::{Assessment, Problem, ProblemId, Role, Server},
         command::Command,
+        inventory::Inventory,
         names::{ClusterRef, PodName},
         next_step::NextStep,
         observation::Observation,
+        raft::Membership,
         repair::Goal,
     },
 };
+
+/// The commands that bring servers back on their own volumes. They lose nothing, so they come before
+/// any repair. `members` is the Raft configuration, if it is known.
+pub(crate) fn remedies(
+    assessment: &Assessment,
+    observed: &Observation,
+    inventory: &Inventory,
+    members: Option<&Membership>,
+) -> Vec<NextStep> {
+    let servers = assessment.servers.iter();
+    let lost = servers.filter(|it| it.condition == Some(ProblemId::NodeLost));
+    let scale = absent_servers::scale_back(observed, inventory, members)
+        .filter(|_| assessment.health.is_down() && !members::are_changing(observed));
+    let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
+    scale.into_iter().chain(moves).collect()
+}
+
+/// Puts the [`remedies`] before the steps of the most severe problem that they solve.
+pub(super) fn add_remedies(
+    assessment: &mut Assessment,
+    observed: &Observation,
+    inventory: &Inventory,
+    members: Option<&Membership>,
+) {
+    let steps = remedies(assessment, observed, inventory, members);
+    let problems = assessment.problems.iter_mut();
+    let solved = problems.filter(|it| matches!(it.id, ProblemId::NoLeader | ProblemId::NodeLost));
+    if let Some(problem) = solved.min_by_key(|it| it.id) {
+        problem.next_steps.splice(0..0, steps);
+    }
+}
 
 /// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
 /// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
@@ -27,8 +60,8 @@ pub(super) fn add_steps(
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
     for problem in &mut assessment.problems {
         use ProblemId::{
-            Blocked, CorruptData, Empty, NoLeader, NodeLost, Removed, SeveralClusters,
-            StaleAddress, VolumeFull, VolumeUnavailable,
+            AheadOfLeader, Blocked, CorruptData, Empty, NoLeader, NodeLost, Removed,
+            SeveralClusters, StaleAddress, VolumeFull, VolumeUnavailable,
         };
         let id = problem.id;
         if let (NoLeader, Some(cluster), true) = (id, cluster, is_deadlocked(&whole, observed)) {
@@ -61,7 +94,8 @@ pub(super) fn add_steps(
         }
         if !matches!(
             id,
-            Blocked
+            AheadOfLeader
+                | Blocked
                 | CorruptData
                 | Empty
                 | Removed
@@ -89,10 +123,19 @@ fn replacement(
     whole: &Assessment,
     observed: &Observation,
 ) -> Option<NextStep> {
-    use ProblemId::{Blocked, Empty, NodeLost, SeveralClusters, VolumeFull, VolumeUnavailable};
+    use ProblemId::{
+        AheadOfLeader, Blocked, Empty, NodeLost, SeveralClusters, VolumeFull, VolumeUnavailable,
+    };
     let is_safe = whole.original_id.is_some()
         && observed.possible_voters().any(|voter| voter == *pod)
         && has_quorum_without(pod, whole, observed);
+    if id == AheadOfLeader {
+        let command = Goal::Member { pod: pod.clone() }.command(cluster.filter(|_| is_safe)?, "");
+        return Some(NextStep::run(
+            format!("Only if the leader has the data that you want, set that of {pod} aside"),
+            command.arg("--accept-data-loss"),
+        ));
+    }
     let is_compared = (whole.health.leader.as_ref()).is_some_and(|it| {
         // Without a token, the members are unknown. The repair reads them before it acts.
         observed.membership.known().is_none() || has_data_of(it, pod, Some(id), observed)
@@ -103,7 +146,9 @@ fn replacement(
         .filter(|_| id == NodeLost);
     let description = match id {
         NodeLost => {
-            format!("Only if that node is powered off for good, give {pod} a new volume")
+            format!(
+                "Only if that node is powered off and the volume is lost, give {pod} a new volume"
+            )
         }
         VolumeFull | VolumeUnavailable => {
             format!("If you cannot fix the volume, retain it and give {pod} a new one")
@@ -178,7 +223,7 @@ fn is_deadlocked(assessment: &Assessment, observed: &Observation) -> bool {
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the
 /// leader lists the pod as a member, the pod is empty or blocked, it belongs to another cluster, or its
-/// applied index is not ahead of the leader's.
+/// applied index is not ahead of the leader's. A member that stays ahead of the leader is the exception.
 pub(crate) fn has_data_of(
     leader: &PodName,
     pod: &PodName,
@@ -190,7 +235,7 @@ pub(crate) fn has_data_of(
     // that both are in the same cluster. Otherwise the leader could belong to a new cluster that
     // never had this server's data.
     let list = observed.membership.known().filter(|list| !list.assumed);
-    list.is_some_and(|list| list.peer(pod).is_some())
+    list.is_some_and(|list| list.peer(pod).is_some()) && condition != Some(ProblemId::AheadOfLeader)
         || matches!(
             condition,
             Some(ProblemId::Blocked | ProblemId::Empty | ProblemId::SeveralClusters)

@@ -137,13 +137,14 @@ impl<'a> Context<'a> {
         let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
         match (pod, node.and_then(|node| node.health.known())) {
             (Some(pod), None) if pod_failure::class(pod).is_some() => Some(self.failing(pod)),
-            (Some(pod), None) if pod_failure::has_exited(pod) && self.origin(name).is_some() => {
+            (Some(pod), None) if pod_failure::has_exited(pod) && self.has_lasting_cause(name) => {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
                 .cut_off(name)
+                .or_else(|| self.ahead(name))
                 .or_else(|| self.too_old(name))
                 .or_else(|| self.not_serving(name))
                 .or_else(|| self.not_replicating(name))
@@ -199,6 +200,15 @@ impl<'a> Context<'a> {
     fn failing(self, pod: &Pod) -> Problem {
         let name = &pod.pod.name;
         let message = format!("pod {name} cannot start: {}", pod_state::state(pod));
+        if pod_failure::has_unbound_claim(pod) {
+            let message = format!(
+                "{message}; create a PersistentVolume for its claim, or fix the StorageClass"
+            );
+            return Problem::new(ProblemId::StartFailing, message).steps([NextStep::run(
+                "To see the claims",
+                self.kubectl("describe pvc"),
+            )]);
+        }
         if pod_failure::own(pod) != Some(Class::CrashLoop) {
             return Problem::new(ProblemId::StartFailing, message)
                 .steps(self.recreation(pod))
@@ -225,6 +235,12 @@ impl<'a> Context<'a> {
     /// Whether the server's log shows a failure of its seal or of a plugin.
     pub(super) fn origin(self, name: &PodName) -> Option<HaltCause> {
         server_log::origin(&server_log::cause(self.log(name))?)
+    }
+
+    /// Whether the next start fails too, even if Kubernetes does not report a crash loop yet.
+    fn has_lasting_cause(self, name: &PodName) -> bool {
+        let cause = server_log::cause(self.log(name));
+        self.origin(name).is_some() || cause.is_some_and(|it| it.what == server_log::CORRUPT)
     }
 
     fn exiting(self, name: &PodName, message: &str) -> Problem {
@@ -353,6 +369,22 @@ impl<'a> Context<'a> {
             Problem::new(ProblemId::CannotLead, message).steps(steps)
         };
         Some(problem.evidence(self.quoted(name, Some(cause))))
+    }
+
+    /// A server skips every entry up to the index that it has applied.
+    fn ahead(self, name: &PodName) -> Option<Problem> {
+        let applied = self.observed.node(name)?.applied_index()?;
+        let end = self.evidence.leader_later.filter(|it| *it < applied)?;
+        let leader = leadership::followed(self.observed).filter(|it| it != name)?;
+        let message = format!(
+            "{name} has other data than the leader: it has applied Raft index {applied}, but the \
+             log of {leader} ends at {end}"
+        );
+        let note = format!(
+            "Keep the volume of {name}, which may have newer data. Once the leader passes index \
+             {applied}, the data still differs, but baoctl can no longer see that"
+        );
+        Some(Problem::new(ProblemId::AheadOfLeader, message).steps([NextStep::note(note)]))
     }
 
     fn not_replicating(self, name: &PodName) -> Option<Problem> {

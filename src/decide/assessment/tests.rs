@@ -661,3 +661,15 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
         case.expect(&ids, present, absent);
     }
 }
+
+#[test]
+fn a_standby_is_ahead_only_if_the_leader_is_still_behind_it_afterwards() {
+    let mut case = Case::healthy();
+    let index = case.raft(0).committed_index.expect("an index");
+    case.raft(2).applied_index = Some(index + 17);
+    case.evidence.leader_later = Some(index + 17);
+    case.expect(&[], &[], &[]);
+    case.evidence.leader_later = Some(index + 16);
+    case.expect(&["ahead-of-leader"], &["prod-2 --accept-data-loss"], &[]);
+    assert!(case.assessed().is_at_risk());
+}

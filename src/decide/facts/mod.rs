@@ -1,6 +1,7 @@
 //! What one observation shows about servers, pods and versions, without any history.
 
 pub mod absence;
+pub(crate) mod absent_servers;
 pub(crate) mod cluster_ids;
 pub(crate) mod downtime;
 pub(crate) mod held_back;

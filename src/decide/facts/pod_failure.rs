@@ -91,6 +91,13 @@ pub(crate) const fn has_exited(pod: &Pod) -> bool {
         && (pod.restarts > 0 || matches!(pod.container, ContainerState::Terminated { .. }))
 }
 
+/// Whether the scheduler waits for a volume for one of the pod's claims.
+pub(crate) fn has_unbound_claim(pod: &Pod) -> bool {
+    pod.unschedulable
+        .as_ref()
+        .is_some_and(|why| why.contains("unbound") || why.contains("available persistent volumes"))
+}
+
 /// Classifies a failure of the OpenBao container only.
 #[must_use]
 pub fn own(pod: &Pod) -> Option<Class> {

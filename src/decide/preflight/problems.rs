@@ -29,9 +29,11 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::CannotLead => check_id::BAO_STANDBY_READS,
         ProblemId::Removed | ProblemId::NonVoter => check_id::RAFT_VOTERS_ARE_PODS,
         ProblemId::StaleAddress | ProblemId::LoopbackAddress => check_id::RAFT_ADDRESSES,
-        ProblemId::VolumeFull | ProblemId::DataDiffers | ProblemId::NotReplicating => {
-            check_id::RAFT_IN_SYNC
-        }
+        ProblemId::ClaimDeleting => check_id::WORKLOAD_VOLUMES,
+        ProblemId::AheadOfLeader
+        | ProblemId::VolumeFull
+        | ProblemId::DataDiffers
+        | ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
         // Several checks report these conditions, each with the details that matter to a run.
         ProblemId::StorageChange

@@ -65,7 +65,7 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
         }
     });
     findings.push(node_drain(preflight));
-    findings.push(volumes(preflight));
+    findings.push(volumes(preflight, problems));
     findings.push(disruption_budget::check(preflight));
 }
 
@@ -334,7 +334,7 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
 
 /// Checks that each pod's PersistentVolumeClaim is bound and outlives the pod. A claim that was
 /// deleted while its pod runs disappears with the pod, so the replacement pod starts without data.
-fn volumes(preflight: &Preflight<'_>) -> Finding {
+fn volumes(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::WORKLOAD_VOLUMES;
     let survey = preflight.survey;
     // The claims to check depend on the StatefulSet's pods.
@@ -380,10 +380,12 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
         if preflight.resuming && !is_the_only_copy(preflight) {
             return Finding::warn(ID, message);
         }
-        Finding::fail(ID, message).remedy(
+        problems.fail_or(ID, || {
+            Finding::fail(ID, message).remedy(
             "These servers would restart without their data. Before you upgrade, take a snapshot \
              and replace them manually, one at a time",
         )
+        })
     })
 }
 

@@ -4,6 +4,7 @@ use super::{View, held_back, joined, new_volume};
 use crate::model::{
     assessment::{Assessment, ProblemId, Role},
     command::Command,
+    inventory::Inventory,
     names::{ClusterRef, PodName},
     next_step::NextStep,
     observation::Observation,
@@ -118,19 +119,14 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
 }
 
 fn retained(repair: &Repair) -> Vec<Retained> {
-    let mut all = Vec::new();
-    for step in repair.completed() {
-        if let Step::Renew { pod, claims } = step {
-            all.extend(claims.iter().filter_map(|it| {
-                Some(Retained {
-                    pod: pod.clone(),
-                    claim: it.name.clone(),
-                    volume: it.volume.clone()?,
-                })
-            }));
-        }
-    }
-    all
+    let all = repair.retired().filter_map(|(pod, it)| {
+        Some(Retained {
+            pod: pod.clone(),
+            claim: it.name.clone(),
+            volume: it.volume.clone()?,
+        })
+    });
+    all.collect()
 }
 
 /// The directories in which the repair has set Raft files aside and not put them back.
@@ -205,7 +201,12 @@ pub(crate) fn after_cancellation(
     view: &View,
 ) -> Vec<NextStep> {
     let mut steps = Vec::new();
-    let mut left_out: Vec<&PodName> = left_out(repair).collect();
+    // A server on a new claim can have joined by itself.
+    let mut left_out: Vec<&PodName> = left_out(repair)
+        .filter(|it| {
+            !repair.is_absent(it) && (repair.changes_files_of(it) || view.condition(it).is_some())
+        })
+        .collect();
     if held_back::deadlock(repair, &view.observed).is_some() && !left_out.is_empty() {
         steps.push(held_back::remedy(cluster));
     }
@@ -312,6 +313,7 @@ pub(crate) fn after_success(
     repair: &Repair,
     cluster: &ClusterRef,
     run: Option<&RunRecord>,
+    inventory: &Inventory,
 ) -> (String, Vec<NextStep>) {
     let exec = |pod: &PodName| {
         Command::kubectl(&cluster.namespace, "exec")
@@ -323,7 +325,7 @@ pub(crate) fn after_success(
     let message = match &repair.goal {
         Goal::Member { pod } => format!("{pod} has rejoined {cluster} with the leader's data"),
         Goal::Restore { .. } => format!("every server of {cluster} serves the snapshot"),
-        Goal::Quorum { survivor, lost } if lost.is_empty() => {
+        Goal::Quorum { survivor, .. } if repair.volumes.len() == 1 => {
             format!("{survivor} leads {cluster} with a new Raft configuration")
         }
         Goal::Quorum { survivor, .. } => {
@@ -337,7 +339,7 @@ pub(crate) fn after_success(
         (Goal::Restore { method: Method::Reinitialize, .. }, _) => {
             // A swap on only some servers would leave two clusters.
             let can_return = repair.volumes.iter().all(|it| it.has_data);
-            for volume in repair.volumes.iter().filter(|_| can_return) {
+            for volume in repair.volumes.iter().filter(|it| can_return && !repair.is_absent(&it.pod)) {
                 let pod = &volume.pod;
                 let swap = exec(pod).words("sh -c").arg(SWAP).arg("sh").arg(&volume.path).arg(repair.directory());
                 steps.push(NextStep::run(format!("Only to return to the old data, swap the files of {pod}"), swap));
@@ -368,8 +370,19 @@ pub(crate) fn after_success(
         );
         NextStep::run(description, exec(&it.pod).words("rm -r").arg(&it.path))
     };
-    steps.extend(kept.iter().map(remove));
+    steps.extend(
+        kept.iter()
+            .filter(|it| !repair.is_absent(&it.pod))
+            .map(remove),
+    );
     steps.extend(retained(repair).iter().map(|it| {
+        // Files on a new claim show that it has the old directory, whatever the volumes' settings are.
+        if repair.changes_files_of(&it.pod) || !inventory.is_unused(&it.volume) {
+            return NextStep::note(format!(
+                "Keep the old volume {} of claim {}. A server may use the same storage, which deleting it would erase",
+                it.volume, it.claim
+            ));
+        }
         let patch = serde_json::json!({ "spec": { "persistentVolumeReclaimPolicy": "Delete" } });
         NextStep::run(
             format!(

@@ -8,6 +8,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        assessment::ProblemId,
         chart_hold::{ALL_PODS, switch_to_on_delete},
         cluster::Cluster,
         command::Command,
@@ -406,6 +407,20 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
     }
 }
 
+/// Refuses a repair while a claim is being deleted, unless the repair retains and replaces it. The
+/// restart of its pod would destroy the volume.
+pub(super) fn keeps_claims(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    let is_endangered = |pod: &PodName| {
+        repair.volume(pod).is_some() && !repair.steps.iter().any(|it| it.renews(pod))
+    };
+    let mut problems = view.whole.problems.iter();
+    match problems.find(|it| it.id == ProblemId::ClaimDeleting && it.pods.iter().any(is_endangered))
+    {
+        Some(problem) => Err(Refusal::new(&problem.message).steps(problem.next_steps.clone())),
+        None => Ok(()),
+    }
+}
+
 /// Returns true if the claim is bound, and false if it is missing or pending. Refuses a claim that
 /// the helper pod, which moves the Raft files, cannot mount.
 pub(crate) fn check_claim(
@@ -416,14 +431,20 @@ pub(crate) fn check_claim(
     let Volume { pod, claim, .. } = volume;
     match state {
         Some(ClaimState::Bound) => Ok(true),
-Some(ClaimState::Exclusive) if repair.recovers(pod) => Ok(true),
+        Some(ClaimState::Exclusive) if repair.recovers(pod) => Ok(true),
         None | Some(ClaimState::Pending) => Ok(false),
         Some(ClaimState::Deleting) => Err(Refusal::new(format!("claim {claim} is being deleted"))
-            .hint(format!("To keep its data, set the reclaim policy of its PersistentVolume to Retain. Then delete pod {pod}"))),
+            .hint(format!(
+                "Do not restart {pod}. `baoctl status` prints how to save the volume"
+            ))),
         Some(ClaimState::Exclusive) => Err(Refusal::new(format!(
             "claim {claim} is ReadWriteOncePod, so a helper pod cannot mount it beside {pod}"
         ))
-        .hint(if repair.goal == Goal::Migrate { "Scale the StatefulSet to 0, and run `bao operator migrate` in a pod of your own" } else { "Restore into running servers, for example those of a new release" })),
+        .hint(if repair.goal == Goal::Migrate {
+            "Scale the StatefulSet to 0, and run `bao operator migrate` in a pod of your own"
+        } else {
+            "Restore into running servers, for example those of a new release"
+        })),
     }
 }
 

@@ -1,12 +1,16 @@
 //! The losses that the confirmed plan does not cover. Each needs `--accept-data-loss`.
 
 use super::{
-    View, steps, survivor,
+    View, joined, steps, survivor,
     temporary::{self, Data},
 };
 use crate::{
-    decide::{facts::unreached, run_choice::Refusal},
+    decide::{
+        facts::{absent_servers, held_back, unreached},
+        run_choice::Refusal,
+    },
     model::{
+        assessment::ProblemId,
         names::{ClusterRef, PodName},
         raft::quorum,
         repair::{Goal, Repair, Step},
@@ -165,7 +169,7 @@ fn by_recovering(repair: &Repair, view: &View) -> Option<Loss> {
             .as_ref()
             .is_some_and(|old| pod.is_none_or(|it| it.terminating || !old.contains(&it.pod)))
     };
-    let losses = by_choosing(survivor, lost, view);
+    let losses = by_choosing(survivor, lost, repair.volumes.len(), view);
     losses
         .into_iter()
         .next()
@@ -198,13 +202,17 @@ fn by_uploading_again(repair: &Repair, view: &View) -> Option<Loss> {
 
 /// The reasons to expect that the `lost` servers have data that the survivor lacks, or that they
 /// can restore the quorum.
-pub(super) fn by_choosing(survivor: &PodName, lost: &[PodName], view: &View) -> Vec<Loss> {
+pub(super) fn by_choosing(
+    survivor: &PodName,
+    lost: &[PodName],
+    voters: usize,
+    view: &View,
+) -> Vec<Loss> {
     let mut all: Vec<Loss> = lost
         .iter()
         .filter_map(|pod| compare(pod, survivor, view))
         .collect();
     let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
-    let voters = lost.len() + 1;
     if unsealed >= quorum(voters) {
         let why =
             format!("{unsealed} of {voters} voters are unsealed, which is enough for an election");
@@ -214,6 +222,56 @@ pub(super) fn by_choosing(survivor: &PodName, lost: &[PodName], view: &View) -> 
             ),
         );
     }
+    all
+}
+
+/// The voters that baoctl cannot compare with the survivor, although their data may be intact. Only a
+/// new plan needs this: a server that stays down receives no further writes.
+pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
+    let Some(set) = view.observed.voters.known() else {
+        return Vec::new();
+    };
+    let may_have_data = |pod: &PodName| {
+        let is_ruled_out = matches!(
+            view.condition(pod),
+            Some(ProblemId::CorruptData | ProblemId::Blocked)
+        );
+        // `compare` reports a server that may still be running.
+        let is_compared =
+            view.responds(pod) || view.is_unreached(pod) && view.lost_node(pod).is_none();
+        !is_ruled_out && !is_compared && view.inventory.may_have_volume(pod)
+    };
+    let mut pods: Vec<PodName> = set.pod_names().filter(may_have_data).collect();
+    pods.extend(absent_servers::voters(set, &view.inventory, view.list()));
+    let mut all = Vec::new();
+    if !pods.is_empty() {
+        let loss = Loss::new(format!(
+            "the data of {} may be intact, and newer than that of {survivor}",
+            joined(&pods)
+        ));
+        let is_withheld = pods
+            .iter()
+            .any(|it| held_back::holder(it, &view.observed).is_some());
+        all.push(if is_withheld {
+            loss.remedy("Try `baoctl repair start` first")
+        } else {
+            loss
+        });
+    }
+    let voters = view.list().into_iter().flat_map(|it| it.voters());
+    let unmatched = voters.filter(|peer| {
+        absent_servers::pod_of(peer, set).is_none()
+            && !set.pod_names().any(|pod| view.peer(&pod) == Some(*peer))
+    });
+    // Behind an IP address can be a pod that has since restarted, which is covered above.
+    let named = unmatched.filter(|it| it.address.parse::<std::net::SocketAddr>().is_err());
+    all.extend(named.map(|peer| {
+        Loss::new(format!(
+            "the voter {} at {} is not a pod of this StatefulSet, so baoctl can neither compare nor stop it",
+            peer.id, peer.address
+        ))
+        .remedy("Make sure that it never starts again with its data")
+    }));
     all
 }
 

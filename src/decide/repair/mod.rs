@@ -16,6 +16,7 @@ mod pins;
 mod plan;
 mod resume;
 mod steps;
+mod supply;
 mod survivor;
 mod temporary;
 #[cfg(test)]
@@ -36,17 +37,21 @@ pub(crate) use self::{
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,
+    supply::check_supply,
     survivor::{check_standstill, may_have_unseen_leader, survivor_choice},
     temporary::containment,
 };
 use super::{
+    assessment::remedies,
     facts::{held_back, leadership, unreached},
     observed::voters_from_logs::NAMES_MEMBER,
 };
 use crate::model::{
     assessment::{Assessment, ProblemId},
     fact::Fact,
+    inventory::Inventory,
     names::PodName,
+    next_step::NextStep,
     node::{Health, NodeView},
     observation::Observation,
     raft::{Membership, Peer},
@@ -81,8 +86,7 @@ pub(crate) struct View {
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
     /// The claim of each of the recorded repair's volumes, or `None` if it does not exist.
     pub(crate) claims: BTreeMap<PodName, Fact<Option<Claim>>>,
-    /// All claims of a pod, as in the evidence of an assessment.
-    pub(crate) own_claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
+    pub(crate) inventory: Inventory,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,
     /// Whether a server logs that a peer has another Raft TLS key. Read only during a restart.
@@ -156,7 +160,12 @@ impl View {
     }
 
     pub(crate) fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
-        self.own_claims.get(pod)?.known().map(Vec::as_slice)
+        self.inventory.claims_of(pod)
+    }
+
+    /// The commands that can bring servers back without a loss.
+    fn remedies(&self) -> Vec<NextStep> {
+        remedies(&self.whole, &self.observed, &self.inventory, self.list())
     }
 
     /// Whether a pod that may have a claim is missing because a lower one is not Ready.
@@ -172,8 +181,7 @@ impl View {
     /// the whole log, so the applied index alone would understate the server's data: a follower can
     /// hold an acknowledged write that it has not applied yet.
     fn last_index(&self, pod: &PodName) -> Option<u64> {
-        let reported = self.observed.node(pod)?.leader.known()?;
-        reported.committed_index.max(reported.applied_index)
+        self.observed.node(pod)?.last_index()
     }
 
     fn is_unsealed(&self, pod: &PodName) -> bool {

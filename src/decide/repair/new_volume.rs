@@ -6,10 +6,9 @@ use crate::{
     model::{
         assessment::ProblemId,
         command::Command,
-        fact::Fact,
-        names::PodName,
+        names::{ClusterRef, PodName},
         next_step::NextStep,
-        repair::{ClaimState, Goal, OldClaim, Request, Step, Volume},
+        repair::{ClaimState, Goal, OldClaim, Repair, Request, Step, Volume},
     },
 };
 
@@ -34,11 +33,8 @@ pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, Str
     let Volume { pod, claim, .. } = volume;
     let claims = view.claims_of(pod).unwrap_or_default();
     if claims.iter().all(|it| it.name != *claim) {
-        let obstacle = view
-            .own_claims
-            .get(pod)
-            .and_then(Fact::unknown)
-            .unwrap_or("it is not from the StatefulSet's volumeClaimTemplates");
+        let unknown = view.inventory.claims.unknown();
+        let obstacle = unknown.unwrap_or("it is not from the StatefulSet's volumeClaimTemplates");
         return Err(Refusal::new(format!(
             "{pod} needs a new volume because {why}, but baoctl cannot replace claim {claim}: {obstacle}"
         )));
@@ -88,8 +84,13 @@ pub(super) fn stating_off<'a>(
     })
 }
 
-/// Refuses unless the user has stated that each lost node of the replaced servers is off.
-pub(super) fn check_nodes_off(goal: &Goal, view: &View) -> Result<(), Refusal> {
+/// Refuses unless the user has stated that each lost node of the replaced servers is off. `flags`
+/// are added to the command that states this.
+pub(super) fn check_nodes_off(
+    goal: &Goal,
+    flags: Option<&str>,
+    view: &View,
+) -> Result<(), Refusal> {
     let pods = goal.replaced();
     let unconfirmed = pods
         .iter()
@@ -100,11 +101,43 @@ pub(super) fn check_nodes_off(goal: &Goal, view: &View) -> Result<(), Refusal> {
     Err(Refusal::new(format!(
         "the node of {pod} is not Ready, but its server may still be running"
     ))
+    .steps(view.remedies())
     .steps(with_nodes_off(
-        goal.command(&cluster.reference, ""),
+        goal.command(&cluster.reference, "").args(flags),
         pods,
         view,
     )))
+}
+
+/// Refuses `--new-volume` for a recorded repair that keeps a volume, instead of ignoring the flag.
+pub(super) fn check_planned(
+    stored: &Repair,
+    request: &Request,
+    cluster: &ClusterRef,
+) -> Result<(), Refusal> {
+    let is_kept = |pod: &&PodName| {
+        stored.changes_files_of(pod)
+            && !stored.is_absent(pod)
+            && !stored.steps.iter().any(|it| it.renews(pod))
+    };
+    let mut pods = stored.goal.replaced().iter();
+    match pods
+        .find(is_kept)
+        .filter(|_| request.options.wants_new_volume)
+    {
+        None => Ok(()),
+        Some(pod) => Err(Refusal::new(format!(
+            "--new-volume cannot change the unfinished repair, which keeps the volume of {pod}"
+        ))
+        .run(
+            "First end that repair",
+            Goal::Cancel.command(cluster, "").arg("--skip-unreachable"),
+        )
+        .run(
+            "Then start the new one",
+            request.command(cluster).arg("--new-volume"),
+        )),
+    }
 }
 
 /// Refuses to take the volume of a server that stays a member and still acknowledges writes.

@@ -1,6 +1,6 @@
 //! Whether a recorded repair may continue in the cluster as it is now.
 
-use super::{Plan, View, cancel, checks, limits, loss, migration, pins, steps};
+use super::{Plan, View, cancel, checks, limits, loss, migration, new_volume, pins, steps};
 use crate::{
     decide::{facts::versions, run_choice::Refusal},
     model::{
@@ -45,7 +45,10 @@ pub(super) fn resumption(
     }
     let mut plan = match request.goal {
         Goal::Cancel => cancel::cancellation(request, &stored, set, view)?,
-        _ => continuation(request, &stored, set, view)?,
+        _ => {
+            new_volume::check_planned(&stored, request, &cluster.reference)?;
+            continuation(request, &stored, set, view)?
+        }
     };
     if let Some(why) = version_change(request, &stored, &plan.repair, set, view) {
         if !request.options.accepts_new_version {
@@ -187,7 +190,9 @@ fn continuation(
     }
     if stored.pins != repair.pins {
         for step in stored.remaining() {
-            if let Step::Unblock { pod } | Step::Renew { pod, .. } = step {
+            if let Step::Unblock { pod } | Step::Renew { pod, .. } = step
+                && !stored.is_absent(pod)
+            {
                 checks::starts_empty(pod, view, request)?;
             }
         }

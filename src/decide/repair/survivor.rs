@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::{View, held_back, new_volume};
+use super::{View, held_back, loss, new_volume};
 use crate::{
     decide::{
         assessment::ways_to_keep,
@@ -87,6 +87,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
     {
         let refusal = Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
+            .steps(view.remedies())
             .run("To see the problems", status);
         let is_damaged = |pod: &PodName| {
             use ProblemId::{
@@ -147,11 +148,13 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
     let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
+    let consent = (!loss::by_giving_up(&survivor, view).is_empty()).then_some("--accept-data-loss");
     let command = Goal::Quorum {
         survivor,
         lost: lost.clone(),
     }
-    .command(cluster, "");
+    .command(cluster, "")
+    .args(consent);
     let recovery = match new_volume::with_nodes_off(command.clone(), &lost, view) {
         Some(step) => NextStep {
             description: format!("{description}. {}", step.description),
@@ -160,6 +163,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         None => NextStep::run(description, command),
     };
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
+        .steps(view.remedies())
         .steps(Vec::from_iter(start))
         .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
         .steps([recovery])
@@ -167,7 +171,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
 
 /// Suggests a restore only if every volume is known to lack usable data.
 fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
-    let refusal = Refusal::new("no server is unsealed, so none can be the survivor");
+    let refusal =
+        Refusal::new("no server is unsealed, so none can be the survivor").steps(view.remedies());
     let is_lost = |pod: &PodName| {
         matches!(
             view.condition(pod),
@@ -175,6 +180,9 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         ) || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
     };
     let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
+        if !refusal.next_steps.is_empty() {
+            return refusal;
+        }
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
         return refusal.run("No server has usable data. To restore a snapshot", restore);
     };

@@ -2,6 +2,7 @@
 //! cluster and in the real scenarios.
 
 mod guards;
+mod inventory;
 mod migrate;
 
 use std::time::Duration;
@@ -36,7 +37,7 @@ struct Case {
     servers: Vec<Server>,
     details: Vec<ServerDetails>,
     has_self_init: bool,
-    claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
+    inventory: Inventory,
     markers: BTreeMap<PodName, Fact<bool>>,
     request: Request,
     scan: Option<Scan>,
@@ -136,7 +137,10 @@ impl Case {
             has_self_init: false,
             scan: None,
             mounts: Mounts::default(),
-            claims: BTreeMap::new(),
+            inventory: Inventory {
+                claims: Fact::Known(BTreeMap::new()),
+                ..Inventory::default()
+            },
             markers: BTreeMap::new(),
             request: Request {
                 goal,
@@ -197,7 +201,11 @@ impl Case {
     }
 
     fn view(&self) -> (View, Option<String>) {
-        let (all, evidence) = (&self.world.observed, Evidence::default());
+        let all = &self.world.observed;
+        let evidence = Evidence {
+            inventory: self.inventory.clone(),
+            ..Evidence::default()
+        };
         let whole = assess(all, &evidence);
         let id = kept_cluster(&self.request, all, &whole);
         let groups = cluster_ids::groups(all).into_iter();
@@ -215,7 +223,7 @@ impl Case {
             other_list: None,
             markers: self.markers.clone(),
             claims: BTreeMap::new(),
-            own_claims: self.claims.clone(),
+            inventory: self.inventory.clone(),
             shares: BTreeMap::new(),
             has_tls_mismatch: false,
             blank: Vec::new(),
@@ -649,7 +657,12 @@ fn data_is_put_back_only_until_the_cluster_has_continued_without_it() {
         );
         repair.done = repair.steps.len();
         repair.volumes.iter_mut().for_each(|it| it.has_data = true);
-        let (_, steps) = after_success(&repair, &case.world.cluster().reference, None);
+        let (_, steps) = after_success(
+            &repair,
+            &case.world.cluster().reference,
+            None,
+            &Inventory::default(),
+        );
         assert!(!format!("{steps:?}").contains("\"rm\""), "{steps:?}");
     }
     let mut case = reinitialize();

@@ -178,6 +178,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             self.api(self.nodes.create_marker(leader, root.as_ref()))
                 .await?,
         );
+        if matches!(repair.goal, Goal::Quorum { .. }) {
+            return Ok(Repair {
+                recovery_marker: marker,
+                ..repair.clone()
+            });
+        }
         self.has_marked.set(true);
         Ok(Repair {
             marker,

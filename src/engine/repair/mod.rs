@@ -33,7 +33,7 @@ use crate::{
         halt::Halt,
         next_step::NextStep,
         record::RunRecord,
-        repair::{Event, FileOperation, Repair, Request, Step},
+        repair::{Event, FileOperation, Goal, Repair, Request, Step},
     },
     ports::{
         BaoNodes, Clock, PortError, of_requests,
@@ -105,6 +105,8 @@ pub(crate) struct Repairer<'a, K, B, C> {
     is_unsure: Cell<bool>,
     has_saved: Cell<bool>,
     has_marked: Cell<bool>,
+    /// How many more times to try writing the marker of a quorum recovery, which needs no token.
+    marker_attempts: Cell<u8>,
     warnings: RefCell<Vec<String>>,
 }
 
@@ -121,6 +123,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             is_unsure: Cell::new(false),
             has_saved: Cell::new(false),
             has_marked: Cell::new(false),
+            marker_attempts: Cell::new(3),
             warnings: RefCell::default(),
         }
     }
@@ -368,6 +371,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             if let Some(last) = &mut memory.last {
                 last.age = self.since(acted);
             }
+            memory.cannot_mark = self.marker_attempts.get() == 0;
             memory.since_first_act = first_act.map(|it| self.since(it));
             memory.grace = grace.map(|(kind, began)| (kind, self.since(began)));
             let decision = next(step, repair, &view, &memory);
@@ -402,7 +406,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                     let result = Box::pin(self.act(&act, repair, &view, &memory, lease)).await;
                     tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
                     acted = self.clock.monotonic();
-                    first_act.get_or_insert(acted);
+                    // The marker of a recovery is not an action of the current step.
+                    if act != Act::CreateMarker {
+                        first_act.get_or_insert(acted);
+                    }
                     let attempt = Attempt {
                         act: act.clone(),
                         has_succeeded: result.is_ok(),
@@ -455,6 +462,21 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         (repair, view): (&Repair, &View),
         lease: &Ownership,
     ) -> Result<String, Failure> {
+        if *act == Act::CreateMarker && matches!(repair.goal, Goal::Quorum { .. }) {
+            let left = if error.is_transient() {
+                self.marker_attempts.get() - 1
+            } else {
+                0
+            };
+            self.marker_attempts.set(left);
+            if left == 0 {
+                self.warn(format!(
+                    "baoctl cannot write a marker to prove that the servers have the same data, so it \
+                     checks only that they joined empty and reach the leader's Raft index: {error}"
+                ));
+            }
+            return Ok(error.to_string());
+        }
         let is_refused = matches!(error, PortError::Invalid(_) | PortError::Forbidden(_));
         let may_retry = match act {
             // Always retry: meanwhile, the user can fix the cause or join the server manually.

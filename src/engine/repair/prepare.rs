@@ -8,13 +8,18 @@ use super::{Failure, Repairer, helper::Job, inspect::Findings};
 use crate::{
     decide::{
         repair::{
-            Plan, Proposal, View, check_claim, check_standstill, check_token,
+            Plan, Proposal, View, check_claim, check_standstill, check_supply, check_token,
             may_have_unseen_leader, propose, token_paths,
         },
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
-    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Scan, Stage, Step, Volume},
+    model::{
+        names::PodName,
+        repair::{
+            ClaimState, FileOperation, Goal, OldClaim, Repair, Restart, Scan, Stage, Step, Volume,
+        },
+    },
     ports::{
         BaoNodes, Clock, Inspection, PortError, WriteMode,
         repair::{Deletion, RepairKube, RepairNodes, Signal},
@@ -114,6 +119,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         if !self.settings.request.options.skips_unreachable {
             findings.obstacles = Box::pin(self.check_access(repair, view)).await;
         }
+        Box::pin(self.check_new_claims(repair, view, &mut findings)).await;
         // The token may not be valid in the restored data, where no step needs it.
         let leader = view
             .leader()
@@ -166,6 +172,37 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             findings.obstacles.extend(refusal.map(Failure::from));
         }
         findings
+    }
+
+    /// Checks that new claims can be bound, while the servers still have their old ones.
+    async fn check_new_claims(&self, repair: &Repair, view: &View, findings: &mut Findings) {
+        let has_old = |old: &OldClaim| {
+            let mut claims = view.inventory.all();
+            claims.any(|(_, it)| it.uid == old.uid)
+        };
+        let pods = repair.remaining().filter_map(|step| match step {
+            Step::Renew { pod, claims } if claims.iter().all(has_old) => Some(pod),
+            _ => None,
+        });
+        let pods: Vec<&PodName> = pods.collect();
+        let Some(set) = view.observed.voters.known().filter(|_| !pods.is_empty()) else {
+            return;
+        };
+        // The inventory has only the volumes of the servers that are down.
+        let mut inventory = view.inventory.clone();
+        let claims = pods.iter().filter_map(|it| view.claims_of(it)).flatten();
+        for name in claims.filter_map(|it| it.volume.as_ref()) {
+            let volume = self.api(self.kube.volume(name)).await.ok().flatten();
+            inventory
+                .volumes
+                .extend(volume.map(|it| (name.clone(), it)));
+        }
+        let supply = self.api(self.kube.supply(&set.name)).await;
+        match supply.map(|it| check_supply(&pods, &it, &inventory)) {
+            Ok(Ok(warnings)) => findings.warnings.extend(warnings),
+            Ok(Err(refusal)) => findings.obstacles.push(refusal.into()),
+            Err(error) => findings.obstacles.push(error.into()),
+        }
     }
 
     async fn check_login(&self, repair: &Repair, view: &View) -> Result<(), Failure> {

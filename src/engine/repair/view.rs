@@ -10,9 +10,10 @@ use crate::{
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
-    engine::{Kube, gather_claims, gather_evidence, observe},
+    engine::{Kube, gather_evidence, gather_inventory, observe},
     model::{
         fact::Fact,
+        inventory::Inventory,
         names::PodName,
         node::NodeView,
         observation::Observation,
@@ -37,6 +38,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         Box::pin(self.survey(repair, Inspection::Objects)).await.0
     }
 
+    /// Reads the claims and volumes again after a repair that was planned with `before`.
+    pub(crate) async fn inventory(&self, repair: &Repair, before: &View) -> Inventory {
+        gather_inventory(self.kube, self.clock, &before.observed, Some(repair)).await
+    }
+
     /// Observes the cluster. Returns the view, and the ID of the OpenBao cluster whose data the
     /// repair keeps, if that is known.
     pub(super) async fn survey(
@@ -52,11 +58,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             cluster.run = self.run.borrow().clone();
         }
         resolve_mirrors(&mut all);
-        let mut evidence = Box::pin(gather_evidence(ports, &all)).await;
-        evidence.claims = Box::pin(gather_claims(self.kube, self.clock, &all, |pod| {
-            repair.is_none_or(|it| it.remaining().any(|step| step.renews(pod)))
-        }))
-        .await;
+        let (mut evidence, inventory) = futures::join!(
+            Box::pin(gather_evidence(ports, &all)),
+            Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
+        );
+        evidence.inventory = inventory;
         let whole = assess(&all, &evidence);
         let id = match repair {
             Some(repair) => repair.cluster_id.clone(),
@@ -80,7 +86,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             (Some(cluster), Some(set)) => ports.kube.servers(cluster, set, inspection).await.into(),
             _ => Fact::Unknown("the StatefulSet is unknown".to_owned()),
         };
-        let marker = repair.and_then(|it| it.marker.as_ref());
+        let marker = repair.and_then(|it| it.marker.as_ref().or(it.recovery_marker.as_ref()));
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let unsealed = pods.filter(|it| {
             observed
@@ -114,7 +120,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             has_tls_mismatch: Box::pin(self.has_tls_mismatch(repair, &observed)).await,
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
-            own_claims: evidence.claims,
+            inventory: evidence.inventory,
             nodes_off: self.settings.request.options.nodes_off.clone(),
             details: self.kube.details(),
             blank: Vec::new(),

@@ -1,5 +1,8 @@
 //! The volume claims of a server.
 
+use std::collections::BTreeMap;
+
+use futures::future::try_join_all;
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolumeClaim};
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
@@ -10,13 +13,16 @@ use crate::{
         client::wire::{self, Patch},
     },
     model::{
-        names::PodName,
+        names::{PodName, Pool},
         repair::{Claim, ClaimState},
+        workload::Workload,
     },
-    ports::{Clock, PortError, WriteMode},
+    ports::{Clock, Freshness, PortError, WriteMode},
 };
 
 pub(super) const KIND: &str = "persistentvolumeclaim";
+/// Without the permission to list claims, the search by name ends after this many ordinals without one.
+const GAP: u32 = 6;
 
 /// The name of each claim template, and that of the pod's claim.
 pub(super) fn names(set: &StatefulSet, pod: &PodName) -> Vec<(String, String)> {
@@ -51,6 +57,88 @@ pub(super) fn parse(claim: PersistentVolumeClaim) -> Claim {
 }
 
 impl<C: Clock + 'static> Kube<C> {
+    /// Finds claims by name, as the StatefulSet controller does. A restored claim can lack the labels.
+    pub(super) async fn read_claims_by_pod(
+        &self,
+        set: &Workload,
+    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError> {
+        let object = self.statefulset(&set.name, Pool::Voters, Freshness::Watched);
+        let missing = || PortError::NotFound(format!("statefulset {}", set.name));
+        let (object, listed) = futures::join!(
+            object,
+            self.list::<PersistentVolumeClaim>("persistentvolumeclaims", "")
+        );
+        let object = object?.ok_or_else(missing)?;
+        let claims = match listed {
+            Ok((claims, _)) => claims.iter().map(|it| parse((**it).clone())).collect(),
+            Err(PortError::Forbidden(_)) => self.find_claims(&object, set).await?,
+            Err(error) => return Err(error),
+        };
+        let mut by_pod = BTreeMap::<PodName, Vec<Claim>>::new();
+        for claim in claims {
+            let ordinal = claim.name.rsplit('-').next().and_then(|it| it.parse().ok());
+            let pod = ordinal.map(|it| PodName::of(&set.name, it));
+            let is_own = |pod: &PodName| names(&object, pod).iter().any(|it| it.1 == claim.name);
+            if let Some(pod) = pod.filter(is_own) {
+                by_pod.entry(pod).or_default().push(claim);
+            }
+        }
+        Ok(by_pod)
+    }
+
+    async fn find_claims(
+        &self,
+        object: &StatefulSet,
+        set: &Workload,
+    ) -> Result<Vec<Claim>, PortError> {
+        let (mut found, mut ordinals) = (Vec::new(), 0..set.replicas);
+        loop {
+            let is_beyond = ordinals.start > 0;
+            let pods = ordinals.clone().map(|it| PodName::of(&set.name, it));
+            let reads = pods
+                .flat_map(|pod| names(object, &pod))
+                .map(async |(_, name)| self.core_object(KIND, &name).await);
+            let before = found.len();
+            found.extend(try_join_all(reads).await?.into_iter().flatten().map(parse));
+            if is_beyond && found.len() == before {
+                return Ok(found);
+            }
+            ordinals = ordinals.end..ordinals.end + GAP;
+        }
+    }
+
+    /// The controller creates the claims only together with the pod.
+    pub(super) async fn create_missing_claims(
+        &self,
+        set: &StatefulSet,
+        pod: &PodName,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let spec = json!(set.spec);
+        let namespace = &self.reference.namespace;
+        let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
+        for (index, (_, name)) in names(set, pod).into_iter().enumerate() {
+            if self.core_object::<Value>(KIND, &name).await?.is_some() {
+                continue;
+            }
+            let template = &spec["volumeClaimTemplates"][index];
+            let mut metadata = template["metadata"].clone();
+            metadata["name"] = json!(name);
+            for (key, value) in spec["selector"]["matchLabels"]
+                .as_object()
+                .into_iter()
+                .flatten()
+            {
+                metadata["labels"][key] = value.clone();
+            }
+            let body = json!({
+                "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": template["spec"],
+            });
+            wire::create::<Value>(&self.own, &format!("{KIND} {name}"), &path, &body, mode).await?;
+        }
+        Ok(())
+    }
+
     pub(super) async fn retain_and_delete(
         &self,
         claim: &Claim,

@@ -4,8 +4,9 @@ mod claims;
 mod helper_pod;
 mod record;
 mod server_pod;
+mod volumes;
 
-use std::rc::Rc;
+use std::{collections::BTreeMap, rc::Rc};
 
 use jiff::Timestamp;
 use k8s_openapi::api::{
@@ -29,6 +30,7 @@ use super::{
 };
 use crate::{
     model::{
+        inventory::{PersistentVolume, Supply},
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, Repair, Volume},
         server_details::ServerDetails,
@@ -186,13 +188,19 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             .map(claims::parse))
     }
 
-    async fn claims_of(&self, statefulset: &str, pod: &PodName) -> Result<Vec<Claim>, PortError> {
-        let set = self.voters_object(statefulset).await?;
-        let mut found = Vec::new();
-        for (_, name) in claims::names(&set, pod) {
-            found.extend(self.claim(&name).await?);
-        }
-        Ok(found)
+    async fn claims_by_pod(
+        &self,
+        set: &Workload,
+    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError> {
+        self.read_claims_by_pod(set).await
+    }
+
+    async fn volume(&self, name: &str) -> Result<Option<PersistentVolume>, PortError> {
+        self.read_volume(name).await
+    }
+
+    async fn supply(&self, statefulset: &str) -> Result<Supply, PortError> {
+        self.read_supply(statefulset).await
     }
 
     async fn retire_claim(&self, claim: &Claim, mode: WriteMode) -> Result<(), PortError> {
@@ -321,6 +329,7 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
                 what: format!("statefulset {}", set.name),
             });
         }
+        self.create_missing_claims(&object, pod, mode).await?;
         let mut body = server_pod::manifest(&object, &set.update_revision, pod);
         if self.as_operator {
             return self.create_then_label(pod, body, mode).await;

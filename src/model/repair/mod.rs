@@ -225,6 +225,9 @@ pub(crate) struct Repair {
     pub(crate) replacing: Option<Vec<PodRef>>,
     /// Stored before a snapshot is uploaded, so it also records the intent to upload.
     pub(crate) marker: Option<Marker>,
+    /// Written by the survivor of a quorum recovery once it leads. Every server must have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) recovery_marker: Option<Marker>,
     /// The number of key shares of the temporary cluster that receives a snapshot. It is stored
     /// before baoctl initializes a server, so it also records that intent.
     pub(crate) temporary_shares: Option<u32>,
@@ -366,6 +369,24 @@ impl Repair {
             .any(|it| matches!(it, Step::Recover { pod, .. } if pod == server))
     }
 
+    /// The claims that the completed steps have deleted, each with its pod.
+    pub(crate) fn retired(&self) -> impl Iterator<Item = (&PodName, &OldClaim)> {
+        let renewals = self.completed().filter_map(|step| match step {
+            Step::Renew { pod, claims } => Some(claims.iter().map(move |it| (pod, it))),
+            _ => None,
+        });
+        renewals.flatten()
+    }
+
+    /// Whether the StatefulSet ran no pod for this server when the repair was planned.
+    pub(crate) fn is_absent(&self, pod: &PodName) -> bool {
+        let ordinal = pod.as_str().rsplit('-').next();
+        let ordinal = ordinal.and_then(|it| it.parse::<u32>().ok());
+        ordinal
+            .zip(self.pins.as_ref())
+            .is_some_and(|(ordinal, pins)| ordinal >= pins.replicas)
+    }
+
     /// Whether the replaced member stays in the Raft configuration.
     pub(crate) fn keeps_membership(&self) -> bool {
         self.steps
@@ -443,7 +464,8 @@ impl Repair {
 ///
 /// It is a wrapping token around an empty value, created just before the restore. The snapshot is
 /// older and cannot contain the token, so the token disappears when the snapshot is applied.
-/// Looking up the token needs no credential, and the token grants access to nothing.
+/// Looking up the token needs no credential, and the token grants access to nothing. A quorum
+/// recovery uses one the other way around, as a write that every server must have.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Marker {

@@ -37,6 +37,9 @@ impl Pass<'_> {
 
     pub(super) fn unblock(self, name: &PodName) -> Decision {
         let view = self.view;
+        if self.repair.is_absent(name) {
+            return files(name, FileOperation::Unblock);
+        }
         if let Some(decision) = self.may_start_empty(name, &[Step::replace(name)]) {
             return decision;
         }
@@ -129,7 +132,7 @@ impl Pass<'_> {
         let Some(leader) = view.leader().map(|it| &it.pod.name) else {
             return self.no_leader();
         };
-        if let Some(decision) = self.correct_image() {
+        if let Some(decision) = self.old_data_at_join(pod).or_else(|| self.correct_image()) {
             return decision;
         }
         match view.health(pod) {

@@ -4,8 +4,10 @@
 //! new observation, and the step is complete when its result is observed.
 
 mod bootstrap;
+mod fresh;
 mod join;
 mod migrate;
+mod proof;
 mod recover;
 mod renew;
 mod restore;
@@ -113,6 +115,8 @@ pub(crate) struct Memory {
     pub(crate) has_saved: bool,
     /// Whether this process created the marker, which is then far from its expiry.
     pub(crate) has_marked: bool,
+    /// Whether this process has given up writing the marker of a quorum recovery.
+    pub(crate) cannot_mark: bool,
     /// The grace period that every decision has allowed for some time, and that time.
     pub(crate) grace: Option<(Grace, Duration)>,
     /// How long ago this process first acted in the current step.
@@ -212,7 +216,10 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
         (_, Some(refusal)) => pass.halt_if_lasting(refusal),
         _ => match held_back::deadlock(repair, &view.observed) {
             Some(pod) => pass.create(&pod),
-            None => pass.step(step),
+            None => pass
+                .deposed()
+                .or_else(|| pass.mark_recovery())
+                .unwrap_or_else(|| pass.step(step)),
         },
     }
 }
@@ -422,6 +429,9 @@ impl<'a> Pass<'a> {
         if let Some(pod) = pods.iter().find(|pod| !self.is_healthy(pod)) {
             return self.wait_for(pod);
         }
+        if let Some(decision) = self.lacks_marker(&pods) {
+            return decision;
+        }
         let is_restored = |pod: &&PodName| view.has_marker(pod) == Some(false);
         match pods
             .iter()
@@ -437,7 +447,7 @@ impl<'a> Pass<'a> {
                     }
                     _ => None,
                 })
-                .unwrap_or(Decision::Done),
+                .unwrap_or_else(|| self.await_marker_reports(&pods)),
         }
     }
 }

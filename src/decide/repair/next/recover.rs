@@ -37,7 +37,8 @@ impl Pass<'_> {
             return Decision::Fail(Refusal::new(format!("the node ID of {pod} is unknown")));
         };
         let peers = json!([{ "id": id, "address": address, "non_voter": false }]);
-        self.may_lead(pod)
+        self.former_voters_empty()
+            .or_else(|| self.may_lead(pod))
             .unwrap_or_else(|| files(pod, FileOperation::Recover(peers.to_string())))
     }
 

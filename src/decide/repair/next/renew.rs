@@ -36,7 +36,7 @@ impl Pass<'_> {
         if claims.is_empty() && pod.is_none() {
             return Decision::Done;
         }
-        if let Err(refusal) = new_volume::check_nodes_off(&self.repair.goal, view) {
+        if let Err(refusal) = new_volume::check_nodes_off(&self.repair.goal, None, view) {
             return self.halt_if_lasting(refusal);
         }
         if let Some(decision) = self

@@ -106,6 +106,7 @@ impl Pass<'_> {
         // A server that was corrupt before the repair does not start now either.
         let mut awaited = names.iter().filter(|pod| {
             is_put_back(pod)
+                && !repair.is_absent(pod)
                 && !cancel::keeps_running(pod, view)
                 && view.condition(pod) != Some(ProblemId::CorruptData)
         });

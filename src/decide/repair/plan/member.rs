@@ -9,7 +9,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        assessment::Server,
+        assessment::{ProblemId, Server},
         names::PodName,
         raft::{Membership, quorum},
         repair::Step,
@@ -31,15 +31,18 @@ impl Draft<'_> {
                     .steps(ways_to_keep(&view.observed)),
             );
         }
-        self.check(new_volume::check_nodes_off(&self.request.goal, view));
+        self.check_nodes_off(false);
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
         if view.foreign.contains(pod) {
             self.warnings.push(format!("{pod} belongs to another cluster. What clients wrote to it is set aside, and not merged"));
         } else if !has_data_of(&leader.pod.name, pod, view.condition(pod), &view.observed)
-            && !view.logs_membership()
+            && (!view.logs_membership() || view.condition(pod) == Some(ProblemId::AheadOfLeader))
         {
-            let why =
-                format!("the leader does not list {pod}, which may hold data that the others lack");
+            let why = if view.condition(pod) == Some(ProblemId::AheadOfLeader) {
+                format!("{pod} is ahead of the leader, so it holds data that the others lack")
+            } else {
+                format!("the leader does not list {pod}, which may hold data that the others lack")
+            };
             self.risk(
                 why,
                 view.is_sealed(pod)

@@ -1,5 +1,6 @@
 //! Whether a repair may start, and its steps.
 
+mod absent;
 mod member;
 mod migrate;
 mod quorum;
@@ -159,7 +160,7 @@ pub(crate) fn propose(
         pins: Some(pins::current(&request.id, set, view)),
         temporary_shares: None,
         survivor_index: match &request.goal {
-            Goal::Quorum { survivor, lost } if !lost.is_empty() => view.last_index(survivor),
+            Goal::Quorum { survivor, .. } if draft.volumes.len() > 1 => view.last_index(survivor),
             _ => None,
         },
         volumes: draft.volumes,
@@ -167,6 +168,7 @@ pub(crate) fn propose(
         done: 0,
         replacing: None,
         marker: None,
+        recovery_marker: None,
         backup_name: request.options.backup.clone(),
         backup: None,
         later_backups: Vec::new(),
@@ -174,6 +176,9 @@ pub(crate) fn propose(
         migration: draft.migration,
     };
     draft.obstacles.extend(pins::node_ids(&repair, view).err());
+    draft
+        .obstacles
+        .extend(checks::keeps_claims(&repair, view).err());
     draft
         .obstacles
         .extend(checks::template_fits_config(&repair.goal, set, view).err());
@@ -224,6 +229,17 @@ impl Draft<'_> {
         self.obstacles.extend(result.err());
     }
 
+    /// `needs_consent` says whether the plan also needs `--accept-data-loss`.
+    fn check_nodes_off(&mut self, needs_consent: bool) {
+        let flag = (needs_consent || self.request.options.accepts_data_loss)
+            .then_some("--accept-data-loss");
+        self.check(new_volume::check_nodes_off(
+            &self.request.goal,
+            flag,
+            self.view,
+        ));
+    }
+
     fn known(&self, pod: &PodName) -> Result<(), Refusal> {
         let voters: Vec<PodName> = self.set.pod_names().collect();
         if voters.contains(pod) {
@@ -249,7 +265,8 @@ impl Draft<'_> {
             self.warnings.push(why);
             return;
         }
-        let refusal = remedy.into_iter().fold(Refusal::new(why), Refusal::hint);
+        let refusal = Refusal::new(why).steps(self.view.remedies());
+        let refusal = remedy.into_iter().fold(refusal, Refusal::hint);
         self.obstacles.push(refusal.hint(ACCEPT));
     }
 

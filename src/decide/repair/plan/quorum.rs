@@ -3,13 +3,14 @@
 use super::Draft;
 use crate::{
     decide::{
-        facts::{held_back, image_version, members, versions},
+        facts::{absent_servers, held_back, image_version, members, versions},
         repair::loss::Loss,
-        repair::{View, checks, joined, loss, new_volume, survivor},
+        repair::{View, checks, joined, loss, survivor},
         run_choice::Refusal,
         safety::irreversible,
     },
     model::{
+        assessment::ProblemId,
         names::PodName,
         repair::{Restart, Step},
         server_config::ServerConfig,
@@ -44,7 +45,9 @@ impl<'a> Draft<'a> {
         lost: &[PodName],
     ) -> Result<Vec<Step>, Refusal> {
         let view = self.view;
+        let absent = absent_servers::with_volumes(self.set, &view.inventory);
         lost.iter()
+            .filter(|it| !absent.contains(it))
             .chain([name])
             .try_for_each(|pod| self.known(pod))?;
         let others: Vec<PodName> = self.set.pod_names().filter(|pod| pod != name).collect();
@@ -63,7 +66,7 @@ impl<'a> Draft<'a> {
         }
         let survivor = self.survivor(name)?;
         self.check(checks::no_read_replicas(view));
-        self.check(new_volume::check_nodes_off(&self.request.goal, view));
+        self.check_nodes_off(!loss::by_giving_up(name, view).is_empty());
         self.compare(name, &others);
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
@@ -77,6 +80,7 @@ impl<'a> Draft<'a> {
                 step => renewals.push(step),
             }
         }
+        let fence = self.fence_absent(name)?;
         let address = raft_address(survivor, view).ok_or_else(|| {
             Refusal::new(format!("the Raft address of {name} is unknown")).hint(
                 "Pass a token from before the outage that can read sys/storage/raft/configuration",
@@ -85,6 +89,7 @@ impl<'a> Draft<'a> {
         let mut steps = vec![Step::TrySave { pod: name.clone() }];
         // Stop the other servers first. If they returned, they could elect a leader with the old
         // data and depose the survivor.
+        steps.extend(fence.block);
         steps.extend(
             blocked
                 .iter()
@@ -103,6 +108,7 @@ impl<'a> Draft<'a> {
             restart: Restart::Undecided,
         });
         steps.extend(self.rebuilds(&others, &blocked));
+        steps.extend(fence.release);
         steps.push(Step::Verify);
         Ok(steps)
     }
@@ -176,15 +182,21 @@ Refusal::new(format!("{pod} has no cluster address that other servers can reach"
                 None,
             );
         }
-        for Loss { why, remedy, .. } in loss::by_choosing(survivor, lost, view) {
+        let absent = absent_servers::voters(self.set, &view.inventory, view.list());
+        let compared = loss::by_choosing(survivor, lost, 1 + lost.len() + absent.len(), view);
+        for Loss { why, remedy, .. } in compared
+            .into_iter()
+            .chain(loss::by_giving_up(survivor, view))
+        {
             self.risk(why, remedy);
         }
-        for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
-            self.warnings
-                .push(match held_back::reason(pod, &view.observed) {
-                    Some(why) => format!("{why}. Try `baoctl repair start` first"),
-                    None => format!("{pod} may hold writes that {survivor} lacks"),
-                });
+        for pod in lost
+            .iter()
+            .filter(|it| view.condition(it) == Some(ProblemId::CorruptData))
+        {
+            self.warnings.push(format!(
+                "The damaged files of {pod} may hold writes that {survivor} lacks"
+            ));
         }
     }
 }

@@ -83,6 +83,10 @@ impl Draft<'_> {
             return Err(self.status("an upgrade is unfinished".to_owned()));
         }
         let leader = may_upload(view).map_err(|why| {
+            let mut problems = view.whole.problems.iter();
+            if let Some(problem) = problems.find(|it| it.id == ProblemId::ClaimDeleting) {
+                return Refusal::new(&problem.message).steps(problem.next_steps.clone());
+            }
             let hint = "Repair the servers first. To restore onto empty volumes instead, pass --reinitialize";
             self.status(why).hint(hint)
         })?;
@@ -134,6 +138,7 @@ impl Draft<'_> {
                 .hint("Repair that member first, or restore into a new release"));
         }
         pods.iter().try_for_each(|pod| self.empties(pod))?;
+        let fence = self.fence_absent(first)?;
         self.restores(&pods)?;
         let image = self.set.image.as_deref().unwrap_or_default();
         self.warnings.push(format!(
@@ -146,6 +151,7 @@ impl Draft<'_> {
         let mut steps = Vec::from_iter(save);
         // Stop all servers first, because an empty server would join any leader that still runs.
         steps.extend(pods.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
+        steps.extend(fence.block);
         steps.extend([
             Step::Replace { pods: pods.clone() },
             Step::Unblock { pod: name() },
@@ -156,6 +162,7 @@ impl Draft<'_> {
             Step::Unseal { pod: name() },
         ]);
         steps.extend(self.rebuilds(others, others));
+        steps.extend(fence.release);
         steps.push(Step::Verify);
         Ok(steps)
     }

@@ -418,10 +418,9 @@ fn a_restore_is_suggested_only_if_no_volume_can_have_data() {
     case.world.down(1);
     case.world.down(2);
     case.world.voters_mut().pods.truncate(1);
-    let (mut view, _) = case.view();
-    assert!(!suggests_restore(&view));
-    view.own_claims = [1, 2].map(|it| (pod(it), Fact::Known(Vec::new()))).into();
-    assert!(suggests_restore(&view));
+    assert!(suggests_restore(&case.view().0));
+    case.inventory = Inventory::default();
+    assert!(!suggests_restore(&case.view().0));
 }
 
 #[test]
@@ -484,6 +483,7 @@ fn a_removed_server_on_a_lost_node_gets_a_complete_command() {
 #[test]
 fn missing_servers_start_on_a_changed_template_only_with_consent() {
     let mut case = Case::of(Goal::Start);
+    case.inventory = Inventory::default();
     (0..3).for_each(|it| case.world.down(it));
     let set = case.world.voters_mut();
     (set.ordered_ready, set.strategy) = (true, UpdateStrategy::OnDelete);

@@ -109,7 +109,7 @@ pub(super) const MAIN: &[Setup] = &[
     setup("new-volume", NEW_VOLUME, PARALLEL),
     setup(
         "dead-nodes",
-        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1,node-2",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1,node-2 --accept-data-loss",
         damaged(
             ORDERED,
             Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2)]),
@@ -240,7 +240,7 @@ const OTHERS: &[Setup] = &[
     ),
     setup(
         "quorum-crashing",
-        QUORUM,
+        "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1 --accept-data-loss",
         damaged(
             PARALLEL,
             Damage::Changes(&[Change::Crashing(0), Change::Crashing(1)]),

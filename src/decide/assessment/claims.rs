@@ -1,0 +1,87 @@
+//! Claims that were deleted while their pods still use them.
+
+use serde_json::json;
+
+use crate::model::{
+    assessment::{Problem, ProblemId, Server},
+    command::Command,
+    inventory::{Binding, Inventory},
+    names::PodName,
+    next_step::NextStep,
+    observation::Observation,
+    repair::Claim,
+};
+
+/// A deletion cannot be undone. But if the volume is retained and reserved by name, the claim that
+/// the StatefulSet creates with the next pod is bound to it again.
+pub(super) fn deleting(
+    observed: &Observation,
+    inventory: &Inventory,
+    servers: &[Server],
+) -> Option<Problem> {
+    let cluster = observed.cluster.known()?;
+    let is_saved = |claim: &Claim| {
+        inventory
+            .volume(claim)
+            .is_some_and(|it| it.is_retained && it.binding == Binding::Reserved(claim.name.clone()))
+    };
+    // A claim without a pod is about to disappear, and a repair retains a volume before it deletes
+    // its claim.
+    let is_retired = |claim: &Claim| {
+        cluster.has_unfinished_repair() && inventory.volume(claim).is_some_and(|it| it.is_retained)
+    };
+    let claims: Vec<(&PodName, &Claim)> = inventory
+        .deleting()
+        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(claim))
+        .collect();
+    let mut pods: Vec<PodName> = claims.iter().map(|(pod, _)| (*pod).clone()).collect();
+    pods.dedup();
+    let first = pods
+        .iter()
+        .min_by_key(|pod| observed.node(pod).is_some_and(|it| it.is_active()))?;
+    let names: Vec<&str> = claims.iter().map(|(_, it)| it.name.as_str()).collect();
+    let unsaved = || claims.iter().map(|(_, it)| *it).filter(|it| !is_saved(it));
+    let restart = Command::kubectl(&cluster.reference.namespace, "delete pod").arg(first);
+    let steps = if unsaved().next().is_some() {
+        let patch = json!({ "spec": {
+            "persistentVolumeReclaimPolicy": "Retain",
+            "claimRef": { "uid": null, "resourceVersion": null },
+        } });
+        let command = Command::new(Command::KUBECTL, "patch persistentvolume")
+            .args(unsaved().filter_map(|it| it.volume.as_ref()))
+            .merge_patch(&patch);
+        let next = if unsaved().all(|it| inventory.volume(it).is_some()) {
+            "Then run baoctl status again"
+        } else {
+            "baoctl may not read the volumes. Once that command has succeeded, delete these pods \
+             one at a time, and wait until each is Ready"
+        };
+        vec![
+            NextStep::run(
+                "Restart no pod yet. To keep the volumes, and reserve them for the next claims",
+                command,
+            ),
+            NextStep::note(next),
+        ]
+    } else if let Some(down) = servers
+        .iter()
+        .find(|it| it.condition.is_some() && it.pod != *first)
+    {
+        vec![NextStep::note(format!(
+            "The volumes are safe. Run baoctl status again once {} is healthy",
+            down.pod
+        ))]
+    } else {
+        let description =
+            format!("The volumes are safe. To restart {first} with a new claim on its own volume");
+        vec![NextStep::run(description, restart)]
+    };
+    let message = format!(
+        "these claims are being deleted, and disappear when their pods stop: {}",
+        names.join(", ")
+    );
+    Some(Problem {
+        pods,
+        ..Problem::new(ProblemId::ClaimDeleting, message).steps(steps)
+    })
+}

@@ -1,0 +1,90 @@
+//! The servers that the StatefulSet no longer runs, but that can vote again when it is scaled up.
+
+use std::collections::BTreeSet;
+
+use crate::model::{
+    command::Command,
+    inventory::Inventory,
+    names::PodName,
+    next_step::NextStep,
+    observation::Observation,
+    raft::{Membership, Peer},
+    workload::Workload,
+};
+
+/// The pods beyond the replica count whose claims still have a volume.
+pub(crate) fn with_volumes(set: &Workload, inventory: &Inventory) -> BTreeSet<PodName> {
+    let bound = inventory.all().filter(|(_, it)| it.volume.is_some());
+    bound
+        .map(|(pod, _)| pod)
+        .filter(|pod| pod.ordinal_in(&set.name) >= Some(set.replicas))
+        .cloned()
+        .collect()
+}
+
+/// The pod of this StatefulSet that a member ran in, even if that pod no longer exists.
+pub(crate) fn pod_of(peer: &Peer, set: &Workload) -> Option<PodName> {
+    let host = peer.address.split(['.', ':']).next().unwrap_or_default();
+    let mut named = [&peer.id, host]
+        .into_iter()
+        .map(|it| PodName(it.to_owned()));
+    let own = named.find(|it| it.ordinal_in(&set.name).is_some());
+    peer.pod.clone().or(own)
+}
+
+/// Those of [`with_volumes`] that may be voters. Only a list of the members can rule one out.
+pub(crate) fn voters(
+    set: &Workload,
+    inventory: &Inventory,
+    members: Option<&Membership>,
+) -> BTreeSet<PodName> {
+    let mut pods = with_volumes(set, inventory);
+    if let Some(members) = members {
+        // A member that is listed by its IP address could be any of them.
+        pods.retain(|pod| {
+            members
+                .voters()
+                .any(|it| pod_of(it, set).is_none_or(|it| it == *pod))
+        });
+    }
+    pods
+}
+
+/// The command that starts the absent voters again, if there are any.
+pub(crate) fn scale_back(
+    observed: &Observation,
+    inventory: &Inventory,
+    members: Option<&Membership>,
+) -> Option<NextStep> {
+    let (cluster, set) = (observed.cluster.known()?, observed.voters.known()?);
+    let mut pods = voters(set, inventory, members);
+    if inventory.claims.known().is_none() {
+        let listed = members.into_iter().flat_map(Membership::voters);
+        pods.extend(listed.filter_map(|it| pod_of(it, set)));
+        pods.retain(|it| it.ordinal_in(&set.name) >= Some(set.replicas));
+    }
+    let last = pods
+        .iter()
+        .filter_map(|it| it.ordinal_in(&set.name))
+        .max()?;
+    let replicas = last.saturating_add(1);
+    let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
+    let command = if cluster.chart.is_none() && cluster.spec.replicas < replicas {
+        kubectl("patch openbaocluster")
+            .arg(&cluster.reference.name)
+            .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))
+    } else {
+        kubectl("scale statefulset")
+            .arg(&set.name)
+            .arg(format!("--replicas={replicas}"))
+    };
+    let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+    let values = cluster.chart.as_ref().map_or_else(String::new, |_| {
+        format!(", set server.ha.replicas to {replicas} in your Helm values, and run")
+    });
+    let description = format!(
+        "The StatefulSet was scaled down. To start {} again without losing data{values}",
+        names.join(", ")
+    );
+    Some(NextStep::run(description, command))
+}

@@ -1,0 +1,140 @@
+//! Checks that a new claim is empty. A provisioner can give it the old directory, and Kubernetes starts
+//! the server as soon as the claim is bound, so the server's own report is the proof.
+
+use super::{Decision, Grace, Pass};
+use crate::{
+    decide::{
+        facts::{held_back, pod_failure},
+        repair::survivor,
+    },
+    model::{
+        assessment::ProblemId,
+        inventory::Reach,
+        names::PodName,
+        raft::quorum,
+        repair::{Goal, Step},
+    },
+};
+
+impl Pass<'_> {
+    /// Whether a server has new claims, and the repair has not changed the files on them.
+    fn is_renewed(self, pod: &PodName) -> bool {
+        self.repair.completed().any(|it| it.renews(pod)) && self.repair.was_never_blocked(pod)
+    }
+
+    fn has_unusable_files(self, pod: &PodName) -> bool {
+        matches!(
+            self.view.condition(pod),
+            Some(ProblemId::CorruptData | ProblemId::Blocked)
+        )
+    }
+
+    /// Adds the steps that empty a new volume.
+    fn set_old_data_aside(self, pod: &PodName) -> Decision {
+        let mut repair = self.repair.clone();
+        let is_join = |it: &Step| matches!(it, Step::Join { pod: it, .. } if it == pod);
+        let distance = repair.remaining().position(is_join);
+        if let Some(distance) = distance {
+            let at = repair.done + distance;
+            repair.steps.insert(at, Step::Unblock { pod: pod.clone() });
+            if distance > 0 {
+                repair.steps.insert(at, Step::replace(pod));
+            }
+        }
+        for volume in repair.volumes.iter_mut().filter(|it| it.pod == *pod) {
+            volume.has_data = self.view.condition(pod) != Some(ProblemId::Blocked);
+        }
+        Decision::Warn(
+            format!("the new claim of {pod} has the old files, so baoctl sets them aside"),
+            Box::new(repair.preceded_by([Step::SetAside { pod: pod.clone() }, Step::replace(pod)])),
+        )
+    }
+
+    /// Empties a server that should join, but has started on its old data. Returns `None` for any
+    /// other server.
+    pub(super) fn old_data_at_join(self, pod: &PodName) -> Option<Decision> {
+        let view = self.view;
+        if !self.is_renewed(pod) {
+            None
+        } else if self.has_unusable_files(pod) {
+            Some(self.set_old_data_aside(pod))
+        } else {
+            // The leader adds an empty server before that unseals.
+            let is_unlisted = view.list().is_some() && view.peer(pod).is_none();
+            let is_confirmed = view.other_list.is_none() || !self.is_healthy(pod);
+            (view.is_unsealed(pod) && is_unlisted && is_confirmed).then(|| {
+                let why = format!("{pod} has data, but the leader does not list it");
+                self.after(Grace::Confirmation, why, || self.set_old_data_aside(pod))
+            })
+        }
+    }
+
+    /// Keeps a recovery from starting while former voters could return on their new claims, elect a
+    /// leader, and depose the survivor. Returns `None` once they cannot.
+    pub(super) fn former_voters_empty(self) -> Option<Decision> {
+        let view = self.view;
+        let mut unproven: Vec<PodName> = self.set.pod_names().collect();
+        unproven
+            .retain(|pod| self.is_renewed(pod) && view.health(pod).is_none_or(|it| it.initialized));
+        let first = unproven.first()?;
+        if let Err(refusal) = survivor::check_lost(view) {
+            return Some(Decision::Fail(
+                refusal
+                    .hint("The new claims have the old data, so the cluster needs no recovery")
+                    .run("End this repair", Goal::Cancel.command(self.cluster, "")),
+            ));
+        }
+        if let Some(pod) = unproven.iter().find(|it| self.has_unusable_files(it)) {
+            return Some(self.set_old_data_aside(pod));
+        }
+        if let Some(pod) = unproven.iter().find(|it| view.responds(it)) {
+            let why = format!("the new claim of {pod} has its old data, so quorum may return");
+            return Some(match self.wait_for(pod) {
+                keys @ Decision::WaitForKeys(..) => keys,
+                _ => self.after(Grace::Startup, why, || self.set_old_data_aside(pod)),
+            });
+        }
+        // A minority of the former voters cannot elect a leader. Each is checked when it joins.
+        let joins = self
+            .repair
+            .steps
+            .iter()
+            .filter(|it| matches!(it, Step::Join { is_voter: true, .. }));
+        let is_minority = unproven.len() < quorum(1 + joins.count());
+        let is_withheld = |pod: &&PodName| held_back::holder(pod, &view.observed).is_some();
+        let starting = unproven.iter().find(|it| !is_withheld(it));
+        let Some(pod) = starting else {
+            return (!is_minority).then(|| self.create(first));
+        };
+        let decision = self.wait_for(pod);
+        let Decision::Wait(why) = &decision else {
+            return Some(decision);
+        };
+        let why = format!("the new volume of {pod} must be shown to be empty, but {why}");
+        if !is_minority && !unproven.iter().all(|it| self.has_left_its_volume(it)) {
+            return Some(Decision::Wait(why));
+        }
+        match self.after(Grace::Reconnection, why, || Decision::Done) {
+            Decision::Done => None,
+            wait => Some(wait),
+        }
+    }
+
+    /// Whether a server only lacks a node, and its old volumes are tied to the node that is off. The
+    /// outage must not last until the user has added nodes.
+    fn has_left_its_volume(self, name: &PodName) -> bool {
+        let view = self.view;
+        let is_tied = |volume: &String| {
+            let found = view.inventory.volumes.get(volume);
+            found.is_some_and(|it| it.reach == Reach::OneNode)
+        };
+        let mut old = self.repair.retired().filter(|(pod, _)| *pod == name);
+        let lacks_node = view
+            .observed
+            .pod(name)
+            .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
+        lacks_node
+            && !view.nodes_off.is_empty()
+            && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
+    }
+}

@@ -1,0 +1,72 @@
+//! Fences the servers that the StatefulSet no longer runs. After a scale-up, they would start on their
+//! old data, and could elect a leader that deposes the repaired cluster.
+
+use super::Draft;
+use crate::{
+    decide::{
+        facts::absent_servers,
+        repair::{checks, joined},
+        run_choice::Refusal,
+    },
+    model::{
+        names::PodName,
+        repair::{Step, Volume},
+    },
+};
+
+/// The steps that block the absent servers, and those that later let them start empty.
+pub(super) struct Fence {
+    pub(super) block: Vec<Step>,
+    pub(super) release: Vec<Step>,
+}
+
+impl Draft<'_> {
+    /// Adds the volume of each absent server to the plan. `model` is a server that still runs.
+    pub(super) fn fence_absent(&mut self, model: &PodName) -> Result<Fence, Refusal> {
+        let (view, set) = (self.view, self.set);
+        if let Some(why) = view.inventory.claims.unknown() {
+            return Err(Refusal::new(format!(
+                "cannot tell which claims hold data of this cluster: {why}"
+            )));
+        }
+        if let Some(pod) = set.pods.iter().find(|it| it.ordinal >= set.replicas) {
+            let why = format!(
+                "the StatefulSet was scaled down, but pod {} still exists",
+                pod.pod.name
+            );
+            return Err(Refusal::new(why)
+                .steps(view.remedies())
+                .hint("Otherwise, repeat this command once that pod is gone"));
+        }
+        let model = checks::volume(model, view)?;
+        let mut pods = Vec::new();
+        for pod in absent_servers::with_volumes(set, &view.inventory) {
+            let own = |text: &str| text.replace(model.pod.as_str(), pod.as_str());
+            let claim = own(&model.claim);
+            let mut claims = view.claims_of(&pod).into_iter().flatten();
+            if claims.any(|it| it.name == claim && it.volume.is_some()) {
+                self.volumes.push(Volume {
+                    claim,
+                    directory: own(&model.directory),
+                    path: own(&model.path),
+                    node_id: None,
+                    pod: pod.clone(),
+                    ..model.clone()
+                });
+                pods.push(pod);
+            }
+        }
+        if !pods.is_empty() {
+            self.warnings.push(format!(
+                "The claims of {} are not in use. Their data is set aside, so that these servers \
+                 start empty after a scale-up",
+                joined(&pods)
+            ));
+        }
+        let each = |step: fn(PodName) -> Step| pods.iter().cloned().map(step).collect();
+        Ok(Fence {
+            block: each(|pod| Step::SetAside { pod }),
+            release: each(|pod| Step::Unblock { pod }),
+        })
+    }
+}

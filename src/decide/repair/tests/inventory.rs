@@ -1,0 +1,245 @@
+//! Tests of the rules for voters and volumes that the current StatefulSet does not show.
+
+use super::*;
+use crate::model::{
+    inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
+    next_step,
+    repair::{FileOperation, OldClaim},
+};
+
+fn volume(name: &str, source: &str) -> PersistentVolume {
+    PersistentVolume {
+        name: name.to_owned(),
+        reach: Reach::Network,
+        source: source.to_owned(),
+        is_retained: false,
+        binding: Binding::Taken,
+        capacity: capacity(10),
+    }
+}
+
+fn capacity(gibibytes: u64) -> Capacity {
+    Capacity {
+        class: Some("disk".to_owned()),
+        bytes: gibibytes << 30,
+        access_modes: vec!["ReadWriteOnce".to_owned()],
+    }
+}
+
+impl Case {
+    fn has_claim(&mut self, ordinal: u32, state: ClaimState) {
+        let name = format!("pv-{ordinal}");
+        let claim = Claim {
+            name: format!("data-prod-{ordinal}"),
+            uid: format!("uid-{ordinal}"),
+            volume: Some(name.clone()),
+            state,
+        };
+        if let Fact::Known(claims) = &mut self.inventory.claims {
+            claims.insert(pod(ordinal), vec![claim]);
+        }
+        let volume = volume(&name, &format!("nfs/data-prod-{ordinal}"));
+        self.inventory.volumes.insert(name, volume);
+    }
+
+    fn loses_node(&mut self, ordinal: u32) {
+        self.has_claim(ordinal, ClaimState::Bound);
+        let lost = &mut self.world.voters_mut().pods[ordinal as usize];
+        (lost.container_ready, lost.node) = (true, Some(format!("dead-{ordinal}")));
+        let node = format!("dead-{ordinal}");
+        self.request.options.nodes_off.push(node);
+    }
+
+    fn refusal(&self) -> String {
+        let refusal = self.plan(None).expect_err("a refusal");
+        [vec![refusal.message], next_step::lines(&refusal.next_steps)]
+            .concat()
+            .join("\n")
+    }
+}
+
+#[test]
+fn a_recovery_needs_consent_to_give_up_a_volume_and_first_suggests_moving_it() {
+    let mut case = quorum();
+    case.loses_node(0);
+    case.loses_node(1);
+    let text = case.refusal();
+    assert!(text.contains("prod-0, prod-1 may be intact"), "{text}");
+    assert!(text.contains("taint nodes dead-0 dead-1 "), "{text}");
+
+    case.inventory.volumes.get_mut("pv-1").expect("pv-1").reach = Reach::OneNode;
+    assert!(case.refusal().contains("taint nodes dead-0 node."));
+    case.request.options.accepts_data_loss = true;
+    assert_eq!(case.plan(None).map(drop), Ok(()));
+}
+
+#[test]
+fn claims_beyond_the_replica_count_are_blocked_before_the_new_history_begins() {
+    let is_start = |it: &Step| matches!(it, Step::Recover { .. } | Step::Bootstrap { .. });
+    for mut case in [quorum(), reinitialize()] {
+        case.has_claim(4, ClaimState::Bound);
+        case.request.options.accepts_data_loss = true;
+        let repair = case.plan(None).expect("a plan");
+        let at = |step: Step| repair.steps.iter().position(|it| *it == step);
+        let start = repair.steps.iter().position(is_start);
+        let blocked = at(Step::SetAside { pod: pod(4) });
+        assert!(blocked.is_some() && blocked < start, "{:?}", repair.steps);
+        assert!(at(Step::Unblock { pod: pod(4) }) > start);
+        let claim = repair.volume(&pod(4)).map(|it| it.claim.as_str());
+        assert_eq!(claim, Some("data-prod-4"));
+
+        case.inventory = Inventory::default();
+        assert!(case.refusal().contains("cannot tell which claims"));
+    }
+}
+
+#[test]
+fn a_voter_that_was_scaled_away_needs_consent_but_a_removed_one_does_not() {
+    let mut case = quorum();
+    case.has_claim(3, ClaimState::Bound);
+    assert_eq!(case.plan(None).map(drop), Ok(()));
+    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    let text = case.refusal();
+    assert!(text.contains("prod-3 may be intact"), "{text}");
+    assert!(text.contains(r#""replicas":4"#), "{text}");
+}
+
+#[test]
+fn no_repair_restarts_a_pod_whose_claim_is_being_deleted() {
+    for mut case in [running(), reinitialize(), quorum()] {
+        case.has_claim(2, ClaimState::Deleting);
+        let text = case.refusal();
+        assert!(text.contains("patch persistentvolume pv-2"), "{text}");
+        assert!(!text.contains("delete pod"), "{text}");
+    }
+}
+
+#[test]
+fn a_recovery_waits_until_the_new_volumes_cannot_hold_a_quorum() {
+    let mut case = quorum();
+    case.loses_node(0);
+    case.loses_node(1);
+    case.request.options.accepts_data_loss = true;
+    let repair = case.at(|it| matches!(it, Step::Recover { .. }));
+    let recovers = |case: &Case| {
+        let decision = case.next(&repair, &Memory::default());
+        matches!(
+            decision,
+            Decision::Finish(Act::Files(_, FileOperation::Recover(_)))
+        )
+    };
+    case.world.voters_mut().ordered_ready = false;
+    for ordinal in [0, 1] {
+        case.world.down(ordinal);
+    }
+    assert!(!recovers(&case));
+    for ordinal in [0, 1] {
+        case.returns(ordinal);
+    }
+    assert!(!recovers(&case));
+    for ordinal in [0, 1] {
+        let health = case.health(ordinal);
+        (health.initialized, health.sealed, health.cluster_id) = (false, true, None);
+    }
+    assert!(recovers(&case));
+}
+
+#[test]
+fn a_recovery_succeeds_only_if_every_server_has_its_marker() {
+    let mut repair = quorum().at(|it| *it == Step::Verify);
+    let mut case = member();
+    case.world.cluster().spec.paused = Some(true);
+    let memory = Memory {
+        committed: Some(0),
+        ..Memory::default()
+    };
+    assert_eq!(
+        case.next(&repair, &memory),
+        Decision::Act(Act::CreateMarker)
+    );
+    repair.recovery_marker = Some(Marker {
+        token: "marker".to_owned(),
+        expires: jiff::Timestamp::MAX,
+        pod: Some(pod(2)),
+        is_applied: false,
+    });
+    for lacking in [None, Some(0), Some(1)] {
+        let answer = |it| (pod(it), Fact::Known(lacking != Some(it)));
+        case.markers = (0..3).map(answer).collect();
+        let decision = case.next(&repair, &memory);
+        assert_eq!(
+            decision == Decision::Done,
+            lacking.is_none(),
+            "{decision:?}"
+        );
+    }
+}
+
+#[test]
+fn the_deletion_of_an_old_volume_is_printed_only_if_no_claim_uses_its_storage() {
+    let mut case = member();
+    let mut repair = case.plan(None).expect("a plan");
+    let claims = vec![OldClaim {
+        name: "data-prod-2".to_owned(),
+        uid: "old".to_owned(),
+        volume: Some("old".to_owned()),
+    }];
+    repair.steps = vec![Step::Renew {
+        pod: pod(2),
+        claims,
+    }];
+    repair.done = 1;
+    case.has_claim(2, ClaimState::Bound);
+    let cluster = case.world.cluster().reference.clone();
+    for (source, is_printed) in [
+        (None, false),
+        (Some("nfs/data-prod-2"), false),
+        (Some("nfs"), false),
+        (Some("nfs/data-prod-22"), true),
+    ] {
+        let old = source.map(|it| ("old".to_owned(), volume("old", it)));
+        case.inventory.volumes.extend(old);
+        let (_, steps) = after_success(&repair, &cluster, None, &case.inventory);
+        let has_command = steps.iter().any(|it| it.command.is_some());
+        assert_eq!(has_command, is_printed, "{source:?}");
+    }
+}
+
+#[test]
+fn new_volume_is_refused_instead_of_ignored_for_an_unfinished_repair() {
+    let mut case = member();
+    let stored = case.at(|it| matches!(it, Step::SetAside { .. }));
+    assert_eq!(case.plan(Some(&stored)).map(drop), Ok(()));
+    case.request.options.wants_new_volume = true;
+    let refusal = case.plan(Some(&stored)).expect_err("a refusal");
+    assert!(refusal.message.contains("--new-volume cannot change"));
+}
+
+#[test]
+fn each_new_claim_needs_a_provisioner_or_a_free_volume_of_its_own() {
+    let free = |gibibytes| PersistentVolume {
+        binding: Binding::Free,
+        capacity: capacity(gibibytes),
+        ..volume("free", "")
+    };
+    let check = |has_provisioner: Option<bool>, volumes| {
+        let class = has_provisioner.map(|has_provisioner| StorageClass {
+            name: "disk".to_owned(),
+            has_provisioner,
+            is_default: false,
+        });
+        let supply = Supply {
+            templates: [("data".to_owned(), capacity(10))].into(),
+            classes: Fact::Known(Vec::from_iter(class)),
+            volumes,
+        };
+        let result = check_supply(&[&pod(1), &pod(2)], &supply, &Inventory::default());
+        result.ok().map(|warnings| warnings.len())
+    };
+    let unknown = || Fact::Unknown("forbidden".to_owned());
+    assert_eq!(check(Some(true), unknown()), Some(0));
+    assert_eq!(check(Some(false), unknown()), Some(1));
+    assert_eq!(check(None, Fact::Known(Vec::new())), None);
+    assert_eq!(check(None, Fact::Known(vec![free(10), free(20)])), Some(0));
+    assert_eq!(check(None, Fact::Known(vec![free(10), free(5)])), None);
+}

@@ -1,0 +1,52 @@
+//! Reads the claims of a cluster, and the volumes that a decision can depend on.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use futures::future::join_all;
+
+use crate::{
+    model::{
+        inventory::Inventory,
+        names::PodName,
+        observation::Observation,
+        repair::{ClaimState, Repair},
+    },
+    ports::{Clock, repair::RepairKube, within},
+};
+
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A healthy cluster costs one request. Volumes are read only for the pods that are not Ready and the
+/// claims that are being deleted, unless `repair` has retired some: the result must then show whether
+/// any claim uses their storage.
+pub(crate) async fn gather_inventory(
+    kube: &impl RepairKube,
+    clock: &impl Clock,
+    observed: &Observation,
+    repair: Option<&Repair>,
+) -> Inventory {
+    let Some(set) = observed.voters.known() else {
+        return Inventory::default();
+    };
+    let mut inventory = Inventory {
+        claims: within(clock, TIMEOUT, kube.claims_by_pod(set)).await.into(),
+        ..Inventory::default()
+    };
+    let retired = repair.into_iter().flat_map(Repair::retired);
+    let retired: Vec<&String> = retired.filter_map(|(_, it)| it.volume.as_ref()).collect();
+    let is_down = |pod: &PodName| observed.pod(pod).is_some_and(|it| !it.ready);
+    let wanted = inventory.all().filter(|(pod, claim)| {
+        is_down(pod) || claim.state == ClaimState::Deleting || !retired.is_empty()
+    });
+    let names: BTreeSet<&String> = wanted
+        .filter_map(|(_, it)| it.volume.as_ref())
+        .chain(retired.iter().copied())
+        .collect();
+    let reads = names.into_iter().map(async |name| {
+        let volume = within(clock, TIMEOUT, kube.volume(name)).await.ok()??;
+        Some((name.clone(), volume))
+    });
+    let volumes = join_all(reads).await.into_iter().flatten().collect();
+    inventory.volumes = volumes;
+    inventory
+}

@@ -1,0 +1,134 @@
+//! Everything besides the pods that can vote or hold data: the claims of a release, and their volumes.
+
+use std::collections::BTreeMap;
+
+use super::{
+    fact::Fact,
+    names::PodName,
+    repair::{Claim, ClaimState},
+};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Inventory {
+    /// The claims from the templates of the voters' StatefulSet, by pod. This includes the pods that
+    /// the StatefulSet no longer runs.
+    pub(crate) claims: Fact<BTreeMap<PodName, Vec<Claim>>>,
+    /// The PersistentVolumes that were read, by name. Any other volume is unknown.
+    pub(crate) volumes: BTreeMap<String, PersistentVolume>,
+}
+
+impl Default for Inventory {
+    fn default() -> Self {
+        Self {
+            claims: Fact::Unknown("the claims were not read".to_owned()),
+            volumes: BTreeMap::new(),
+        }
+    }
+}
+
+impl Inventory {
+    /// Returns `None` if the claims are unknown.
+    pub(crate) fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
+        Some(self.claims.known()?.get(pod).map_or(&[], Vec::as_slice))
+    }
+
+    /// Every known claim, with its pod.
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&PodName, &Claim)> {
+        let by_pod = self.claims.known().into_iter().flatten();
+        by_pod.flat_map(|(pod, claims)| claims.iter().map(move |it| (pod, it)))
+    }
+
+    /// The claims that disappear with the pods that use them.
+    pub(crate) fn deleting(&self) -> impl Iterator<Item = (&PodName, &Claim)> {
+        self.all()
+            .filter(|(_, it)| it.state == ClaimState::Deleting && it.volume.is_some())
+    }
+
+    pub(crate) fn may_have_volume(&self, pod: &PodName) -> bool {
+        self.claims_of(pod)
+            .is_none_or(|claims| claims.iter().any(|it| it.volume.is_some()))
+    }
+
+    pub(crate) fn volume(&self, claim: &Claim) -> Option<&PersistentVolume> {
+        self.volumes.get(claim.volume.as_ref()?)
+    }
+
+    /// Where a pod can run with all of its volumes.
+    pub(crate) fn reach(&self, pod: &PodName) -> Reach {
+        let claims = self.claims_of(pod).unwrap_or_default().iter();
+        let all = claims.map(|it| self.volume(it).map_or(Reach::Unknown, |it| it.reach));
+        all.min().unwrap_or(Reach::Unknown)
+    }
+
+    /// Whether it is known that no claim uses the storage of this volume.
+    pub(crate) fn is_unused(&self, volume: &str) -> bool {
+        let differs = |claim: &Claim, old: &PersistentVolume| {
+            claim.volume.is_none() || self.volume(claim).is_some_and(|it| !it.overlaps(old))
+        };
+        let old = self.volumes.get(volume);
+        old.zip(self.claims.known())
+            .is_some_and(|(old, _)| self.all().all(|(_, claim)| differs(claim, old)))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PersistentVolume {
+    pub(crate) name: String,
+    pub(crate) reach: Reach,
+    /// Identifies the storage, as a path. Two volumes can have the same directory.
+    pub(crate) source: String,
+    pub(crate) is_retained: bool,
+    pub(crate) binding: Binding,
+    pub(crate) capacity: Capacity,
+}
+
+impl PersistentVolume {
+    fn overlaps(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(|it| format!("{}/", it.source.trim_end_matches('/')));
+        own.starts_with(&other) || other.starts_with(&own)
+    }
+}
+
+/// The nodes that can mount a volume, from the fewest to the most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reach {
+    OneNode,
+    Unknown,
+    /// Any node, or any node of a zone.
+    Network,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Binding {
+    Free,
+    /// The next claim of this name in the cluster's namespace gets the volume.
+    Reserved(String),
+    /// The volume is bound or released, or is reserved in another namespace.
+    Taken,
+}
+
+/// What a claim requests, or what a volume offers.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Capacity {
+    /// `None` requests the default class. An empty name requests a volume without a class.
+    pub(crate) class: Option<String>,
+    pub(crate) bytes: u64,
+    pub(crate) access_modes: Vec<String>,
+}
+
+/// What decides whether a new claim can be bound.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Supply {
+    /// The StatefulSet's claim templates, by name.
+    pub(crate) templates: BTreeMap<String, Capacity>,
+    pub(crate) classes: Fact<Vec<StorageClass>>,
+    /// The volumes that are not taken.
+    pub(crate) volumes: Fact<Vec<PersistentVolume>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct StorageClass {
+    pub(crate) name: String,
+    pub(crate) has_provisioner: bool,
+    pub(crate) is_default: bool,
+}
