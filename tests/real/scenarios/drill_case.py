@@ -22,11 +22,8 @@ Document = dict[str, Any]
 
 VERSION, NEWER = "2.6.2", "2.7.2"
 TEXT = "written before the incident"
-_MOST_COMMANDS = 3
 _ANY_CODE = tuple(range(11))
 _COMMAND_SECONDS = 180
-# Servers that have just started can show a problem that ends without another command.
-_SETTLE_SECONDS = 8
 
 
 def _status(case: Case) -> Document:
@@ -79,6 +76,10 @@ class Incident:
     choice: str = ""
     # The user's values for words such as FILE.
     placeholders: Mapping[str, object] = field(default_factory=dict)
+    # The most commands that the incident may need.
+    limit: int = 3
+    # Servers that have just started can show a problem that ends without another command.
+    settle_seconds: float = 8
     commands: list[list[str]] = field(default_factory=list)
     # The result of the last baoctl command.
     result: Document = field(default_factory=dict)
@@ -92,7 +93,7 @@ class Incident:
 
     def run(self, command: list[str]) -> bool:
         """Run one command, and return whether it succeeded."""
-        check(len(self.commands) < _MOST_COMMANDS, f"{self.commands} were not enough; the next one is {command}")
+        check(len(self.commands) < self.limit, f"{self.commands} were not enough; the next one is {command}")
         self.commands.append(command)
         self.case.ctx.say(f"  $ {' '.join(command)}")
         program, *words = command
@@ -128,9 +129,9 @@ class Incident:
                 return status
             check(remedies(status), f"no command is printed for {problems(status)}")
             since = first_seen.setdefault(str(self.chosen(status)), time.monotonic())
-            return status if time.monotonic() - since >= _SETTLE_SECONDS else None
+            return status if time.monotonic() - since >= self.settle_seconds else None
 
-        return dict(until(settled, 60, f"the cluster recovers after {self.commands}", every=2))
+        return dict(until(settled, 60 + self.settle_seconds, f"the cluster recovers after {self.commands}", every=2))
 
 
 def healthy(case: Case, version: str = VERSION) -> Entry:

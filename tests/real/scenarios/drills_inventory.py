@@ -1,0 +1,215 @@
+"""Drills with voters and volumes that the current StatefulSet does not show."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shutil
+import time
+from collections.abc import Iterable
+from pathlib import Path
+
+from fixture.outages import VOLUMES, dead_node, volume_of
+from fixture.provisioner import NamedDirectories
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, check
+from .chart_case import GROUP, Entry
+from .drill_case import TEXT, Document, Incident, affected, diagnosed, healthy, problems, remedies
+from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
+
+_LATER = "written after the repair"
+
+
+def _kubectl(case: Case, *words: str) -> None:
+    case.ctx.stack.kubectl("-n", case.cluster.namespace, *words)
+
+
+def _scale(case: Case, replicas: int) -> None:
+    _kubectl(case, "scale", "statefulset", case.cluster.name, f"--replicas={replicas}")
+    until(lambda: len(case.cluster.nodes()) == replicas, 90, f"there are {replicas} pods", every=0.3)
+
+
+def _replace_pod(case: Case, ordinal: int) -> None:
+    uid = case.cluster.delete_pod(ordinal)
+    until(lambda: case.cluster.node(ordinal).uid != uid, 60, f"prod-{ordinal} is recreated", every=0.3)
+
+
+def _check_exits(case: Case, code: int) -> None:
+    case.start("status", *case.on, *case.flags, "--check").finish(expect=code, seconds=60)
+
+
+def _directory(case: Case, ordinal: int) -> Path:
+    volume = case.cluster.api.get(f"{VOLUMES}/{volume_of(case.cluster, ordinal)}")
+    return Path(volume["spec"]["hostPath"]["path"])
+
+
+def _write_keys(case: Case, names: Iterable[str]) -> None:
+    for name in names:
+        case.cluster.admin("POST", f"kv/data/{name}", {"data": {"text": name}})
+
+
+def _check_keys(case: Case, names: Iterable[str]) -> None:
+    cluster = case.cluster
+    until(cluster.caught_up, 20, "the standbys catch up")
+    nodes, token = cluster.nodes(), cluster.token()
+    missing = [
+        (it.name, key) for key in names for it in nodes if it.ask("GET", f"kv/data/{key}", token=token).status != 200
+    ]
+    check(not missing, f"these keys are missing: {missing}")
+
+
+def _recovery(case: Case) -> list[str]:
+    """Return the recovery that `repair quorum` prints, after checking that it needs consent."""
+    listed = case.run("repair quorum", expect=2)
+    command = next(it["command"]["args"] for it in remedies(listed) if "--survivor" in it["command"]["args"])
+    check(ACCEPT in command, f"{command} lacks {ACCEPT}")
+    case.start(*(word for word in command if word != ACCEPT), "--yes").finish(expect=3, seconds=60)
+    check(case.record() is None, "a refused recovery left a record")
+    return list(command)
+
+
+def _check_no_deletion(result: Document) -> None:
+    printed = json.dumps([it.get("command") for it in advice(result)])
+    check("Delete" not in printed, f"the result suggests deleting storage that is in use: {printed}")
+
+
+def scaled_down(ctx: Context) -> Entry:
+    """The user scales from three servers to one, twice. The second time, they recover quorum instead."""
+    case, cluster = self_joining(ctx)
+    case.store(TEXT)
+    _scale(case, 1)
+    status = diagnosed(case, "no-leader")
+    check("1 of 3 voters" in problems(status)[0]["message"], f"status miscounts the voters: {problems(status)}")
+    Incident(case).resolve(status).check_used("--replicas=3")
+    healthy(case)
+
+    _scale(case, 1)
+    diagnosed(case, "no-leader")
+    result = case.start(*_recovery(case), "--yes").finish().result
+    kept = sorted(it["pod"] for it in result["repair"]["setAside"])
+    check(kept == ["prod-0", "prod-1", "prod-2"], f"the result names the old data of {kept}")
+    case.paste(advice(result), "rm")
+    keys = [f"after-{number}" for number in range(21)]
+    _write_keys(case, keys)
+    _scale(case, 3)
+    cluster.wait(90)
+    cluster.helm_upgrade()
+    _check_keys(case, keys)
+    _check_exits(case, 0)
+    return healthy(case)
+
+
+def reused_directories(ctx: Context) -> Entry:
+    """A provisioner names each directory after its claim, so a new claim gets the old data."""
+    with NamedDirectories(ctx.stack) as provisioner:
+        case, cluster = self_joining(ctx, storage_class=provisioner.name)
+        case.store(TEXT)
+        with provisioner.missing_class():
+            case.refused("repair member", "prod-2", "--new-volume", saying="nothing would bind")
+        check(cluster.peers().get("prod-2"), "prod-2 was removed although no new claim could be bound")
+        result = case.run("repair member", "prod-2", "--new-volume")
+        check("old files" in str(result["warnings"]), f"the old files went unnoticed: {result['warnings']}")
+        _check_no_deletion(result)
+        healthy(case)
+
+        provisioner.delay = 20
+        with dead_node(cluster, 1), dead_node(cluster, 2):
+            diagnosed(case, "no-leader", "node-lost")
+            halted = case.start(*_recovery(case), "--yes").finish(HALTED, seconds=240).result
+            check("needs no recovery" in str(halted["error"]), f"the recovery ended with {halted['error']}")
+            case.write(_LATER)
+            _check_no_deletion(case.follow(halted, "cancel"))
+        check(case.read() == _LATER, "a write was lost")
+        case.store(TEXT)
+        _check_exits(case, 0)
+        return healthy(case)
+
+
+def deleted_claims(ctx: Context) -> Entry:
+    """The user deletes every claim by mistake, and then tries a restore."""
+    case, cluster = self_joining(ctx)
+    snapshot = case.save("before.snap")
+    case.store(TEXT)
+    volumes = [volume_of(cluster, ordinal) for ordinal in range(3)]
+    _kubectl(case, "delete", "pvc", "--all", "--wait=false")
+    status = diagnosed(case, "claim-deleting")
+    _check_exits(case, 6)
+    for flags in ((), ("--dry-run",), ("--reinitialize",)):
+        case.refused("restore", snapshot, *flags, saying="being deleted")
+
+    # One command saves the volumes, and one for each pod restarts it.
+    Incident(case, limit=4).resolve(status)
+    check([volume_of(cluster, ordinal) for ordinal in range(3)] == volumes, "a server has another volume")
+    healthy(case)
+    cluster.helm_upgrade()
+    _replace_pod(case, 2)
+    cluster.wait(90)
+    _check_exits(case, 0)
+    return healthy(case)
+
+
+def network_volumes(ctx: Context) -> Entry:
+    """Two nodes are off. Their volumes can move, and have writes that the remaining server lacks."""
+    case, cluster = self_joining(ctx)
+    case.store(TEXT)
+    cluster.place_leader(1)
+    keys = [f"unreplicated-{number}" for number in range(21)]
+    with contextlib.ExitStack() as nodes:
+        cluster.cordon(True)
+        try:
+            _replace_pod(case, 0)
+            _write_keys(case, keys)
+            for ordinal in (1, 2):
+                nodes.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
+                cluster.delete_pod(ordinal)
+        finally:
+            cluster.cordon(False)
+        until(lambda: not cluster.node(0).health()["sealed"], 60, "prod-0 starts")
+        status = diagnosed(case, "no-leader", "node-lost")
+        _recovery(case)
+        incident = Incident(case, settle_seconds=60).resolve(status)
+        check([it[1] for it in incident.commands] == ["taint"], f"the incident needed {incident.commands}")
+    _check_keys(case, keys)
+    return healthy(case)
+
+
+def backups_of_different_ages(ctx: Context) -> Entry:
+    """The volumes are restored from backups, and that of prod-2 is the newest."""
+    case, cluster = self_joining(ctx)
+    case.store(TEXT)
+    time.sleep(1)
+    directories = [_directory(case, ordinal) for ordinal in (0, 1)]
+    backups = [shutil.copytree(it, ctx.stack.workdir / f"backup-{it.name}") for it in directories]
+    _write_keys(case, (f"newer-{number}" for number in range(80)))
+    until(cluster.caught_up, 20, "the standbys catch up")
+    _scale(case, 0)
+    for directory, backup in zip(directories, backups):
+        for name in ("vault.db", "raft/raft.db"):
+            shutil.copyfile(backup / name, directory / name)
+        shutil.rmtree(backup)
+    _scale(case, 2)
+    # The term of prod-2 must not be higher, or it would win an election.
+    until(cluster.leader, 60, "the older volumes elect a leader")
+    cluster.step_down()
+    _scale(case, 3)
+
+    status = diagnosed(case, "ahead-of-leader")
+    check(affected(status, "ahead-of-leader") == ["prod-2"], f"status reports {problems(status)}")
+    _check_exits(case, 6)
+    case.refused("repair member", "prod-2", saying="ahead of the leader")
+    Incident(case).resolve(status).check_used(ACCEPT)
+    keys = [f"after-{number}" for number in range(60)]
+    _write_keys(case, keys)
+    _check_keys(case, keys)
+    return healthy(case)
+
+
+SCENARIOS = [
+    Scenario("drill-scaled-down", GROUP, "a scale-down from three servers to one, and back", scaled_down),
+    Scenario("drill-reused-directories", GROUP, "new claims get the old directories", reused_directories),
+    Scenario("drill-deleted-claims", GROUP, "the claims are deleted while the servers run", deleted_claims),
+    Scenario("drill-network-volumes", GROUP, "two nodes are off, and their volumes can move", network_volumes),
+    Scenario("drill-volume-backups", GROUP, "volumes from backups of different ages", backups_of_different_ages),
+]
