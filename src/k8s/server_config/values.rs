@@ -26,11 +26,23 @@ impl<C: Clock + 'static> Kube<C> {
             .ok_or_else(|| format!("{source} has no storage stanza that baoctl can replace"))?;
         // The chart renders this value as a template.
         let config = config.replace("{{", r#"{{ "{{" }}"#);
-        Ok(format!(
-            "{:#}\n",
-            json!({ "server": { "standalone": { "config": config } } })
-        ))
+        Ok(as_values(&config))
     }
+}
+
+/// Returns a values file with the configuration as a block scalar, if YAML allows its characters there.
+fn as_values(config: &str) -> String {
+    let is_special =
+        |it: char| it.is_control() && it != '\t' || "\u{2028}\u{2029}\u{feff}".contains(it);
+    let mut text = "server:\n  standalone:\n    config: ".to_owned();
+    if config.lines().any(|line| line.contains(is_special)) {
+        return format!("{text}{}\n", json!(config));
+    }
+    text.push_str("|\n");
+    for line in config.trim().lines() {
+        text.extend([if line.is_empty() { "" } else { "      " }, line, "\n"]);
+    }
+    text
 }
 
 /// Replaces the storage stanza, and keeps the comments. The parser reports no positions, so this
@@ -83,6 +95,21 @@ mod tests {
             raft,
         ] {
             assert_eq!(edited(&around(stanza)), Some(around(raft)), "{stanza}");
+        }
+    }
+
+    #[test]
+    fn the_values_are_a_block_scalar_that_keeps_the_configuration() {
+        let config = "# a: b\nlistener \"tcp\" {\n\taddress = \"[::]:8200\"\n}\n\n---\n";
+        assert!(as_values(config).contains("config: |\n      # a: b\n      listener \"tcp\" {\n"));
+        let unusual = "a = \"\u{1b}\"";
+        for (text, expected) in [
+            (config, config),
+            ("\n  a = 1\r\nb = 2", "a = 1\nb = 2\n"),
+            (unusual, unusual),
+        ] {
+            let values: Value = crate::model::yaml::read(&as_values(text)).expect("YAML");
+            assert_eq!(values["server"]["standalone"]["config"], expected);
         }
     }
 
