@@ -54,7 +54,8 @@ pub(crate) enum RecoveryCommand {
     ///
     /// The first run prints the change to the Helm values. Once that is applied, baoctl stops the
     /// server, copies its data into a new directory, starts the server, and checks it. The old
-    /// files stay unchanged. If the migration is interrupted, run the same command again.
+    /// storage is kept, and locked so that no server starts on it. If the migration is interrupted,
+    /// run the same command again.
     #[command(display_order = 503, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
     #[command(mut_arg("accept_new_version", |it| it.help("Start the server with another version than the one that last used its data").long_help(None).hide_short_help(false)))]
     Migrate(Box<MigrateArgs>),
@@ -236,6 +237,10 @@ pub(crate) struct MigrateArgs {
     /// Data to copy if the volume holds several stores, such as file:/openbao/data
     #[arg(long, value_name = "TYPE:PATH")]
     from: Option<Store>,
+    /// Only unlock the storage from before a migration, so that the server can start on it again.
+    /// That storage lacks every later write
+    #[arg(long, value_name = "TYPE:PATH", conflicts_with_all = ["from", "write_values"])]
+    unlock: Option<Store>,
     /// Only write the Helm values that change the storage. FILE contains the whole server
     /// configuration, so only its owner can read it
     #[arg(long, value_name = "FILE", conflicts_with = "dry_run")]
@@ -400,7 +405,8 @@ impl RecoveryCommand {
                     return Task::WriteValues(it, file);
                 }
                 options.source.clone_from(&it.from);
-                let requested = RequestedRepair::Goal(Goal::Migrate);
+                let goal = it.unlock.clone().map(|store| Goal::Unlock { store });
+                let requested = RequestedRepair::Goal(goal.unwrap_or(Goal::Migrate));
                 (&it.cluster, requested, &it.arguments)
             }
             Self::Repair(command) => match &**command {

@@ -22,7 +22,7 @@ use crate::{
     },
     decide::{
         repair::{
-            View, after_cancellation, after_migration, after_success, continues,
+            View, after_cancellation, after_migration, after_success, check_same_source, continues,
             remaining_problems, report, restart_read_replicas, survivor_choice, to_continue,
         },
         run_choice::Refusal,
@@ -452,7 +452,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 options
                     .source
                     .as_ref()
-                    .filter(|_| lacks("--from"))
+                    .filter(|_| lacks("--from") && lacks("--unlock"))
                     .map(Store::argument),
             )
             .optional(
@@ -493,7 +493,11 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             .replace(self.find_missing_flags(view).await);
         let goal = &self.request.goal;
         let stored = self.engine.unfinished().await;
-        let stored = stored.filter(|it| has_goal && (*goal == Goal::Cancel || continues(it, goal)));
+        let is_continued = |it: &Repair| {
+            continues(it, goal)
+                && check_same_source(self.request, it, &self.session.cluster.reference).is_ok()
+        };
+        let stored = stored.filter(|it| has_goal && (*goal == Goal::Cancel || is_continued(it)));
         let result = match &stored {
             Some(_) if *goal != Goal::Cancel => Box::pin(self.halted(failure)).await.0,
             _ => {

@@ -22,6 +22,7 @@ const STARTED: &str = "==> OpenBao server started!";
 const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
 pub(crate) const CORRUPT: &str = "its Raft data is corrupt";
 pub(crate) const BLOCKED: &str = "a repair has set its data aside and blocked it";
+pub(crate) const LOCKED: &str = "a migration has locked its storage";
 pub(crate) const SEAL_KEY_MISSING: &str = "its static seal lacks the key that encrypts its data";
 pub(crate) const UNSEAL_FAILED: &str = "its seal fails to unseal it";
 pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device";
@@ -223,6 +224,8 @@ fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
         } else {
             "it cannot download a plugin"
         }
+    } else if begins("Storage migration in progress") || begins("\"locked-by-baoctl\"") {
+        LOCKED
     } else if begins("Error initializing core") {
         "its core cannot be initialized"
     } else if begins("unknown storage type") || begins("Unknown storage type") {

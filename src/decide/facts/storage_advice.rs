@@ -1,8 +1,8 @@
 //! The next steps for servers that do not use Raft storage.
 
-use super::leadership;
+use super::{leadership, server_log};
 use crate::model::{
-    assessment::{Assessment, Severity},
+    assessment::{Assessment, Problem, Severity},
     chart::TemplateOwner,
     cluster::Cluster,
     command::Command,
@@ -22,6 +22,11 @@ pub(crate) fn migrate(observed: &Observation) -> Option<Command> {
         && observed.voters.known()?.replicas == 1
         && cluster.run.known()?.is_none();
     applies.then(|| Goal::Migrate.command(&cluster.reference, ""))
+}
+
+/// Whether the problem is a server that exits on the lock of a migration.
+pub(crate) fn is_locked(problem: &Problem) -> bool {
+    problem.message.ends_with(server_log::LOCKED)
 }
 
 /// How to upgrade the servers that use this type of storage.

@@ -146,12 +146,15 @@ fn finish_discard(stored: &Repair) -> Vec<Step> {
 
 fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
     if let (Goal::Migrate, [volume]) = (&stored.goal, &stored.volumes[..]) {
-        return [Stage::Clean, Stage::Return]
+        let may_be_locked = stored.has_stage(Stage::Lock) && stored.done > 0;
+        let stages = may_be_locked.then_some(Stage::Unlock).into_iter();
+        return stages
+            .chain([Stage::Clean, Stage::Return])
             .map(|stage| Step::Migrate {
                 pod: volume.pod.clone(),
                 stage,
             })
-            .into();
+            .collect();
     }
     let blocked = set_aside(stored);
     if let Some(Step::Recover { pod, .. } | Step::Lead { pod, .. }) = stored.step() {

@@ -275,7 +275,7 @@ pub(super) fn template_fits_config(
     let servers = view
         .servers
         .known()
-        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Cancel));
+        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Unlock { .. } | Goal::Cancel));
     let mut held = servers
         .into_iter()
         .flatten()

@@ -60,7 +60,7 @@ impl Refusal {
     }
 
     pub(crate) fn copy_failed(error: &str) -> Self {
-        Self::new(error).hint("The old files are unchanged. If the volume is full, expand it. If the helper ran out of memory, raise server.resources.limits.memory in the Helm values")
+        Self::new(error).hint("The old data is unchanged. If the volume is full, expand it. If the helper ran out of memory, raise server.resources.limits.memory in the Helm values")
     }
 
     /// The refusal for a volume that a helper pod cannot inspect.

@@ -10,9 +10,9 @@ use crate::{
         chart_hold::ChartHold,
         cluster::Cluster,
         command::Command,
-        names::PodName,
+        names::{ClusterRef, PodName},
         next_step::NextStep,
-        repair::{Goal, Migration, Repair, Stage, Step, Volume},
+        repair::{Goal, Migration, Repair, Request, Stage, Step, Volume},
         store::{Store, StoreKind},
         workload::Workload,
     },
@@ -65,6 +65,47 @@ pub(super) fn release(view: &View) -> Option<Release<'_>> {
         cluster: view.observed.cluster.known()?,
         server: view.servers.known()?.first()?,
     })
+}
+
+/// The record with which an interrupted repair continues.
+pub(super) fn resumed(stored: &Repair) -> Repair {
+    let mut repair = stored.clone();
+    let position = |stage| stored.steps.iter().position(|it| it.is_stage(stage));
+    // During the interruption, the server can have used its old files again.
+    repair.done = position(Stage::CheckSource).map_or(stored.done, |it| it.min(stored.done));
+    // 0.3.0 planned no lock. A copy that is still ahead sets one before Raft can start.
+    if let (Some(copy), None, [volume]) = (
+        position(Stage::Copy),
+        position(Stage::Lock),
+        &stored.volumes[..],
+    ) {
+        let (pod, stage) = (volume.pod.clone(), Stage::Lock);
+        repair
+            .steps
+            .insert(repair.done.max(copy + 1), Step::Migrate { pod, stage });
+    }
+    repair
+}
+
+/// Refuses a `--from` that names another store than the unfinished migration copies.
+pub(crate) fn check_same_source(
+    request: &Request,
+    stored: &Repair,
+    cluster: &ClusterRef,
+) -> Result<(), Refusal> {
+    match (&request.options.source, &stored.migration) {
+        (Some(wanted), Some(Migration { source, .. })) if wanted != source => {
+            let same = Goal::Migrate
+                .command(cluster, "")
+                .flag("--from", source.argument());
+            let why = format!("the unfinished migration copies the {source}, not the {wanted}");
+            Err(Refusal::new(why).run("To finish that migration", same).run(
+                "To cancel it, before you migrate other data",
+                Goal::Cancel.command(cluster, ""),
+            ))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses to continue if the server has, or would get, other data than the current step expects.
@@ -120,7 +161,7 @@ fn tag_to_restore<'a>(migration: &'a Migration, view: &View) -> Option<&'a str> 
 }
 
 /// The changes to the values that a server needs to start on the source. Empty if it needs none.
-fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
+pub(super) fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
     let tag = tag_to_restore(migration, view);
     let release = release(view).filter(|it| {
         tag.is_some() || Store::of(&it.server.next).as_ref() != Some(&migration.source)
@@ -130,13 +171,28 @@ fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
         .unwrap_or_default()
 }
 
-/// The steps that restart a running server on the source.
+/// The steps that restart the server on the source. They also work while it exits on the lock.
 pub(super) fn to_return(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
+    let Some(Release { cluster, server }) = release(view) else {
+        return Vec::new();
+    };
+    let (name, store) = (&cluster.reference, migration.source.clone());
     let mut steps = revert(purpose, migration, view);
-    steps.extend(release(view).map(|it| NextStep::run(
-        format!("{purpose}, restart the server. That storage lacks what the server has written to its current one"),
-        Command::kubectl(&it.cluster.reference.namespace, "delete pod").arg(&it.server.pod),
-    )));
+    let found = view.scan.as_ref().and_then(|it| it.find(&store));
+    if store.kind != StoreKind::Raft && found.is_none_or(|it| it.is_locked) {
+        steps.push(NextStep::run(
+            format!("{purpose}, unlock it. It lacks every write since the migration"),
+            Goal::Unlock { store }.command(name, ""),
+        ));
+    }
+    let loss = match running(&server.pod, view) {
+        Running::Down | Running::Empty => "",
+        _ => ". That storage lacks what the server has written to the one that it runs on",
+    };
+    steps.push(NextStep::run(
+        format!("{purpose}, restart the server{loss}"),
+        Command::kubectl(&name.namespace, "delete pod").arg(&server.pod),
+    ));
     steps
 }
 
@@ -146,7 +202,9 @@ pub(super) fn may_cancel(repair: &Repair, set: &Workload, view: &View) -> Result
     else {
         return Ok(());
     };
-    if matches!(running(&server.pod, view), Running::On(_) | Running::Other) {
+    if migration.stays_locked
+        || matches!(running(&server.pod, view), Running::On(_) | Running::Other)
+    {
         return Ok(());
     }
     let steps = revert("To return to the old storage", migration, view);
@@ -197,6 +255,23 @@ pub(crate) fn after_migration(
                 format!("runs on {} storage, which was not checked", kind.name()),
                 to_return(RETURN, migration, view),
             ),
+            _ if migration.stays_locked => {
+                let copy = Migration {
+                    source: Store::new(StoreKind::Raft, &volume.path),
+                    tag: None,
+                    ..migration.clone()
+                };
+                (
+                    format!(
+                        "does not serve its data. The {source} stays locked, because Raft can have newer writes"
+                    ),
+                    [
+                        to_return("To keep those writes", &copy, view),
+                        to_return(RETURN, migration, view),
+                    ]
+                    .concat(),
+                )
+            }
             _ => (
                 "does not serve its data".to_owned(),
                 to_return("To return to the old storage", migration, view),
@@ -219,6 +294,10 @@ pub(crate) fn after_migration(
         )
     });
     steps.splice(0..0, resume);
+    steps.insert(0, NextStep::note(format!(
+        "Put `{}` in server.standalone.config of your own Helm values. With the old stanza, the server does not start",
+        Store::new(StoreKind::Raft, &volume.path).stanza()
+    )));
     let rolls = *hold != ChartHold::Unneeded;
     steps.extend(rolls.then(|| {
         NextStep::run(
@@ -250,7 +329,7 @@ pub(crate) fn after_migration(
     }));
     (
         format!(
-            "{pod} serves the data of {name} from Raft storage in {}. The {source} is unchanged",
+            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and locked",
             volume.path
         ),
         steps,

@@ -32,7 +32,7 @@ pub(crate) use self::{
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_space, check_upload},
-    migration::{after_migration, volume_to_scan},
+    migration::{after_migration, check_same_source, volume_to_scan},
     mirrors::resolve_mirrors,
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},

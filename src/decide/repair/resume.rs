@@ -7,7 +7,7 @@ use crate::{
         assessment::ProblemId,
         cluster::Cluster,
         names::PodName,
-        repair::{Goal, Repair, Request, SealKey, Stage, Step},
+        repair::{Goal, Repair, Request, SealKey, Step},
         workload::Workload,
     },
 };
@@ -40,6 +40,7 @@ pub(super) fn resumption(
     view: &View,
 ) -> Result<Plan, Refusal> {
     let stored = migrated(stored, view);
+    migration::check_same_source(request, &stored, &cluster.reference)?;
     if let Some(why) = pins::unknown(&stored, set, view) {
         return Err(Refusal::new(why));
     }
@@ -133,20 +134,7 @@ fn continuation(
         goal: request.goal.clone(),
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         pins: Some(pins::current(&stored.id, set, view)),
-        // During the interruption, the server of a migration can have used its old files again.
-        done: stored
-            .completed()
-            .take_while(|it| {
-                !matches!(
-                    it,
-                    Step::Migrate {
-                        stage: Stage::CheckSource,
-                        ..
-                    }
-                )
-            })
-            .count(),
-        ..stored.clone()
+        ..migration::resumed(stored)
     };
     let mut warnings = Vec::new();
     let is_upload_ahead = stored

@@ -299,6 +299,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     migration.is_outdated = it.output != "unchanged";
                 }
             }
+            (FileOperation::UnlockIfCurrent(_), Some(it)) => {
+                if let Some(migration) = &mut repair.migration {
+                    migration.stays_locked = it.output == "locked";
+                }
+            }
             (FileOperation::SetAside | FileOperation::Discard, Some(finished)) => {
                 if let Some(it) = repair.volumes.iter_mut().find(|it| it.pod == volume.pod) {
                     it.claim_uid = Some(finished.claim_uid);

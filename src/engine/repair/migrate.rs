@@ -19,7 +19,7 @@ use crate::{
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     pub(super) async fn scan_in_server(&self, view: &View) -> Option<Scan> {
         let volume = volume_to_scan(view)
-            .filter(|it| self.settings.request.goal == Goal::Migrate && view.responds(&it.pod))?;
+            .filter(|it| self.settings.request.goal.scans_volume() && view.responds(&it.pod))?;
         let output = self
             .api(
                 self.kube

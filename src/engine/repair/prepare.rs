@@ -135,10 +135,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             && repair
                 .remaining()
                 .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
-        if repair.goal == Goal::Migrate {
+        if repair.goal.scans_volume() {
             findings
                 .unchecked
-                .extend(repair.migration.is_none().then(|| {
+                .extend((!is_resumed && view.scan.is_none()).then(|| {
                     "which data the volume holds, its version, and the free disk space".to_owned()
                 }));
         } else if !is_resumed || will_upload && !repair.reinitializes() {
@@ -347,7 +347,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         lease: &Ownership,
     ) -> Result<Repair, Failure> {
         self.recall_helpers(confirmed, lease).await;
-        let is_new_migration = confirmed.goal == Goal::Migrate && self.stored.borrow().is_none();
+        let is_new_migration = confirmed.goal.scans_volume() && self.stored.borrow().is_none();
         let scan = if is_new_migration {
             Some(Box::pin(self.scan_in_helper(confirmed, lease)).await?)
         } else {

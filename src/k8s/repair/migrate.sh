@@ -1,9 +1,27 @@
-# Copies file or pebbledb storage to Raft, and never writes to the source. It runs after common.sh.
-# The input is the source's type, its path from the Raft path, and the migration's configuration.
+# Copies file or pebbledb storage to Raft, and changes nothing in the source but its lock. It runs after
+# common.sh. The input is the source's type, its path from the Raft path, the content of its lock, and
+# a setting of the operation, such as the migration's configuration.
 export LC_ALL=C
 kind=${4%% *} rest=${4#* }
-source=${rest%% *} config=${rest#* }
+source=${rest%% *} rest=${rest#* }
+lock_text=${rest%% *} setting=${rest#* }
 work=$aside-work checksum=.$aside-checksum
+
+# The file with which no server starts on a store (docs/facts/openbao.md, O48).
+lock_file() {
+	case $1 in
+	file) echo "$2/core/_migration" ;;
+	*) echo "$2/marker.locked-by-baoctl" ;;
+	esac
+}
+
+lock() {
+	# A server deletes an empty key, and waits forever on an incomplete one.
+	printf '%s\n' "$lock_text" >"$source/.baoctl-lock"
+	flush
+	mv "$source/.baoctl-lock" "$(lock_file "$kind" "$source")"
+	flush
+}
 
 # Runs a command on the entries of a store. Its directory can also hold other stores and logs.
 with_entries() (
@@ -13,6 +31,7 @@ with_entries() (
 	here=$(pwd -P) words=$#
 	for entry in *; do
 		case $kind/$entry in
+		pebbledb/marker.locked-by-baoctl) continue ;;
 		pebbledb/[0-9]*.* | pebbledb/CURRENT | pebbledb/MANIFEST-* | pebbledb/OPTIONS-* | pebbledb/marker.*) ;;
 		pebbledb/* | file/lost+found | file/baoctl-*) continue ;;
 		file/auth | file/core | file/logical | file/namespaces | file/sys) ;;
@@ -29,9 +48,26 @@ with_entries() (
 	"$@"
 )
 
+# Prints a format of stat for each file with data. An audit log can share a directory with keys.
+stat_data() {
+	format=$1 pattern='*'
+	shift
+	[ "$kind" != file ] || pattern='_*'
+	find "$@" -type f -name "$pattern" ! -path ./core/_migration -exec stat -c "$format" {} +
+}
+
 # Modes and owners are left out, because the kubelet changes them when a pod starts.
 describe() {
-	find "$@" -type f -exec stat -c '%n %s %y' {} + | sort | sha256sum
+	stat_data '%n %s %y' "$@" | sort | sha256sum
+}
+
+# The checksum that baoctl 0.3.0 stored.
+describe_all() {
+	find "$@" -type f ! -path ./core/_migration -exec stat -c '%n %s %y' {} + | sort | sha256sum
+}
+
+newest() {
+	sort -n | tail -n 1
 }
 
 size() {
@@ -67,7 +103,15 @@ stores() {
 				! ls "$directory"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
 				;;
 			esac
-			[ $kind = raft ] || used=$(with_entries $kind "$directory" size)
+			if [ $kind = raft ]; then
+				written=$(stat -c %Y "$file")
+			else
+				used=$(with_entries $kind "$directory" size)
+				written=$(with_entries $kind "$directory" stat_data %Y | newest)
+				[ ! -s "$(lock_file $kind "$directory")" ] || features="$features locked"
+			fi
+			chosen=$(stat -c %Y "$directory"/.baoctl-*-checksum "$directory/.baoctl-unlocked" 2>/dev/null | newest)
+			features="$features written=$written chosen=$chosen"
 			printf '%s %s %s %s;' $kind "$(printf %s "$directory" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version$features"
 		done
 }
@@ -78,12 +122,12 @@ convert() {
 	rm -rf "$work" "$checksum"
 	mkdir -p "$work/source" "$work/raft"
 	before=$(with_entries "$kind" "$source" describe)
-	# bao writes a lock into its source. If it were killed, the old server would refuse to start.
+	# bao refuses a locked source, and opening pebbledb rewrites its files.
 	errors=$(with_entries "$kind" "$source" copy 2>&1) || fail "$(echo "$errors" | head -n 1)"
 	cd "$work"
 	# A server that was killed while it wrote a key leaves incomplete JSON, which bao cannot copy.
 	find source -type f -name '_*.temp' ! -exec grep -q '[}]$' {} \; -exec rm {} +
-	printf '%s\n' "$config" >config.json
+	printf '%s\n' "$setting" >config.json
 	# bao also exits with 0 if a signal stops it halfway.
 	bao operator migrate -config=config.json -reset >log 2>&1 &&
 		bao operator migrate -config=config.json -log-level=error >log 2>&1 &&
@@ -91,6 +135,8 @@ convert() {
 		fail "bao operator migrate did not finish: $(tail -n 3 log)"
 	cd ..
 	[ "$(with_entries "$kind" "$source" describe)" = "$before" ] || fail "the old files changed during the copy, so a server still uses them"
+	# Raft must take no write while the source can start, even if its lock was removed meanwhile.
+	lock
 	echo "$before" >"$checksum"
 	for name in raft node-id; do
 		keep $name
@@ -112,6 +158,23 @@ scan)
 	set -- $(df -Pk . | tail -n 1)
 	report "$4;${found}end"
 	;;
+lock)
+	cd "$path"
+	lock
+	;;
+unlock)
+	cd "$path"
+	if [ "$setting" = always ]; then
+		echo "$aside" >"$source/.baoctl-unlocked"
+	elif [ -f "$checksum" ] && [ -f vault.db ] && [ ! -f "$work/raft/vault.db" ]; then
+		report locked
+		exit
+	else
+		rm -f "$checksum"
+	fi
+	rm -f "$(lock_file "$kind" "$source")"
+	flush
+	;;
 migrate)
 	cd "$path"
 	[ ! -d vault.db ] || convert
@@ -126,8 +189,13 @@ migrate)
 	;;
 check-source)
 	cd "$path"
-	before=$(cat "$checksum") now=$(with_entries "$kind" "$source" describe || true)
-	[ "$now" != "$before" ] || report unchanged
+	before=$(cat "$checksum")
+	for method in describe describe_all; do
+		[ "$(with_entries "$kind" "$source" $method || true)" = "$before" ] || continue
+		lock
+		report unchanged
+		break
+	done
 	;;
 clean)
 	rm -rf "${path:?}/$work"

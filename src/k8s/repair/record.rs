@@ -70,17 +70,14 @@ impl Envelope {
             return Err(PortError::Invalid(why.to_owned()));
         }
         Ok(match write {
-            RecordWrite::Store(_) => {
-                let repair = next.cloned();
-                Some(
-                    json!(Self {
-                        v: Repair::FORMAT,
-                        repair,
-                        ..self
-                    })
-                    .to_string(),
-                )
-            }
+            RecordWrite::Store(repair) => Some(
+                json!(Self {
+                    v: repair.format(),
+                    repair: Some(repair.clone()),
+                    ..self
+                })
+                .to_string(),
+            ),
             RecordWrite::Finish => self.run,
             RecordWrite::FinishWithRun => None,
         })

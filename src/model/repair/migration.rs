@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
@@ -18,6 +19,16 @@ pub(crate) struct Migration {
     pub(crate) mounts: Mounts,
     /// Whether the source was found to have changed after the copy.
     pub(crate) is_outdated: bool,
+    /// Whether a cancellation has left the source locked, because Raft can have newer writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) stays_locked: bool,
+}
+
+/// The source of a migration, and the time that a server reports when it exits on the lock.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct LockedStore {
+    pub(crate) store: Store,
+    pub(crate) since: Timestamp,
 }
 
 /// The paths of a server's secrets engines and auth methods.
@@ -58,15 +69,36 @@ pub(crate) struct FoundStore {
     pub(crate) has_namespaces: bool,
     /// Whether `file` storage has a custom issuer for identity tokens.
     pub(crate) has_issuer: bool,
+    pub(crate) is_locked: bool,
+    /// When a server last changed the files.
+    pub(crate) written: Option<Timestamp>,
+    /// When baoctl last made this the current store, by a migration to it or by unlocking it.
+    pub(crate) chosen: Option<Timestamp>,
 }
 
 impl Scan {
+    pub(crate) fn find(&self, store: &Store) -> Option<&FoundStore> {
+        self.stores.iter().find(|it| it.store == *store)
+    }
+
+    /// The store that baoctl chose last. The newest write proves nothing, because a server can have
+    /// started on outdated files.
+    pub(crate) fn current(&self) -> Option<&FoundStore> {
+        let chosen = self.stores.iter().filter(|it| it.chosen.is_some());
+        chosen.max_by_key(|it| it.chosen).filter(|it| !it.is_locked)
+    }
+
     /// Parses the script's output for the directory `root`. Rejects output that was truncated.
     pub(crate) fn parse(output: &str, root: &str) -> Option<Self> {
         let mut parts = output.strip_suffix(";end")?.split(';');
         let free_kib = parts.next()?.parse().ok()?;
         let stores = parts.map(|part| {
             let mut words = part.split(' ');
+            let features = || part.split(' ').skip(4);
+            let time = |key| {
+                let seconds = features().find_map(|it| it.strip_prefix(key))?;
+                Timestamp::from_second(seconds.parse().ok()?).ok()
+            };
             Some(FoundStore {
                 store: Store::new(
                     StoreKind::named(words.next()?)?,
@@ -74,8 +106,11 @@ impl Scan {
                 ),
                 used_kib: words.next()?.parse().ok()?,
                 version: words.next().and_then(|it| it.parse().ok()),
-                has_namespaces: words.clone().any(|it| it == "namespaces"),
-                has_issuer: words.any(|it| it == "issuer"),
+                has_namespaces: features().any(|it| it == "namespaces"),
+                has_issuer: features().any(|it| it == "issuer"),
+                is_locked: features().any(|it| it == "locked"),
+                written: time("written="),
+                chosen: time("chosen="),
             })
         });
         Some(Self {

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
-    migration::{FoundStore, Migration, Mounts, Scan},
+    migration::{FoundStore, LockedStore, Migration, Mounts, Scan},
     report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
     step::{Restart, Stage, Step},
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
@@ -44,6 +44,8 @@ pub(crate) enum Goal {
     Start,
     /// Copy the data of a standalone server to Raft storage.
     Migrate,
+    /// Let a server start on the source of a migration again.
+    Unlock { store: Store },
     /// End the recorded repair, and undo it as far as that is safe.
     Cancel,
 }
@@ -75,8 +77,14 @@ impl Goal {
             Self::Quorum { .. } => "quorum recovery",
             Self::Start => "start of missing servers",
             Self::Migrate => "migration",
+            Self::Unlock { .. } => "return to the old storage",
             Self::Cancel => "cancellation",
         }
+    }
+
+    /// Whether the plan depends on the stores that the volume holds.
+    pub(crate) const fn scans_volume(&self) -> bool {
+        matches!(self, Self::Migrate | Self::Unlock { .. })
     }
 
     /// The members that receive another server's data.
@@ -105,6 +113,9 @@ impl Goal {
             }
             Self::Start => Command::baoctl("repair start", cluster),
             Self::Migrate => Command::baoctl("migrate", cluster),
+            Self::Unlock { store } => {
+                Command::baoctl("migrate", cluster).flag("--unlock", store.argument())
+            }
             Self::Cancel => Command::baoctl("repair cancel", cluster),
         }
     }
@@ -271,14 +282,33 @@ impl Repair {
     /// The format of the repair records that baoctl writes. A release that reads only format 3
     /// would ignore the pins and intents, so it must reject these.
     pub(crate) const FORMAT: u32 = 4;
+    /// The format of a record that locks or unlocks a store. A release that reads only format 4
+    /// would cancel it without unlocking.
+    const FORMAT_WITH_LOCK: u32 = 5;
     /// The formats that baoctl reads. Lower ones are run records, which share the annotation.
-    pub(crate) const FORMATS: [u32; 2] = [3, Self::FORMAT];
+    pub(crate) const FORMATS: [u32; 3] = [3, Self::FORMAT, Self::FORMAT_WITH_LOCK];
     /// The number of key shares of a temporary cluster. No real cluster has this many, and even a
     /// sealed server reports the number without a token. It therefore tells baoctl's temporary
     /// cluster from a restored one, and from one that another client initialized.
     pub(crate) const TEMPORARY_SHARES: u32 = 199;
     /// If the run annotation holds a repair record, `Cluster::run` is `Unknown` with this reason.
     pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
+
+    /// The oldest format that describes this record.
+    pub(crate) fn format(&self) -> u32 {
+        let has_lock = matches!(self.cancelled, Some(Goal::Unlock { .. }))
+            || self.has_stage(Stage::Lock)
+            || self.has_stage(Stage::Unlock);
+        if has_lock {
+            Self::FORMAT_WITH_LOCK
+        } else {
+            Self::FORMAT
+        }
+    }
+
+    pub(crate) fn has_stage(&self, stage: Stage) -> bool {
+        self.steps.iter().any(|it| it.is_stage(stage))
+    }
 
     pub(crate) fn step(&self) -> Option<&Step> {
         self.steps.get(self.done)
@@ -451,6 +481,7 @@ impl Repair {
             && self.id.bytes().all(|byte| byte.is_ascii_alphanumeric())
             && self.done <= self.steps.len()
             && self.volumes.iter().all(is_safe)
+            && !matches!(&self.goal, Goal::Unlock { store } if !store.has_plain_path())
             && self
                 .migration
                 .as_ref()

@@ -114,11 +114,14 @@ pub(crate) enum Step {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Stage {
+    Search,
     Block,
+    Lock,
     Copy,
     Start,
     CheckSource,
     CheckServer,
+    Unlock,
     Clean,
     Return,
 }
@@ -128,6 +131,10 @@ impl Step {
         Self::Replace {
             pods: vec![pod.clone()],
         }
+    }
+
+    pub(crate) fn is_stage(&self, wanted: Stage) -> bool {
+        matches!(self, Self::Migrate { stage, .. } if *stage == wanted)
     }
 
     pub(crate) fn renews(&self, server: &PodName) -> bool {
@@ -153,7 +160,13 @@ impl Step {
             | Self::PutBack { pod }
             | Self::Migrate {
                 pod,
-                stage: Stage::Block | Stage::Copy | Stage::CheckSource | Stage::Clean,
+                stage:
+                    Stage::Block
+                    | Stage::Lock
+                    | Stage::Copy
+                    | Stage::CheckSource
+                    | Stage::Unlock
+                    | Stage::Clean,
             }
             | Self::Withdraw { pod } => Some(pod),
             _ => None,
@@ -221,6 +234,9 @@ impl fmt::Display for Step {
             }
             Self::Migrate { pod, stage } => match stage {
                 Stage::Block => write!(f, "Keep {pod} from starting on an empty Raft directory"),
+                Stage::Search => write!(f, "Search the volume of {pod}, and change nothing"),
+                Stage::Lock => f.write_str("Lock the old storage, so that no server starts on it"),
+                Stage::Unlock => f.write_str("Unlock the old storage"),
                 Stage::Copy => f.write_str("Copy the data to Raft storage"),
                 Stage::Start => write!(f, "Start {pod} on Raft storage"),
                 Stage::CheckServer => write!(f, "Check the cluster ID and the mounts of {pod}"),

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::LockedStore;
 use crate::model::{names::PodName, store::Store};
 
 /// Where one server keeps its Raft files.
@@ -48,14 +49,20 @@ pub(crate) enum FileOperation {
     Withdraw,
     /// Reports the stores under the path, and changes nothing.
     Scan,
+    /// Keeps servers from starting on a store.
+    Lock(LockedStore),
+    /// Removes the lock, and marks the store as the current one.
+    Unlock(Store),
+    /// Removes the lock, unless a server can have written to the copy. Then it reports `locked`.
+    UnlockIfCurrent(Store),
     /// Copies a store into the blocked Raft path, and removes the block.
     Migrate {
-        source: Store,
+        source: LockedStore,
         node_id: Option<String>,
         cluster_address: String,
     },
     /// Reports `unchanged` if this store is as it was when `Migrate` copied it.
-    CheckSource(Store),
+    CheckSource(LockedStore),
     /// Removes the temporary files of `Migrate`.
     Clean,
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from fixture.chart_values import standalone_config
 from fixture.key_holder import KeyHolder
@@ -13,11 +14,12 @@ from stack.scenarios_run import Context
 from .base import Scenario, check, image_of
 from .chart_case import GROUP, Entry, verdicts
 from .drill_case import NEWER, VERSION, Document, problems
-from .migrate_case import OLD_IMAGE, REFUSED, Migration, printed, suggested
+from .migrate_case import NO_SERVER_RESPONDS, OLD_IMAGE, REFUSED, Migration, printed, suggested
 from .repair_case import advice
 from .secrecy import leaks
 
-_CRITICAL, _NO_SERVER_RESPONDS = 6, 10
+_CRITICAL = 6
+_LATER = "written later"
 
 
 def _upgrade_chart(case: Migration) -> None:
@@ -99,13 +101,7 @@ def crashing(ctx: Context) -> Entry:
     case = Migration(ctx)
     case.token, case.flags = "", ()
     case.cluster.helm_upgrade(image_of(NEWER))
-    files = case.restart()
-
-    def restarts() -> int:
-        return int(case.cluster.object("pods", "prod-0")["status"]["containerStatuses"][0]["restartCount"])
-
-    until(restarts, 60, "the server crashes")
-    _migrate_broken(case, files, _NO_SERVER_RESPONDS)
+    _migrate_broken(case, case.restart_into_crash(), NO_SERVER_RESPONDS)
     return case.serves("raft", NEWER)
 
 
@@ -122,6 +118,35 @@ def pebbledb(ctx: Context) -> Entry:
     return case.serves("raft", NEWER)
 
 
+def old_values(ctx: Context, source: str) -> Entry:
+    """The user applies their own values after a migration. Later, they return to the old storage on purpose."""
+    case = Migration(ctx, source)
+    cluster, own, version = case.cluster, case.cluster.values.standalone_config, case.cluster.shape.version
+    token = cluster.admin("POST", "auth/token/create", {"policies": ["default"]}).body["auth"]["client_token"]
+
+    def lookup() -> int:
+        return int(cluster.node(0).ask("GET", "auth/token/lookup-self", token=token).status)
+
+    with KeyHolder(cluster):
+        result = case.complete([["baoctl", *case.words("migrate")]])
+        check("your own Helm values" in advice(result)[0]["description"], f"the result advises {advice(result)}")
+        check(lookup() == 200, "the token was not migrated")
+        cluster.admin("POST", "auth/token/revoke", {"token": token})
+        case.write(_LATER)
+
+        cluster.helm_upgrade(standalone_config=own)
+        remedy = case.restart_on_lock()
+        check(printed(remedy)[0] in printed(remedy, "current"), f"the first step is {advice(remedy)[0]}")
+        case.execute_all(printed(remedy, "current"))
+        case.serves("raft", version, _LATER)
+        check(lookup() == 403, "the revoked token works again")
+
+        cluster.helm_upgrade(standalone_config=own)
+        case.restart_into_crash()
+        case.execute_all(printed(result, "return"))
+        return case.serves(source, version)
+
+
 def _remove_old_files(case: Migration, result: Document) -> None:
     case.execute_all(printed(result, "remove"))
     check(not case.source_files(), f"the printed commands left old files: {printed(result)}")
@@ -132,4 +157,8 @@ SCENARIOS = [
     Scenario("drill-migrate-empty", GROUP, "a standalone server that has restarted empty", empty),
     Scenario("drill-migrate-crashing", GROUP, "a standalone server with file storage on 2.7", crashing),
     Scenario("drill-migrate-pebbledb", GROUP, "a standalone server with pebbledb and a static seal", pebbledb),
+    *(
+        Scenario(f"drill-migrate-old-{it}", GROUP, f"old values name the locked {it}", partial(old_values, source=it))
+        for it in ("file", "pebbledb")
+    ),
 ]

@@ -43,12 +43,13 @@ def killed(ctx: Context) -> Entry:
 
 
 def outdated_copy(ctx: Context, restarts: bool) -> Entry:
-    """The server runs on the old storage again between the copy and the end of the migration."""
+    """The user removes the lock, and the server runs on the old storage before the end of the migration."""
     case = Migration(ctx)
     cluster = case.cluster
     case.apply_raft_values()
     raft = cluster.values.standalone_config
     case.kill(case.run_until(_START_STEP, "migrate"))
+    case.lock.unlink()
     cluster.helm_upgrade(standalone_config="")
     case.restart()
     with KeyHolder(cluster):
@@ -73,8 +74,27 @@ def cancelled(ctx: Context) -> Entry:
     case.interrupt(case.run_until(_COPY_STEP, "migrate"))
     check(not any(it.health() for it in case.cluster.nodes()), "the server runs during the copy")
     with KeyHolder(case.cluster):
+        check(case.lock.exists(), "the source is not locked during the copy")
+        other = case.run("migrate", "--from", "file:/openbao/data/other", expect=REFUSED)
+        check("file:/openbao/data" in suggested(other, "migrate"), f"another source gets {printed(other)}")
         case.complete(printed(case.run("repair cancel", expect=REFUSED)))
         return _migrate_again(case)
+
+
+def cancelled_late(ctx: Context) -> Entry:
+    """Raft takes a write during an interrupted migration. The user reverts the values, and cancels."""
+    case = Migration(ctx)
+    case.apply_raft_values()
+    case.kill(case.run_until(_START_STEP, "migrate"))
+    case.restart()
+    with KeyHolder(case.cluster):
+        case.write(_LATER)
+        case.cluster.helm_upgrade(standalone_config="")
+        case.restart_into_crash()
+        result = case.run("repair cancel")
+        check(case.lock.exists(), "the cancellation unlocked the outdated files")
+        case.execute_all(printed(result, "keep"))
+        return case.serves("raft", VERSION, _LATER)
 
 
 def returned(ctx: Context) -> Entry:
@@ -92,15 +112,18 @@ def returned(ctx: Context) -> Entry:
 
 
 def reverted(ctx: Context) -> Entry:
-    """Old Helm values take a migrated server back to its files. The printed commands return to Raft."""
+    """Old values start a server on files without a lock, as 0.3.0 left them. The first commands return to Raft."""
     case = Migration(ctx)
     with KeyHolder(case.cluster):
         case.complete([["baoctl", *case.words("migrate")]])
         case.write(_LATER)
+        case.lock.unlink()
         case.cluster.helm_upgrade(standalone_config="")
         case.restart()
         case.serves("file", VERSION)
-        case.execute_all(printed(case.run("migrate", expect=REFUSED), "instead"))
+        refusal = case.run("migrate", expect=REFUSED)
+        check("runs on outdated data" in refusal["error"]["message"], f"the refusal is {refusal['error']}")
+        case.execute_all(printed(refusal)[:3])
         return case.serves("raft", VERSION, _LATER)
 
 
@@ -161,6 +184,7 @@ SCENARIOS = [
     Scenario("migrate-outdated-copy", GROUP, "a write follows the copy", partial(outdated_copy, restarts=False)),
     Scenario("migrate-outdated-raft", GROUP, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)),
     Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
+    Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
     Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
     Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),

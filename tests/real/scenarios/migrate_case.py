@@ -25,6 +25,8 @@ Command = list[str]
 
 REFUSED = 3
 NEW_VERSION, OLD_IMAGE = "--accept-new-version", "server.image.tag"
+NO_SERVER_RESPONDS = 10
+_LOCKS = {"file": "core/_migration", "pebbledb": "pebbledb/marker.locked-by-baoctl"}
 _COMMAND_SECONDS = 120
 _MOST_ATTEMPTS = 5
 
@@ -57,6 +59,7 @@ class Migration(Case):
         super().__init__(ctx, server)
         self.source = source
         self.volume = Path(volume_path(server, 0))
+        self.lock = self.volume / _LOCKS[source]
         self.cluster_id = server.node(0).health()["cluster_id"]
         self.write(TEXT)
 
@@ -112,10 +115,14 @@ class Migration(Case):
             self.execute(suggested(refusal, word))
 
     def source_files(self) -> dict[str, str]:
-        """Return the checksum of each file of the old storage."""
+        """Return the checksum of each file of the old storage, except its lock."""
         directories = ("auth", "core", "logical", "sys") if self.source == "file" else (self.source,)
         files = [file for it in directories for file in (self.volume / it).rglob("*") if file.is_file()]
-        return {str(it.relative_to(self.volume)): hashlib.sha256(it.read_bytes()).hexdigest() for it in files}
+        return {
+            str(it.relative_to(self.volume)): hashlib.sha256(it.read_bytes()).hexdigest()
+            for it in files
+            if it != self.lock
+        }
 
     def files_after_stop(self, uid: str) -> dict[str, str]:
         """Return `source_files` as soon as this pod is gone. A server writes until it stops."""
@@ -125,6 +132,29 @@ class Migration(Case):
     def restart(self) -> dict[str, str]:
         """Delete the pod, and return the checksums of the files that its server left."""
         return self.files_after_stop(self.cluster.delete_pod(0))
+
+    def restart_into_crash(self) -> dict[str, str]:
+        """Like `restart`, and wait until the new server has exited."""
+        files = self.restart()
+
+        def restarts() -> int:
+            return int(self.cluster.object("pods", "prod-0")["status"]["containerStatuses"][0]["restartCount"])
+
+        until(restarts, 60, "the server crashes")
+        return files
+
+    def restart_on_lock(self) -> Document:
+        """Restart the server, check that it exits on the lock, and return the result of the command of `status`."""
+        self.restart_into_crash()
+
+        def diagnosed() -> Document | None:
+            status = self.status("--check", expect=NO_SERVER_RESPONDS)
+            return status if "a migration has locked its storage" in str(problems(status)) else None
+
+        status = until(diagnosed, 30, "status names the lock")
+        result = self.execute(printed(status)[0])
+        check(result and result["exitCode"] == REFUSED, f"the first command of status ended with {result}")
+        return result or {}
 
     def check_unchanged(self, before: dict[str, str]) -> None:
         """Check that the old storage has exactly these files."""

@@ -91,6 +91,7 @@ def speed(ctx: Context, count: int) -> Entry:
     downtime = _downtime(case, count, partial(case.run, "migrate"))
 
     case.cluster.helm_upgrade(standalone_config=standalone_config("file", key))
+    case.lock.unlink()
     case.restart()
     shutil.rmtree(case.volume / "raft")
     case.serves("file", VERSION)

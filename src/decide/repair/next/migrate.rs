@@ -11,7 +11,7 @@ use crate::{
     },
     model::{
         names::PodName,
-        repair::{FileOperation, Goal, Migration, Stage, Step},
+        repair::{FileOperation, Goal, LockedStore, Migration, Stage, Step},
         store::StoreKind,
         workload::{ContainerState, Pod},
     },
@@ -19,12 +19,19 @@ use crate::{
 
 impl Pass<'_> {
     pub(super) fn migrate(self, pod: &PodName, stage: Stage) -> Decision {
+        if let Goal::Unlock { store } = &self.repair.goal {
+            return files(pod, FileOperation::Unlock(store.clone()));
+        }
         let Some(migration) = &self.repair.migration else {
             return Decision::Fail(Refusal::new("the record does not name the old storage"));
         };
         match (stage, migration::running(pod, self.view)) {
+            (Stage::Search, _) => Decision::Done,
             (Stage::Block, Running::Unknown) => self.wait_for(pod),
             (Stage::Block, _) => files(pod, FileOperation::SetAside),
+            (Stage::Lock, _) => files(pod, FileOperation::Lock(self.locked(migration))),
+            (Stage::Unlock, running) => self.unlock(pod, migration, running),
+            (Stage::Return, _) if migration.stays_locked => Decision::Done,
             (Stage::Copy, running) => self.copy(pod, migration, running),
             (Stage::Start | Stage::Return, Running::On(_) | Running::Other) => Decision::Done,
             (Stage::Start, running) => self.end_backoff(pod, running),
@@ -36,7 +43,7 @@ impl Pass<'_> {
             }
             (Stage::CheckServer, _) => self.compare_mounts(pod, migration),
             (Stage::CheckSource, _) => {
-                files(pod, FileOperation::CheckSource(migration.source.clone()))
+                files(pod, FileOperation::CheckSource(self.locked(migration)))
             }
             (Stage::Clean, _) => files(pod, FileOperation::Clean),
             (Stage::Return, running) => {
@@ -45,6 +52,28 @@ impl Pass<'_> {
                     Err(refusal) => Decision::Fail(refusal),
                 }
             }
+        }
+    }
+
+    fn locked(self, migration: &Migration) -> LockedStore {
+        LockedStore {
+            store: migration.source.clone(),
+            since: self.repair.started_at,
+        }
+    }
+
+    /// A cancellation gives up the writes to Raft only with consent, or if the server has left Raft.
+    fn unlock(self, pod: &PodName, migration: &Migration, running: Running) -> Decision {
+        let source = migration.source.clone();
+        let returns = match running {
+            Running::On(kind) => kind == source.kind,
+            Running::Down | Running::Empty => self.memory.options.accepts_data_loss,
+            Running::Other | Running::Unknown => false,
+        };
+        if returns {
+            files(pod, FileOperation::Unlock(source))
+        } else {
+            files(pod, FileOperation::UnlockIfCurrent(source))
         }
     }
 
@@ -72,7 +101,7 @@ impl Pass<'_> {
             _ => files(
                 name,
                 FileOperation::Migrate {
-                    source: migration.source.clone(),
+                    source: self.locked(migration),
                     node_id: server.next.node_id.clone(),
                     cluster_address: server.next.cluster_address.clone().unwrap_or_default(),
                 },

@@ -19,7 +19,7 @@ use crate::{
         command::Command,
         image,
         next_step::NextStep,
-        repair::{FoundStore, Migration, Scan, Stage, Step, Volume},
+        repair::{FoundStore, Migration, Stage, Step, Volume},
         server_config::{Gap, Server},
         store::{Store, StoreKind},
         version::Version,
@@ -33,6 +33,17 @@ impl<'a> Draft<'a> {
         let (view, release) = (self.view, self.standalone()?);
         let (server, pod) = (release.server, &release.server.pod);
         let running = migration::running(pod, view);
+        // Only the volume shows which Raft directory is current, and a guess could start an older one.
+        if view.scan.is_none()
+            && view
+                .assessment
+                .problems
+                .iter()
+                .any(storage_advice::is_locked)
+        {
+            let (pod, stage) = (pod.clone(), Stage::Search);
+            return Ok(vec![Step::Migrate { pod, stage }]);
+        }
         if running == Running::Unknown {
             return Err(self.status(format!(
                 "{pod} may be running, but does not report which storage it uses"
@@ -45,6 +56,12 @@ impl<'a> Draft<'a> {
             .transpose()?;
         if running == Running::On(StoreKind::Raft) {
             return Err(Refusal::new(format!("{pod} already uses Raft storage")));
+        }
+        if let Some(setting) = view.details(pod).and_then(|it| it.next.raft_conflict) {
+            return Err(Refusal::new(format!(
+                "the configuration of {pod} has {setting}, with which it cannot start on Raft"
+            ))
+            .hint("Remove that setting from the Helm values, and run this command again"));
         }
         if let Some(source) = source {
             self.check_contents(server, source)?;
@@ -79,6 +96,7 @@ impl<'a> Draft<'a> {
         self.warnings.push(format!("{pod} is down from the deletion of its pod until it is unsealed again. Raft rejects new entries above its max_entry_size, 1 MiB by default"));
         let mut steps = [
             Stage::Block,
+            Stage::Lock,
             Stage::Copy,
             Stage::Start,
             Stage::CheckSource,
@@ -89,8 +107,49 @@ impl<'a> Draft<'a> {
             stage,
         })
         .to_vec();
-        steps.insert(1, Step::replace(pod));
+        // A server reads the lock only when it starts, so locking adds no downtime.
+        steps.insert(2, Step::replace(pod));
         Ok(steps)
+    }
+
+    pub(super) fn unlock(&mut self, store: &Store) -> Result<Vec<Step>, Refusal> {
+        let (view, release) = (self.view, self.standalone()?);
+        let Server { pod, next, .. } = release.server;
+        let found = view.scan.as_ref().map(|it| it.find(store));
+        if store.kind == StoreKind::Raft || found == Some(None) {
+            return Err(Refusal::new(format!(
+                "the volume of {pod} has no {store} that a migration can have locked"
+            )));
+        }
+        // Otherwise the store would stay unlocked while Raft takes more writes.
+        let root =
+            migration::volume_to_scan(view).filter(|_| Store::of(next).as_ref() == Some(store));
+        let Some(root) = root else {
+            let tag = found
+                .flatten()
+                .and_then(|it| self.migration_from(release.server, it).tag);
+            return Err(Refusal::new(format!(
+                "the configuration of {pod} does not have the {store}"
+            ))
+            .steps(release.configure("To return to that storage", store, tag.as_deref()))
+            .run(
+                "Then unlock it",
+                self.request.command(&self.cluster.reference),
+            ));
+        };
+        self.volumes.push(Volume {
+            directory: next
+                .data_location()
+                .map(|it| it.directory)
+                .unwrap_or_default(),
+            path: store.path.clone(),
+            ..root
+        });
+        self.warnings.push(format!(
+            "The {store} lacks every write since its migration, so tokens that were revoked since then work again"
+        ));
+        let (pod, stage) = (pod.clone(), Stage::Unlock);
+        Ok(vec![Step::Migrate { pod, stage }])
     }
 
     fn standalone(&self) -> Result<Release<'a>, Refusal> {
@@ -116,12 +175,6 @@ impl<'a> Draft<'a> {
         let Server {
             pod, running, next, ..
         } = release.server;
-        if let Some(setting) = view.details(pod).and_then(|it| it.next.raft_conflict) {
-            return Err(Refusal::new(format!(
-                "the configuration of {pod} has {setting}, with which it cannot start on Raft"
-            ))
-            .hint("Remove that setting from the Helm values, and run this command again"));
-        }
         let why = match (storage_advice::data_mount(next), &next.gap) {
             (None, Some(gap)) | (_, Some(gap @ Gap::Unreadable(_))) => {
                 format!("cannot read the configuration of {pod}: {gap}")
@@ -140,109 +193,6 @@ impl<'a> Draft<'a> {
         };
         Err(Refusal::new(why)
             .hint("The old and the new storage must be on the same claim, at the same mount path"))
-    }
-
-    /// Selects the only store, or the one that the user names. A running server does not settle the
-    /// choice, because it may have returned to old files, or have been initialized again.
-    fn source(
-        &mut self,
-        server: &Server,
-        running: Running,
-        scan: &'a Scan,
-    ) -> Result<&'a FoundStore, Refusal> {
-        let (pod, wanted) = (&server.pod, self.request.options.source.as_ref());
-        let configured = server.running.as_ref().and_then(Store::of);
-        let may_be_current = |it: &Store| match running {
-            Running::On(kind) => it.kind == kind && configured.as_ref().is_none_or(|own| own == it),
-            _ => true,
-        };
-        let matching: Vec<&FoundStore> = scan
-            .stores
-            .iter()
-            .filter(|it| wanted.map_or(may_be_current(&it.store), |wanted| it.store == *wanted))
-            .collect();
-        let choices = scan
-            .stores
-            .iter()
-            .filter(|it| it.store.kind != StoreKind::Raft && it.store.has_plain_path())
-            .map(|it| {
-                NextStep::run(
-                    format!("Only if the data that you want is the {}", it.store),
-                    self.request
-                        .command(&self.cluster.reference)
-                        .flag("--from", it.store.argument()),
-                )
-            });
-        let why = match matching[..] {
-            [found] if found.store.kind == StoreKind::Raft => {
-                format!("the data of {pod} is already in {}", found.store)
-            }
-            [found] if wanted.is_none() && scan.stores.len() > 1 => format!(
-                "{pod} runs on the {}, but its volume holds other data, which may be the right one",
-                found.store
-            ),
-            [found] if !found.store.has_plain_path() => format!(
-                "the path of the {} has other characters than letters, digits and /._-",
-                found.store
-            ),
-            [found] if !may_be_current(&found.store) => {
-                return Err(Refusal::new(format!(
-                    "{pod} is initialized with other data than the {}",
-                    found.store
-                ))
-                .steps(migration::to_return(
-                    "To return to that storage first",
-                    &self.migration_from(server, found),
-                    self.view,
-                ))
-                .run(
-                    "When you have checked its data",
-                    self.request.command(&self.cluster.reference),
-                ));
-            }
-            [found] => {
-                let others = scan.stores.iter().filter(|it| *it != found);
-                self.warnings
-                    .push(format!("Only the {} is copied", found.store));
-                self.warnings.extend(
-                    others.map(|it| {
-                        format!("The volume also holds {}, which is not copied", it.store)
-                    }),
-                );
-                return Ok(found);
-            }
-            [] => match wanted.or(configured
-                .as_ref()
-                .filter(|_| matches!(running, Running::On(_))))
-            {
-                Some(store) => {
-                    format!("the claim that {pod} is configured to use has no readable {store}")
-                }
-                None => {
-                    format!("the volume of {pod} has no readable data in file or pebbledb storage")
-                }
-            },
-            _ => {
-                let all: Vec<String> = matching.iter().map(|it| it.store.to_string()).collect();
-                format!(
-                    "it is unknown which of these has the current data of {pod}: {}",
-                    all.join(", ")
-                )
-            }
-        };
-        let unused = scan.stores.iter().filter(|it| {
-            it.store.kind == StoreKind::Raft
-                && it.store.has_plain_path()
-                && running != Running::On(StoreKind::Raft)
-        });
-        let returns = unused.flat_map(|it| {
-            migration::to_return(
-                &format!("Only to use the {} instead", it.store),
-                &self.migration_from(server, it),
-                self.view,
-            )
-        });
-        Err(Refusal::new(why).steps(choices).steps(returns))
     }
 
     /// Checks for data that OpenBao copies without an error, but cannot read from Raft.
@@ -279,7 +229,7 @@ impl<'a> Draft<'a> {
         reported.or_else(|| source.version.clone())
     }
 
-    fn migration_from(&self, server: &Server, source: &FoundStore) -> Migration {
+    pub(super) fn migration_from(&self, server: &Server, source: &FoundStore) -> Migration {
         let (view, pod) = (self.view, &server.pod);
         let tag = self.version_of(server, source).map(|version| {
             let own = || {
@@ -306,6 +256,7 @@ impl<'a> Draft<'a> {
             tag,
             mounts: view.mounts.clone().bounded(),
             is_outdated: false,
+            stays_locked: false,
         }
     }
 

@@ -3,6 +3,7 @@
 mod absent;
 mod member;
 mod migrate;
+mod migration_source;
 mod quorum;
 mod restore;
 
@@ -75,7 +76,7 @@ pub(crate) fn kept_cluster(
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
         }
         Goal::Migrate => whole.original_id.clone(),
-        Goal::Restore { .. } | Goal::Start | Goal::Cancel => None,
+        Goal::Restore { .. } | Goal::Start | Goal::Unlock { .. } | Goal::Cancel => None,
     }
 }
 
@@ -113,7 +114,7 @@ pub(crate) fn propose(
             });
         }
         Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
-        None if request.goal == Goal::Migrate => checks::cluster(cluster, view)?,
+        None if request.goal.scans_volume() => checks::cluster(cluster, view)?,
         None => checks::uses_raft(view).and_then(|()| checks::cluster(cluster, view))?,
     }
     let mut draft = Draft {
@@ -218,6 +219,7 @@ impl Draft<'_> {
             Goal::Quorum { survivor, lost } => self.quorum(survivor, lost),
             Goal::Start => self.start(),
             Goal::Migrate => self.migrate(),
+            Goal::Unlock { store } => self.unlock(store),
             Goal::Cancel => Err(Refusal::new(
                 "this cluster has no unfinished repair or restore",
             )),

@@ -6,7 +6,7 @@ use crate::{
     model::{
         chart::{Chart, TemplateOwner},
         next_step::{self, NextStep},
-        repair::Stage,
+        repair::{FileOperation, Stage},
         store::Store,
         workload::UpdateStrategy,
     },
@@ -63,6 +63,19 @@ impl Case {
     fn stop(&mut self) {
         self.world.down(0);
         self.world.voters_mut().pods[0].container = ContainerState::Absent;
+    }
+
+    fn assessed_after_exit(&mut self, line: &str) -> Assessment {
+        self.stop();
+        self.world.voters_mut().pods[0].container = ContainerState::Waiting {
+            reason: "CrashLoopBackOff".to_owned(),
+            message: None,
+        };
+        let evidence = Evidence {
+            logs: [(pod(0), vec![line.to_owned()])].into(),
+            ..Evidence::default()
+        };
+        assess(&self.world.observed, &evidence)
     }
 
     fn at_stage(&self, stage: Stage) -> Repair {
@@ -132,6 +145,10 @@ fn an_unsafe_migration_is_refused() {
             ("unknown which", |it| {
                 it.stop();
                 it.find("file . 100 2.6.2;raft ./raft-2 0 ");
+            }),
+            ("a migration has locked", |it| {
+                it.stop();
+                it.find("file . 100 2.6.2 locked");
             }),
             ("too old", |it| {
                 it.stop();
@@ -304,18 +321,8 @@ fn an_empty_server_without_raft_gets_a_migration_instead_of_a_quorum_recovery() 
 
 #[test]
 fn a_server_without_its_raft_directory_gets_the_migration_first() {
-    let mut case = standalone();
-    case.stop();
-    case.world.voters_mut().pods[0].container = ContainerState::Waiting {
-        reason: "CrashLoopBackOff".to_owned(),
-        message: None,
-    };
     let line = "error initializing storage of type raft: open /data/raft/node-id: no such file or directory";
-    let evidence = Evidence {
-        logs: [(pod(0), vec![line.to_owned()])].into(),
-        ..Evidence::default()
-    };
-    let text = commands(&assess(&case.world.observed, &evidence).problems[0].next_steps);
+    let text = commands(&standalone().assessed_after_exit(line).problems[0].next_steps);
     assert!(text.starts_with("baoctl migrate"), "{text}");
 }
 
@@ -380,4 +387,133 @@ fn the_old_image_is_not_suggested_while_kubernetes_rolls_out_a_new_one() {
             "{refusal:?}"
         );
     }
+}
+
+#[test]
+fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
+    for line in [
+        "ERROR! Storage migration in progress (started: 2026-12-29T09:00:00Z). Server",
+        r#"error initializing storage of type pebbledb: failed to open database: invalid marker filename: "locked-by-baoctl""#,
+    ] {
+        let mut case = standalone();
+        case.configure("file:/data");
+        case.scan = None;
+        let assessment = case.assessed_after_exit(line);
+        let problem = assessment
+            .problems
+            .iter()
+            .find(|it| storage_advice::is_locked(it))
+            .expect("the cause");
+        assert!(commands(&problem.next_steps).starts_with("baoctl migrate"));
+        let view = View {
+            assessment,
+            ..case.view().0
+        };
+        let plan = propose(&case.request, None, None, &view)
+            .and_then(Proposal::accepted)
+            .expect("a plan");
+        assert!(matches!(&plan.repair.steps[..], [it] if it.is_stage(Stage::Search)));
+    }
+}
+
+#[test]
+fn the_store_that_baoctl_chose_last_is_recommended_whichever_was_written_last() {
+    let raft = "raft ./raft 0  written=150 chosen=100";
+    for (stores, first) in [
+        (
+            "file . 1 2.6.2 written=900 chosen=",
+            "--storage raft:/data/raft",
+        ),
+        ("file . 1 2.6.2 written=900 chosen=200", "--from file:/data"),
+        (
+            "file . 1 2.6.2 locked chosen=200;raft ./raft-2 0  chosen=300",
+            "--storage raft:/data/raft-2",
+        ),
+    ] {
+        for is_stopped in [false, true] {
+            let mut case = standalone();
+            case.configure("file:/data");
+            case.find(&format!("{stores};{raft}"));
+            if is_stopped {
+                case.stop();
+            }
+            let steps = case.plan(None).expect_err("several stores").next_steps;
+            assert!(commands(&steps[..1]).ends_with(first), "{steps:?}");
+            assert_eq!(
+                commands(&steps).contains("--unlock"),
+                stores.contains("locked")
+            );
+        }
+    }
+}
+
+#[test]
+fn a_record_without_a_lock_gets_one_and_a_higher_format() {
+    for stage in [Stage::Block, Stage::Copy, Stage::Start, Stage::CheckServer] {
+        let mut case = standalone();
+        let mut old = case.at_stage(stage);
+        old.steps.retain(|it| !it.is_stage(Stage::Lock));
+        old.done = old.done.saturating_sub(1);
+        case.stop();
+        let new = case.plan(Some(&old)).expect("a plan");
+        assert_eq!((old.format(), new.format()), (4, 5));
+        assert!(
+            new.remaining().any(|it| it.is_stage(Stage::Lock)),
+            "{stage:?}"
+        );
+        assert_eq!(case.plan(Some(&new)), Ok(new));
+    }
+}
+
+#[test]
+fn a_migration_does_not_continue_with_another_source() {
+    let mut case = standalone();
+    let repair = case.at_stage(Stage::Lock);
+    for (from, is_accepted) in [("file:/data", true), ("file:/data/backup", false)] {
+        case.request.options.source = from.parse().ok();
+        assert_eq!(case.plan(Some(&repair)).is_ok(), is_accepted);
+    }
+}
+
+#[test]
+fn a_cancellation_gives_up_the_writes_to_raft_only_with_consent() {
+    let mut case = standalone();
+    let repair = case.at_stage(Stage::CheckSource);
+    let source = repair.migration.clone().expect("a migration").source;
+    case.stop();
+    case.configure("file:/data");
+    let cancellation = case.cancelled(&repair).expect("a plan");
+    for (consent, operation) in [
+        (false, FileOperation::UnlockIfCurrent(source.clone())),
+        (true, FileOperation::Unlock(source)),
+    ] {
+        let mut memory = Memory::default();
+        memory.options.accepts_data_loss = consent;
+        assert_eq!(
+            case.next(&cancellation, &memory),
+            Decision::Finish(Act::Files(pod(0), operation))
+        );
+    }
+}
+
+#[test]
+fn a_store_is_unlocked_only_if_the_server_would_start_on_it() {
+    let mut case = standalone();
+    let store: Store = "file:/data".parse().expect("a store");
+    case.request.goal = Goal::Unlock {
+        store: store.clone(),
+    };
+    case.run_on("raft:/data/raft");
+    assert!(case.plan(None).is_err());
+    case.configure("file:/data");
+    // The way back also restores the image, while the newer server still leads.
+    let set = case.world.voters_mut();
+    (set.image, set.update_revision) = (Some(image("2.6.1")), "new".to_owned());
+    let repair = case.plan(None).expect("a plan");
+    assert_eq!(
+        case.next(&repair, &Memory::default()),
+        Decision::Finish(Act::Files(pod(0), FileOperation::Unlock(store)))
+    );
+    case.find("file ./backup 100 2.6.2");
+    assert!(case.plan(None).is_err());
 }

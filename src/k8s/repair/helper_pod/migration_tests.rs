@@ -12,7 +12,8 @@ use crate::model::repair::Scan;
 /// of source files as its database.
 const BAO: &str = r#"
 bao() {
-    [ "$4" != -reset ] || return 0
+    [ "$4" != -reset ] || { rm -f source/core/_migration; return 0; }
+    [ ! -e source/core/_migration ] || return 2
     : >source/core/_migration
     mkdir raft/raft
     rm source/core/_migration
@@ -84,11 +85,27 @@ fn source() -> Store {
     "file:/data".parse().expect("a store")
 }
 
+fn locked(store: Store) -> LockedStore {
+    LockedStore {
+        store,
+        since: Timestamp::UNIX_EPOCH,
+    }
+}
+
+fn is_locked(root: &Scratch) -> bool {
+    root.0.join("core/_migration").exists()
+}
+
+fn scan(root: &Scratch) -> Scan {
+    let output = run(root, &FileOperation::Scan, 0, "").expect("a scan");
+    Scan::parse(&output, "/data").expect("stores")
+}
+
 fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
     run(
         root,
         &FileOperation::Migrate {
-            source: source(),
+            source: locked(source()),
             node_id: None,
             cluster_address: String::new(),
         },
@@ -100,11 +117,14 @@ fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
 
 #[test]
 fn a_migration_that_is_killed_at_any_change_finishes_when_repeated() {
-    for changes in 0..12 {
+    for changes in 0..15 {
         let root = blocked("killed");
         let has_finished = migrate(&root, changes, SUCCESS);
-        assert!(has_finished || changes < 11);
-        assert!(!root.0.join("core/_migration").exists());
+        assert!(has_finished || changes < 14);
+        assert!(
+            is_locked(&root) || root.0.join("raft/vault.db").is_dir(),
+            "{changes}"
+        );
         if !root.0.join("raft/vault.db").exists() {
             write(&root, "raft/vault.db", "created by a starting server");
         }
@@ -134,11 +154,14 @@ fn an_incomplete_or_outdated_copy_leaves_the_server_blocked() {
 fn a_finished_copy_is_never_replaced_and_later_writes_to_the_source_are_detected() {
     let root = blocked("finished");
     let is_unchanged = || {
-        run(&root, &FileOperation::CheckSource(source()), 99, "").expect("a check") == "unchanged"
+        run(&root, &FileOperation::CheckSource(locked(source())), 99, "").expect("a check")
+            == "unchanged"
     };
+    write(&root, "audit/1/_salt", "");
     assert!(migrate(&root, 99, SUCCESS));
     write(&root, "raft/vault.db", "new writes");
     write(&root, "audit.log", "a request");
+    write(&root, "audit/audit.log", "a request");
     assert!(migrate(&root, 99, SUCCESS) && is_unchanged());
     assert_eq!(
         fs::read_to_string(root.0.join("raft/vault.db")).expect("a database"),
@@ -204,4 +227,54 @@ fn a_half_written_key_is_not_copied() {
     let copied = fs::read_to_string(root.0.join("raft/vault.db")).expect("a database");
     assert_eq!(copied, format!("{KEYS}./sys/_whole.temp\n"));
     assert!(root.0.join("sys/_partial.temp").exists());
+}
+
+#[test]
+fn a_cancellation_unlocks_the_source_only_if_raft_cannot_have_served() {
+    let mut outcomes = Vec::new();
+    for changes in 0..15 {
+        let root = blocked("cancelled");
+        run(&root, &FileOperation::Lock(locked(source())), 99, "").expect("a lock");
+        migrate(&root, changes, SUCCESS);
+        let has_copy = root.0.join("raft/vault.db").is_file();
+        if !root.0.join("raft/vault.db").exists() {
+            write(&root, "raft/vault.db", "created by a starting server");
+        }
+        let output =
+            run(&root, &FileOperation::UnlockIfCurrent(source()), 99, "").expect("a result");
+        assert_eq!(
+            (is_locked(&root), output == "locked"),
+            (has_copy, has_copy),
+            "{changes}"
+        );
+        outcomes.push(has_copy);
+    }
+    assert!(outcomes.contains(&true) && outcomes.contains(&false));
+}
+
+#[test]
+fn a_scan_shows_the_lock_and_the_store_that_was_chosen_last() {
+    for store in [
+        source(),
+        "pebbledb:/data/pebbledb".parse().expect("a store"),
+    ] {
+        let root = blocked("chosen");
+        write(&root, "pebbledb/000002.log", "an entry");
+        let state = || {
+            let scan = scan(&root);
+            let current = scan.current().map(|it| it.store.kind.name());
+            (scan.find(&store).expect("the store").is_locked, current)
+        };
+        assert_eq!(state(), (false, None));
+        run(&root, &FileOperation::Lock(locked(store.clone())), 99, "").expect("a lock");
+        // This is all that 0.3.0 leaves of a migration.
+        write(&root, "raft-2/vault.db", "core/keyring");
+        let checksum = fs::File::create(root.0.join("raft-2/.baoctl-0-checksum")).expect("a file");
+        checksum
+            .set_modified(std::time::UNIX_EPOCH)
+            .expect("a time");
+        assert_eq!(state(), (true, Some("raft")));
+        run(&root, &FileOperation::Unlock(store.clone()), 99, "").expect("no lock");
+        assert_eq!(state(), (false, Some(store.kind.name())));
+    }
 }

@@ -1,5 +1,6 @@
 //! The helper pod, which changes the files on a server's volume even if the server cannot start.
 
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use serde_json::{Value, json};
@@ -8,7 +9,7 @@ use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
         names::PodName,
-        repair::{FileOperation, Volume},
+        repair::{FileOperation, LockedStore, Volume},
         store::Store,
     },
     ports::repair::{HelperState, HelperTask},
@@ -38,11 +39,17 @@ pub(super) fn command(
     directory: &str,
 ) -> Vec<String> {
     let files = |name| (SCRIPT, name, String::new());
-    let input = |source: &Store, config: Value| {
-        format!(
-            "{} {} {config}",
-            source.kind.name(),
-            source.relative_to(&volume.path)
+    let input = |store: &Store, lock: &str, setting: &str| {
+        let (kind, path) = (store.kind.name(), store.relative_to(&volume.path));
+        format!("{kind} {path} {lock} {setting}")
+    };
+    let locking = |source: &LockedStore, setting: &str| {
+        // The entry that `bao operator migrate` stores in `file` storage while it runs.
+        let value = STANDARD.encode(json!({ "start": source.since }).to_string());
+        input(
+            &source.store,
+            &json!({ "Value": value }).to_string(),
+            setting,
         )
     };
     let (script, name, input) = match operation {
@@ -59,8 +66,11 @@ pub(super) fn command(
         FileOperation::Recover(peers) => (SCRIPT, "recover", peers.clone()),
         FileOperation::Scan => (MIGRATION_SCRIPT, "scan", String::new()),
         FileOperation::Clean => (MIGRATION_SCRIPT, "clean", String::new()),
+        FileOperation::Lock(source) => (MIGRATION_SCRIPT, "lock", locking(source, "")),
+        FileOperation::Unlock(store) => (MIGRATION_SCRIPT, "unlock", input(store, "", "always")),
+        FileOperation::UnlockIfCurrent(store) => (MIGRATION_SCRIPT, "unlock", input(store, "", "")),
         FileOperation::CheckSource(source) => {
-            (MIGRATION_SCRIPT, "check-source", input(source, Value::Null))
+            (MIGRATION_SCRIPT, "check-source", locking(source, ""))
         }
         FileOperation::Migrate {
             source,
@@ -68,7 +78,7 @@ pub(super) fn command(
             cluster_address,
         } => {
             let config = json!({
-                "storage_source": { source.kind.name(): { "path": "source" } },
+                "storage_source": { source.store.kind.name(): { "path": "source" } },
                 "storage_destination": { "raft": {
                     "path": "raft",
                     "node_id": node_id.as_deref().unwrap_or_default(),
@@ -79,7 +89,11 @@ pub(super) fn command(
                 } },
                 "cluster_addr": cluster_address,
             });
-            (MIGRATION_SCRIPT, "migrate", input(source, config))
+            (
+                MIGRATION_SCRIPT,
+                "migrate",
+                locking(source, &config.to_string()),
+            )
         }
     };
     ["/bin/sh", "-c", script, "sh", name, path, directory, &input]

@@ -1,0 +1,170 @@
+//! Which of the stores on a volume `migrate` copies, and how to start the server on another.
+
+use super::Draft;
+use crate::{
+    decide::{
+        repair::migration::{self, Running},
+        run_choice::Refusal,
+    },
+    model::{
+        next_step::NextStep,
+        repair::{FoundStore, Scan},
+        server_config::Server,
+        store::{Store, StoreKind},
+    },
+};
+
+impl<'a> Draft<'a> {
+    /// Selects the only store, or the one that the user names. A running server does not settle the
+    /// choice, because it may have returned to old files, or have been initialized again.
+    pub(super) fn source(
+        &mut self,
+        server: &Server,
+        running: Running,
+        scan: &'a Scan,
+    ) -> Result<&'a FoundStore, Refusal> {
+        let (pod, wanted) = (&server.pod, self.request.options.source.as_ref());
+        let configured = server.running.as_ref().and_then(Store::of);
+        let is_up = matches!(running, Running::On(_));
+        let may_be_in_use = |it: &Store| match running {
+            Running::On(kind) => it.kind == kind && configured.as_ref().is_none_or(|own| own == it),
+            _ => true,
+        };
+        let matching: Vec<&FoundStore> = scan
+            .stores
+            .iter()
+            .filter(|it| wanted.map_or(may_be_in_use(&it.store), |wanted| it.store == *wanted))
+            .collect();
+        let current = scan.current().filter(|_| scan.stores.len() > 1);
+        let why = match (&matching[..], current.filter(|_| wanted.is_none())) {
+            ([found], Some(current)) if *found != current => {
+                format!("{pod} runs on outdated data: {}", outdated(found, current))
+            }
+            ([found], _) if found.store.kind == StoreKind::Raft => {
+                format!("the data of {pod} is already in {}", found.store)
+            }
+            ([_, ..], Some(current)) => format!(
+                "the volume of {pod} holds several stores, and {}",
+                is_current(current)
+            ),
+            ([found], _) if found.is_locked => {
+                format!("a migration has locked the {}", found.store)
+            }
+            ([found], _) if wanted.is_none() && scan.stores.len() > 1 => format!(
+                "{pod} runs on the {}, but its volume holds other data, which may be the right one",
+                found.store
+            ),
+            ([found], _) if !found.store.has_plain_path() => format!(
+                "the path of the {} has other characters than letters, digits and /._-",
+                found.store
+            ),
+            ([found], _) if !may_be_in_use(&found.store) => {
+                let why = format!(
+                    "{pod} is initialized with other data than the {}",
+                    found.store
+                );
+                return Err(Refusal::new(why)
+                    .steps(self.to_start_on("To return to that storage first", server, found))
+                    .run(
+                        "When you have checked its data",
+                        self.request.command(&self.cluster.reference),
+                    ));
+            }
+            ([found], _) => {
+                self.warnings
+                    .push(format!("Only the {} is copied", found.store));
+                let others = scan.stores.iter().filter(|it| it != found);
+                self.warnings.extend(
+                    others.map(|it| {
+                        format!("The volume also holds {}, which is not copied", it.store)
+                    }),
+                );
+                let newer = current.filter(|it| it != found);
+                self.warnings
+                    .extend(newer.map(|it| {
+                        format!("The data to copy is outdated: {}", outdated(found, it))
+                    }));
+                return Ok(found);
+            }
+            ([], _) => match wanted.or(configured.as_ref().filter(|_| is_up)) {
+                Some(store) => {
+                    format!("the claim that {pod} is configured to use has no readable {store}")
+                }
+                None => {
+                    format!("the volume of {pod} has no readable data in file or pebbledb storage")
+                }
+            },
+            _ => {
+                let all: Vec<String> = matching.iter().map(|it| it.store.to_string()).collect();
+                format!(
+                    "it is unknown which of these has the current data of {pod}: {}",
+                    all.join(", ")
+                )
+            }
+        };
+        let is_raft = |it: &FoundStore| it.store.kind == StoreKind::Raft;
+        let mut choices: Vec<&FoundStore> = scan.stores.iter().collect();
+        choices.retain(|it| {
+            it.store.has_plain_path() && !(is_raft(it) && is_up && may_be_in_use(&it.store))
+        });
+        choices.sort_by_key(|it| (Some(*it) != current, it.is_locked, is_raft(it)));
+        let steps = choices
+            .into_iter()
+            .flat_map(|it| self.to_choose(server, it, current));
+        Err(Refusal::new(why).steps(steps))
+    }
+
+    /// The steps that migrate a store, or that start the server on it if it cannot be migrated.
+    fn to_choose(
+        &self,
+        server: &Server,
+        found: &FoundStore,
+        current: Option<&FoundStore>,
+    ) -> Vec<NextStep> {
+        let (to, age) = match current {
+            Some(current) if current == found => ("To", "current "),
+            Some(_) => ("Only to", "outdated "),
+            None => ("Only to", ""),
+        };
+        let written = found.written.map(|it| format!(" (last written {it})"));
+        let store = format!("the {age}{}{}", found.store, written.unwrap_or_default());
+        if found.is_locked {
+            self.to_start_on(&format!("{to} return to {store}"), server, found)
+        } else if found.store.kind == StoreKind::Raft {
+            self.to_start_on(&format!("{to} use {store} instead"), server, found)
+        } else {
+            let command = self.request.command(&self.cluster.reference);
+            let command = command.flag("--from", found.store.argument());
+            vec![NextStep::run(format!("{to} migrate {store}"), command)]
+        }
+    }
+
+    fn to_start_on(&self, purpose: &str, server: &Server, found: &FoundStore) -> Vec<NextStep> {
+        migration::to_return(purpose, &self.migration_from(server, found), self.view)
+    }
+}
+
+fn is_current(current: &FoundStore) -> String {
+    let action = match current.store.kind {
+        StoreKind::Raft => "migrated the data to it",
+        _ => "unlocked it",
+    };
+    let time = current.chosen.map(|it| format!(" at {it}"));
+    format!(
+        "the {} is current, because baoctl {action}{}",
+        current.store,
+        time.unwrap_or_default()
+    )
+}
+
+fn outdated(old: &FoundStore, current: &FoundStore) -> String {
+    let why = is_current(current);
+    if old.written > current.chosen {
+        format!(
+            "{why}. It lacks what was written to the {} since then",
+            old.store
+        )
+    } else {
+        why
+    }
+}
