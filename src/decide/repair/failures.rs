@@ -63,6 +63,13 @@ impl Refusal {
         Self::new(error).hint("The old data is unchanged. If the volume is full, expand it. If the helper ran out of memory, raise server.resources.limits.memory in the Helm values")
     }
 
+    pub(crate) fn cannot_copy(error: &str) -> Self {
+        Self::new(format!("the helper pod that copies the data cannot run: {error}")).hint(
+            "It runs beside the server, with the same resource limits, so a ResourceQuota must allow both. \
+             It has the image of the pod template, even with --helper-image, and needs a shell",
+        )
+    }
+
     /// The refusal for a volume that a helper pod cannot inspect.
     pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
         Self::new(format!("cannot inspect claim {}: {error}", volume.claim))

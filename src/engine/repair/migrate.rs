@@ -29,8 +29,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         Scan::parse(&output.ok()?, &volume.path)
     }
 
-    /// Works while the server is down. It also shows that a helper pod can read the data, and pulls
-    /// the template's image before the server stops.
+    /// Works while the server is down. Before a copy, it also shows that the pod that copies can
+    /// start and read the data, and pulls its image before the server stops.
     pub(super) async fn scan_in_helper(
         &self,
         repair: &Repair,
@@ -38,9 +38,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     ) -> Result<Scan, Failure> {
         let view = &self.view(None).await;
         let volume = &volume_to_scan(view).ok_or_else(Refusal::outdated_plan)?;
+        let is_copier = repair.has_stage(Stage::Copy);
+        let operation = if is_copier {
+            &FileOperation::ScanAsCopier
+        } else {
+            &FileOperation::Scan
+        };
         let job = Job {
             volume,
-            operation: &FileOperation::Scan,
+            operation,
             repair,
             view,
         };
@@ -56,7 +62,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let _ = self
             .api(self.kube.delete_helper(&volume.pod, Deletion::Graceful))
             .await;
-        Err(Refusal::unreachable_volume(volume, &why).into())
+        let refusal = if is_copier {
+            Refusal::cannot_copy(&why)
+        } else {
+            Refusal::unreachable_volume(volume, &why)
+        };
+        Err(refusal.into())
     }
 
     pub(super) async fn mounts(&self, repair: Option<&Repair>, view: &View) -> Mounts {

@@ -292,15 +292,28 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .await?
                 .map(|it| it.state),
         )?;
+        // The copy needs the largest pod, and only starts once the server has stopped.
+        let is_copy_ahead = repair
+            .remaining()
+            .skip(1)
+            .any(|it| it.is_stage(Stage::Copy));
+        let operation = if is_copy_ahead {
+            &FileOperation::ScanAsCopier
+        } else {
+            &FileOperation::Inspect
+        };
         let job = Job {
             volume,
-            operation: &FileOperation::Inspect,
+            operation,
             repair,
             view,
         };
         match self.start_helper(job, None, WriteMode::DryRun).await {
             // A conflict is harmless: it means that an interrupted attempt left its helper pod.
             Ok(()) | Err(PortError::Conflict { .. }) => Ok(()),
+            Err(error) if is_copy_ahead && error.to_string().contains("quota") => {
+                Err(Refusal::cannot_copy(&error.to_string()).into())
+            }
             Err(error) => Err(error.into()),
         }
     }

@@ -149,8 +149,8 @@ convert() {
 case $operation in
 scan)
 	cd "$path"
-	for tool in find sha256sum stat; do
-		command -v $tool >/dev/null || fail "the image has no $tool"
+	for tool in find stat $4; do
+		command -v "$tool" >/dev/null || fail "the image has no $tool"
 	done
 	[ -w . ] || fail "user $(id -u) cannot write to the volume"
 	found=$(stores)

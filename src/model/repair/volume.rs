@@ -49,6 +49,8 @@ pub(crate) enum FileOperation {
     Withdraw,
     /// Reports the stores under the path, and changes nothing.
     Scan,
+    /// Like `Scan`, in the pod that `Migrate` gets. Fails if that pod lacks a tool.
+    ScanAsCopier,
     /// Keeps servers from starting on a store.
     Lock(LockedStore),
     /// Removes the lock, and marks the store as the current one.

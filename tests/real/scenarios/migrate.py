@@ -171,6 +171,34 @@ def rolling_update(ctx: Context) -> Entry:
         return case.serves("raft", NEWER)
 
 
+def quota(ctx: Context) -> Entry:
+    """A quota has room for a small helper pod, but not for the one that copies. The audit log is beside the salts."""
+    case = Migration(ctx)
+    cluster, name = case.cluster, "memory"
+    audit = 'audit "file" "log" { options { file_path = "/openbao/data/audit/audit.log" } }'
+    case.shell(0, "mkdir audit")
+    limits = {"limits": [{"type": "Container", "default": {"memory": "512Mi"}}]}
+    cluster.api.create(cluster.shape.path("limitranges"), {"metadata": {"name": name}, "spec": limits})
+    cluster.helm_upgrade(standalone_config=f"{standalone_config('file')}\n{audit}")
+    case.restart()
+    with KeyHolder(cluster):
+        case.serves("file", VERSION)
+        path, hard = cluster.shape.path("resourcequotas"), {"limits.memory": "768Mi"}
+        case.apply_raft_values()
+        cluster.api.create(path, {"metadata": {"name": name}, "spec": {"hard": hard}})
+        until(lambda: cluster.api.get(f"{path}/{name}")["status"]["used"], 30, "the quota is counted")
+        case.refused("migrate", "--dry-run", saying="ResourceQuota must allow both")
+        hard["limits.memory"] = "1Gi"
+        cluster.api.merge(f"{path}/{name}", {"spec": {"hard": hard}})
+        until(lambda: cluster.api.get(f"{path}/{name}")["status"]["hard"] == hard, 30, "the quota is raised")
+        case.interrupt(case.run_until(_START_STEP, "migrate"))
+        case.restart()
+        case.write(_LATER)
+        check(list((case.volume / "audit").glob("*/_salt")), "the audit log does not share a directory with keys")
+        case.run("migrate")
+        return case.serves("raft", VERSION, _LATER)
+
+
 def _migrate_again(case: Migration) -> Entry:
     """Check that the server is on its old storage, and that another migration does not reuse the first copy."""
     case.serves("file", VERSION)
@@ -187,6 +215,7 @@ SCENARIOS = [
     Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
     Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
+    Scenario("migrate-quota", GROUP, "a ResourceQuota, and an audit log on the data volume", quota),
     Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),
     Scenario("migrate-rolling-update", GROUP, "a standalone server with RollingUpdate", rolling_update),
 ]

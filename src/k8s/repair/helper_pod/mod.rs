@@ -17,6 +17,8 @@ use crate::{
 
 const SCRIPT: &str = concat!(include_str!("../common.sh"), include_str!("../files.sh"));
 const MIGRATION_SCRIPT: &str = concat!(include_str!("../common.sh"), include_str!("../migrate.sh"));
+/// The programs that a migration needs besides those of a scan.
+const COPY_TOOLS: &str = "bao cp mkdir mv rm rmdir sha256sum sync";
 /// The label of a helper pod. Its value is the name of the server whose volume the pod mounts.
 pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
@@ -65,6 +67,7 @@ pub(super) fn command(
 
         FileOperation::Recover(peers) => (SCRIPT, "recover", peers.clone()),
         FileOperation::Scan => (MIGRATION_SCRIPT, "scan", String::new()),
+        FileOperation::ScanAsCopier => (MIGRATION_SCRIPT, "scan", COPY_TOOLS.to_owned()),
         FileOperation::Clean => (MIGRATION_SCRIPT, "clean", String::new()),
         FileOperation::Lock(source) => (MIGRATION_SCRIPT, "lock", locking(source, "")),
         FileOperation::Unlock(store) => (MIGRATION_SCRIPT, "unlock", input(store, "", "always")),
@@ -127,12 +130,12 @@ pub(super) fn manifest(
             .get_or_insert_with(|| level.to_owned());
     }
     let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
-    // A migration runs `bao`, which needs the server's image and resources.
+    // A migration runs `bao`, which needs the image and resources of the server's next pod.
+    let limits = |spec| container(spec)?.resources?.limits;
     let (image, limits) = match task.operation {
-        FileOperation::Migrate { .. } => (
-            image,
-            json!(container(server).and_then(|it| it.resources?.limits)),
-        ),
+        FileOperation::Migrate { .. } | FileOperation::ScanAsCopier => {
+            (image, json!(limits(template).or_else(|| limits(server))))
+        }
         _ => (
             task.image.map(str::to_owned).or(image),
             json!({ "cpu": "500m", "memory": "128Mi" }),
