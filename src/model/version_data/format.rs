@@ -25,6 +25,8 @@ pub(crate) struct Facts {
     #[serde(default)]
     pub(super) bad_pairs: Vec<BadPair>,
     #[serde(default)]
+    pub(super) bad_migrations: Vec<BadMigration>,
+    #[serde(default)]
     pub(super) removals: Vec<Removal>,
     #[serde(default)]
     pub(super) discontinued_images: Vec<DiscontinuedImages>,
@@ -152,6 +154,16 @@ pub(super) struct BadPair {
     source: Text,
 }
 
+/// Versions that fail on data that was migrated to Raft.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct BadMigration {
+    pub(super) versions: List<Version>,
+    pub(crate) fixed_in: Version,
+    pub(crate) problem: Text,
+    source: Text,
+}
+
 /// A kind of feature that a release can remove.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -245,6 +257,7 @@ impl Facts {
         add(&mut self.releases, other.releases);
         add(&mut self.irreversible, other.irreversible);
         add(&mut self.bad_pairs, other.bad_pairs);
+        add(&mut self.bad_migrations, other.bad_migrations);
         add(&mut self.removals, other.removals);
         add(&mut self.discontinued_images, other.discontinued_images);
         add(&mut self.advisories, other.advisories);

@@ -13,7 +13,7 @@ use std::{
 use jiff::civil::Date;
 
 pub(crate) use self::format::Feature;
-use self::format::{Advisories, BehaviorChange, DiscontinuedImages, Facts, Removal};
+use self::format::{Advisories, BadMigration, BehaviorChange, DiscontinuedImages, Facts, Removal};
 use super::{image, version::Version, yaml::YamlError};
 
 static BUILT_IN: LazyLock<VersionData> = LazyLock::new(|| {
@@ -127,6 +127,11 @@ impl VersionData {
                 && before.is_none_or(|before| from.release() < *before)
         })?;
         Some(&pair.problem)
+    }
+
+    pub(crate) fn bad_migration(&self, version: &Version) -> Option<&BadMigration> {
+        let mut rows = self.facts.bad_migrations.iter();
+        rows.find(|row| row.versions.contains(&version.release()))
     }
 
     fn removals(&self, kind: Feature, from: &Version, to: &Version) -> Vec<&Removal> {

@@ -32,6 +32,12 @@ badPairs:
     problem: 2.5.0 does not auto-unseal with cloud KMS seals; upgrade to 2.5.5 or newer instead
     source: Changelog of 2.5.1, GH-2505
 
+badMigrations:
+  - versions: [2.5.0]
+    fixedIn: 2.5.1
+    problem: 2.5.0 cannot unseal data that was moved from file storage to Raft (openbao#2466)
+    source: Changelog of 2.5.1, GH-2467
+
 removals:
   - { since: 2.5.0, kind: seal, names: [aead], source: "Changelog of 2.5.0, GH-1910" }
   - { since: 2.5.0, kind: auditFormat, names: [jsonx], source: "Changelog of 2.5.0, GH-2047" }

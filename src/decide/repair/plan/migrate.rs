@@ -23,6 +23,7 @@ use crate::{
         server_config::{Gap, Server},
         store::{Store, StoreKind},
         version::Version,
+        version_data::VersionData,
     },
 };
 
@@ -74,6 +75,7 @@ impl<'a> Draft<'a> {
             self.migration = Some(migration);
         }
         self.check_start(server, running);
+        self.check(self.check_known_faults(release));
         let (Some(destination), Some(root)) = (destination, migration::volume_to_scan(view)) else {
             if let [refusal] = &mut self.obstacles[..] {
                 *refusal = refusal
@@ -308,6 +310,9 @@ impl<'a> Draft<'a> {
         if old.is_some() && old == next {
             return;
         }
+        let can_keep = old
+            .as_ref()
+            .is_none_or(|it| VersionData::built_in().bad_migration(it).is_none());
         let image = self.set.image.as_deref().unwrap_or_default();
         let why = match &old {
             Some(old) => {
@@ -317,7 +322,7 @@ impl<'a> Draft<'a> {
                 "the pod template has {image}, and the version that last used the data is unknown"
             ),
         };
-        let keep = migration.tag.as_ref().map(|it| {
+        let keep = migration.tag.as_ref().filter(|_| can_keep).map(|it| {
             release.set_tag(
                 "To keep the version, and upgrade later with every check",
                 it,
@@ -346,6 +351,20 @@ impl<'a> Draft<'a> {
                 accept,
             ));
         }
+    }
+
+    fn check_known_faults(&self, release: Release<'_>) -> Result<(), Refusal> {
+        let next = checks::next_version(self.set, self.view);
+        let Some(fault) = next.and_then(|it| VersionData::built_in().bad_migration(&it)) else {
+            return Ok(());
+        };
+        let migrate = self.request.command(&self.cluster.reference);
+        Err(Refusal::new(&*fault.problem)
+            .steps([release.set_tag("To use a version that can", &fault.fixed_in.to_string())])
+            .run(
+                "Then migrate with that version",
+                migrate.arg("--accept-new-version"),
+            ))
     }
 
     /// Checks that the next pod can start, unseal and lead.

@@ -130,6 +130,10 @@ fn an_unsafe_migration_is_refused() {
             ("last used by 2.6.2", |it| {
                 it.world.voters_mut().image = Some(image("latest"));
             }),
+            ("2.5.0 cannot unseal", |it| {
+                it.request.options.accepts_new_version = true;
+                it.world.voters_mut().image = Some(image("2.5.0"));
+            }),
             ("settings of its seal", |it| it.servers[0].next.seal = None),
             ("survive a restart", |it| {
                 it.servers[0].next.cluster_address = Some("https://POD_IP:8201".to_owned());
