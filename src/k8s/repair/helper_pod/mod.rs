@@ -123,11 +123,14 @@ pub(super) fn manifest(
     let shared = server.security_context.clone().unwrap_or_default();
     let user = own.run_as_user.or(shared.run_as_user);
     let mut labels = own.se_linux_options.or(shared.se_linux_options);
-    if let Some(level) = task.selinux_level {
-        labels
-            .get_or_insert_default()
-            .level
-            .get_or_insert_with(|| level.to_owned());
+    let mut change_policy = shared.se_linux_change_policy;
+    if let Some(level) = task.selinux_level
+        && labels.as_ref().is_none_or(|it| it.level.is_none())
+    {
+        labels.get_or_insert_default().level = Some(level.to_owned());
+        // From Kubernetes 1.37, a pod with a level otherwise needs the volume mounted with that
+        // level, which conflicts with the mount of a server that specifies none.
+        change_policy = Some("Recursive".to_owned());
     }
     let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
     // A migration runs `bao`, which needs the image and resources of the server's next pod.
@@ -189,6 +192,7 @@ pub(super) fn manifest(
                 // Use the server's SELinux labels. With other labels, the server would lose access
                 // to its files.
                 "seLinuxOptions": labels,
+                "seLinuxChangePolicy": change_policy,
                 "seccompProfile": { "type": "RuntimeDefault" },
             },
             "containers": [{

@@ -195,6 +195,10 @@ fn a_helper_gets_the_selinux_level_of_the_server_and_a_probe_mounts_nothing() {
         inspection["securityContext"]["seLinuxOptions"],
         json!({ "level": "s0:c1,c2" })
     );
+    assert_eq!(
+        inspection["securityContext"]["seLinuxChangePolicy"],
+        "Recursive"
+    );
     assert!(
         inspection["volumes"].is_array() && spec(&FileOperation::ProbeNode)["volumes"].is_null()
     );
