@@ -276,10 +276,21 @@ pub(crate) struct RepairArgs {
     /// Image with a shell for the pods that move files [default: the servers' image]
     #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub(crate) helper_image: Option<String>,
+    /// Label for the pods that move files, if an admission policy requires one. Can be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_label, hide_short_help = true)]
+    pub(crate) helper_label: Vec<(String, String)>,
     #[command(flatten)]
     pub(crate) lock: LockArgs,
     #[command(flatten)]
     pub(crate) access: AccessArgs,
+}
+
+/// The API server validates the rest, in the dry run before the first change.
+fn parse_label(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text
+        .split_once('=')
+        .ok_or("expected a label such as team=platform")?;
+    Ok((key.to_owned(), value.to_owned()))
 }
 
 #[derive(Debug, Clone, Args)]

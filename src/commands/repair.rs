@@ -201,6 +201,7 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         request: &request,
         file: file.as_ref(),
         helper_image: arguments.helper_image.as_deref(),
+        helper_labels: &arguments.helper_label,
         step_timeout: arguments.step_timeout,
         request_timeout: target.request_timeout,
         on_event: &on_event,
@@ -440,6 +441,10 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let lacks = |flag: &str| is_own && given.iter().all(|it| it != flag);
         let nodes =
             Some(options.nodes_off.join(",")).filter(|it| !it.is_empty() && lacks("--node-off"));
+        let labels = self.arguments.helper_label.iter().filter(|_| is_repair);
+        let command = labels.fold(command, |command, (key, value)| {
+            command.flag("--helper-label", format!("{key}={value}"))
+        });
         let missing = self.missing_flags.borrow();
         missing
             .iter()

@@ -46,6 +46,8 @@ pub(crate) struct HelperTask<'a> {
     pub(crate) operation: &'a FileOperation,
     /// The helper pod's image. `None` selects the image of the StatefulSet's pod template.
     pub(crate) image: Option<&'a str>,
+    /// The labels that the user adds to the helper pod.
+    pub(crate) labels: &'a [(String, String)],
     /// The SELinux level of the running server, if it has one.
     pub(crate) selinux_level: Option<&'a str>,
 }

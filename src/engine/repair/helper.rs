@@ -56,6 +56,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             directory: &job.repair.directory(),
             operation: job.operation,
             image: self.settings.helper_image,
+            labels: self.settings.helper_labels,
             selinux_level,
         };
         self.api(self.kube.start_helper(&task, mode)).await

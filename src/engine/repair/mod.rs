@@ -86,6 +86,7 @@ pub(crate) struct Settings<'a> {
     /// The verified snapshot of a restore.
     pub(crate) file: Option<&'a File>,
     pub(crate) helper_image: Option<&'a str>,
+    pub(crate) helper_labels: &'a [(String, String)],
     pub(crate) step_timeout: Duration,
     pub(crate) request_timeout: Duration,
     pub(crate) on_event: &'a dyn Fn(Event),

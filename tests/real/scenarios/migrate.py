@@ -16,7 +16,7 @@ from .chart_rolling_update import check_strategy_restored
 from .drill_case import NEWER, TEXT, VERSION
 from .migrate_case import REFUSED, Migration, printed, suggested
 from .printed_role import printed_role
-from .repair_case import HALTED
+from .repair_case import HALTED, reach
 
 _LATER = "written later"
 _COPY_STEP, _START_STEP = "Copy the data", "Start prod-0 on Raft"
@@ -191,7 +191,10 @@ def quota(ctx: Context) -> Entry:
         hard["limits.memory"] = "1Gi"
         cluster.api.merge(f"{path}/{name}", {"spec": {"hard": hard}})
         until(lambda: cluster.api.get(f"{path}/{name}")["status"]["hard"] == hard, 30, "the quota is raised")
-        case.interrupt(case.run_until(_START_STEP, "migrate"))
+        run = case.run_until(_COPY_STEP, "migrate", "--helper-label", "team=platform")
+        until(lambda: cluster.object("pods", "baoctl-prod-0")["metadata"]["labels"]["team"], 30, "a labeled helper")
+        reach(run, _START_STEP)
+        case.interrupt(run)
         case.restart()
         case.write(_LATER)
         check(list((case.volume / "audit").glob("*/_salt")), "the audit log does not share a directory with keys")

@@ -164,12 +164,17 @@ pub(super) fn manifest(
     let path = format!("/volume/{}", task.volume.directory);
     let mut command = command(task.operation, task.volume, &path, task.directory);
     command.push(deadline.as_second().to_string());
+    let mut pod_labels = json!({ "app.kubernetes.io/managed-by": "baoctl" });
+    for (key, value) in task.labels {
+        pod_labels[key] = json!(value);
+    }
+    pod_labels[LABEL] = json!(task.volume.pod);
     json!({
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {
             "name": name(&task.volume.pod),
-            "labels": { "app.kubernetes.io/managed-by": "baoctl", LABEL: task.volume.pod },
+            "labels": pod_labels,
             "annotations": { "sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled" },
         },
         "spec": {

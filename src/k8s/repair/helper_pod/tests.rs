@@ -185,6 +185,7 @@ fn a_helper_gets_the_selinux_level_of_the_server_and_a_probe_mounts_nothing() {
             directory: "old",
             operation,
             image: None,
+            labels: &[],
             selinux_level: Some("s0:c1,c2"),
         };
         let server = PodSpec::default();
