@@ -54,7 +54,7 @@ pub(crate) struct HelperTask<'a> {
 
 /// How long copying or uploading gigabytes may take.
 pub(crate) const TRANSFER: Duration = Duration::from_secs(30 * 60);
-/// How long a helper pod may take to start. One that starts later does nothing.
+/// A helper pod that starts later than this after its creation does nothing.
 pub(crate) const HELPER_START: Duration = Duration::from_secs(120);
 
 pub(crate) enum HelperState {

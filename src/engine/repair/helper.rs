@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use super::{POLL, Repairer, TRANSFER};
+use super::{POLL, Repairer, Settings, TRANSFER};
 use crate::{
     decide::repair::{View, check_claim},
     engine::{Kube, lease::Ownership},
     model::{
         names::PodName,
-        repair::{ClaimState, FileOperation, Repair, Volume},
+        repair::{ClaimState, Event, FileOperation, Repair, Volume},
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
@@ -18,6 +18,14 @@ use crate::{
 
 /// How often to check that an operation is still wanted, until its helper has started.
 const RECHECK: Duration = Duration::from_secs(3);
+/// Part of the error of `common.sh` in a helper that has missed its deadline, and has done nothing.
+const TOO_LATE: &str = "it started too late";
+
+fn outdated() -> PortError {
+    PortError::Conflict {
+        what: "the cluster".to_owned(),
+    }
+}
 
 /// An operation, and the observation that it was decided from.
 #[derive(Clone, Copy)]
@@ -64,17 +72,53 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
 
     /// Runs an operation, unless `is_wanted` turns false before the helper starts. Returns `None`
     /// if the claim has no volume.
+    ///
+    /// A helper can wait for its volume until `--step-timeout`. Its own deadline stays short, because
+    /// nothing withdraws it if baoctl is killed. A helper that starts late is therefore replaced.
     pub(super) async fn run_helper(
         &self,
         job: Job<'_>,
         is_wanted: &impl AsyncFn() -> bool,
         lease: &Ownership,
     ) -> Result<Option<Finished>, PortError> {
+        let Settings {
+            step_timeout,
+            request,
+            ..
+        } = self.settings;
+        let patience = if request.options.skips_unreachable {
+            HELPER_START.min(step_timeout)
+        } else {
+            step_timeout
+        };
+        let limit = self.clock.monotonic() + patience;
+        loop {
+            let began = self.clock.monotonic();
+            match Box::pin(self.run_one_helper(job, is_wanted, limit, lease)).await {
+                // A helper that is late at once has a wrong clock, and so would the next.
+                Err(PortError::Invalid(why))
+                    if why.contains(TOO_LATE)
+                        && self.since(began) > HELPER_START / 2
+                        && began < limit =>
+                {
+                    if !is_wanted().await {
+                        return Err(outdated());
+                    }
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn run_one_helper(
+        &self,
+        job: Job<'_>,
+        is_wanted: &impl AsyncFn() -> bool,
+        start_by: Duration,
+        lease: &Ownership,
+    ) -> Result<Option<Finished>, PortError> {
         let (kube, Job { volume, view, .. }) = (self.kube, job);
         let server = &volume.pod;
-        let outdated = || PortError::Conflict {
-            what: "the cluster".to_owned(),
-        };
         let decided = self.clock.monotonic();
         self.remove_earlier_helper(server, lease).await?;
         let claim = self.api(kube.claim(&volume.claim)).await?;
@@ -134,15 +178,22 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 Some(HelperState::Failed(why)) => return Err(failed(format!("failed: {why}"))),
                 Some(HelperState::Pending(_)) if is_outdated => break Err(outdated()),
                 Some(HelperState::Pending(why))
-                    if self.since(began) > HELPER_START.min(self.settings.step_timeout) =>
+                    if self.clock.monotonic() > start_by.max(began + RECHECK) =>
                 {
                     break Err(failed(format!("did not start: {why}")));
                 }
-                Some(HelperState::Pending(_)) if self.since(checked) > RECHECK => {
+                Some(HelperState::Pending(why)) if self.since(checked) > RECHECK => {
+                    if self.since(began) > HELPER_START / 4 {
+                        let why = format!("the helper pod of {server} has not started: {why}");
+                        self.notify(Event::Waiting {
+                            why,
+                            advice: Vec::new(),
+                        });
+                    }
                     is_outdated = !is_wanted().await;
                     checked = self.clock.monotonic();
                 }
-                Some(_) if self.since(began) > TRANSFER => {
+                Some(HelperState::Running) if self.since(checked) > TRANSFER => {
                     return Err(failed("did not finish".to_owned()));
                 }
                 Some(_) => {}
