@@ -21,6 +21,7 @@ use crate::{
         names::PodName,
         node::NodeView,
         observation::Observation,
+        repair::Repair,
         seal_service::SealTest,
         server_config::Server,
         survey::Survey,
@@ -41,12 +42,14 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     servers: Vec<Server>,
 ) -> Evidence {
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
+    let repair = Box::pin(unfinished_repair(session, observed)).await;
     Evidence {
         namespaces: Box::pin(namespace_seals(session, observed)).await,
         inventory: Box::pin(inventory(session, observed)).await,
-        markers: Box::pin(markers(session, observed))
+        markers: Box::pin(markers(session, observed, repair.as_ref()))
             .await
             .unwrap_or_default(),
+        repair,
         servers,
         ..evidence
     }
@@ -99,20 +102,28 @@ pub(super) async fn chart_storage<T: Transport, C: Clock + 'static>(
     Some(servers)
 }
 
-async fn markers<T: Transport, C: Clock + 'static>(
+async fn unfinished_repair<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
-) -> Option<BTreeMap<PodName, bool>> {
+) -> Option<Repair> {
     observed
         .cluster
         .known()
         .filter(|it| it.has_unfinished_repair())?;
     let kubernetes = &session.kubernetes;
+    let read = kubernetes.kube.recorded();
+    let recorded = within(&kubernetes.clock, kubernetes.request_timeout, read).await;
+    recorded.ok()?.repair
+}
+
+async fn markers<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    repair: Option<&Repair>,
+) -> Option<BTreeMap<PodName, bool>> {
+    let kubernetes = &session.kubernetes;
     let (clock, timeout) = (&kubernetes.clock, kubernetes.request_timeout);
-    let recorded = within(clock, timeout, kubernetes.kube.recorded())
-        .await
-        .ok()?;
-    let marker = recorded.repair.filter(|it| !it.reinitializes())?.marker?;
+    let marker = repair.filter(|it| !it.reinitializes())?.marker.as_ref()?;
     let lookups = observed
         .workloads()
         .flat_map(|set| &set.pods)
@@ -121,7 +132,7 @@ async fn markers<T: Transport, C: Clock + 'static>(
             observed.node(name).filter(|it| it.is_unsealed())?;
             let is_comparable =
                 marker.pod.as_ref() == Some(name) || lagging(observed).all(|it| it != pod);
-            let has_marker = within(clock, timeout, session.nodes.look_up_marker(pod, &marker))
+            let has_marker = within(clock, timeout, session.nodes.look_up_marker(pod, marker))
                 .await
                 .ok()?;
             is_comparable.then(|| (name.clone(), has_marker))

@@ -6,7 +6,8 @@ use serde::{Serialize, Serializer};
 
 use super::{
     backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
-    names::PodName, next_step::NextStep, raft::Membership, server_config, version::Version,
+    names::PodName, next_step::NextStep, raft::Membership, repair::Repair, server_config,
+    version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -26,6 +27,9 @@ pub(crate) struct Assessment {
     /// servers may have been initialized again as a separate cluster.
     #[serde(skip)]
     pub(crate) original_id: Option<String>,
+    /// The members that the servers logged last, if no leader reports them. The list can be outdated.
+    #[serde(skip)]
+    pub(crate) logged_members: Option<Membership>,
 }
 
 impl Assessment {
@@ -326,6 +330,8 @@ pub(crate) struct Evidence {
     /// because it is behind is omitted.
     pub(crate) markers: BTreeMap<PodName, bool>,
     pub(crate) inventory: Inventory,
+    /// The record of an unfinished repair.
+    pub(crate) repair: Option<Repair>,
 }
 
 #[cfg(test)]

@@ -3,23 +3,23 @@
 use serde_json::json;
 
 use crate::model::{
-    assessment::{Problem, ProblemId, Server},
+    assessment::{Evidence, Problem, ProblemId, Server},
     command::Command,
-    inventory::{Binding, Inventory},
+    inventory::Binding,
     names::PodName,
     next_step::NextStep,
     observation::Observation,
-    repair::Claim,
+    repair::{Claim, Repair},
 };
 
 /// A deletion cannot be undone. But if the volume is retained and reserved by name, the claim that
 /// the StatefulSet creates with the next pod is bound to it again.
 pub(super) fn deleting(
     observed: &Observation,
-    inventory: &Inventory,
+    evidence: &Evidence,
     servers: &[Server],
 ) -> Option<Problem> {
-    let cluster = observed.cluster.known()?;
+    let (cluster, inventory) = (observed.cluster.known()?, &evidence.inventory);
     let is_saved = |claim: &Claim| {
         inventory
             .volume(claim)
@@ -27,12 +27,13 @@ pub(super) fn deleting(
     };
     // A claim without a pod is about to disappear, and a repair retains a volume before it deletes
     // its claim.
-    let is_retired = |claim: &Claim| {
-        cluster.has_unfinished_repair() && inventory.volume(claim).is_some_and(|it| it.is_retained)
+    let is_retired = |pod: &PodName, claim: &Claim| {
+        let mut steps = evidence.repair.iter().flat_map(Repair::reached);
+        steps.any(|it| it.renews(pod)) && inventory.volume(claim).is_none_or(|it| it.is_retained)
     };
     let claims: Vec<(&PodName, &Claim)> = inventory
         .deleting()
-        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(claim))
+        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(pod, claim))
         .collect();
     let mut pods: Vec<PodName> = claims.iter().map(|(pod, _)| (*pod).clone()).collect();
     pods.dedup();

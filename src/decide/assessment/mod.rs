@@ -52,12 +52,8 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     let logged = logged_members(own, evidence);
     // A log can be outdated, so it only adds the voters that a scale-down has left without a pod.
     let has_absent = |list: &&Membership| {
-        own.voters.known().is_some_and(|set| {
-            let mut pods = list
-                .voters()
-                .filter_map(|it| absent_servers::pod_of(it, set));
-            pods.any(|it| it.ordinal_in(&set.name) >= Some(set.replicas))
-        })
+        let set = own.voters.known();
+        set.is_some_and(|set| !absent_servers::listed(set, list).is_empty())
     };
     let before = logged.as_ref().filter(has_absent);
     let mut health = cluster_health(own, evidence.last_members.as_ref().or(before));
@@ -92,13 +88,13 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     }
     if let Some(recovered) = logged
         .as_ref()
-        .and_then(|it| after_recovery(&servers, own, it))
+        .and_then(|it| after_recovery(&servers, own, it, evidence))
     {
         health = recovered;
     }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
-    problems.extend(claims::deleting(observed, &evidence.inventory, &servers));
+    problems.extend(claims::deleting(observed, evidence, &servers));
     problems.extend(storage::pending_change(own, &evidence.servers));
     let other_storage = storage_type::in_use(own, &evidence.servers);
     if other_storage.is_none() {
@@ -118,6 +114,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         problems,
         health,
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
+        logged_members: logged,
     };
     let may_return = |it: &&Server| {
         matches!(
@@ -141,7 +138,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         Some(_) => storage::without_quorum(&mut assessment, own),
         None => repair::add_steps(&mut assessment, own, returning.as_ref()),
     }
-    repair::add_remedies(&mut assessment, own, &evidence.inventory, logged.as_ref());
+    repair::add_remedies(&mut assessment, own, &evidence.inventory);
     storage::add_migration(&mut assessment, own, other_storage);
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
@@ -183,6 +180,7 @@ fn after_recovery(
     servers: &[Server],
     observed: &Observation,
     list: &Membership,
+    evidence: &Evidence,
 ) -> Option<ClusterHealth> {
     let leader = &leadership::sole_claimant(observed)?.pod.name;
     // Without a blocked server or the record of a repair, the leader could be a new cluster beside
@@ -193,11 +191,7 @@ fn after_recovery(
             .filter(|it| list.peer(&it.pod).is_none() && observed.pod(&it.pod).is_some())
             .map(|it| it.condition)
     };
-    let is_recorded = observed
-        .cluster
-        .known()
-        .is_some_and(|it| it.has_unfinished_repair());
-    let is_repair = is_recorded && unlisted().all(|it| it.is_some())
+    let is_repair = evidence.repair.is_some() && unlisted().all(|it| it.is_some())
         || unlisted().any(|it| it == Some(ProblemId::Blocked))
             && unlisted().all(|it| matches!(it, Some(ProblemId::Blocked | ProblemId::Empty)));
     let health = cluster_health(observed, Some(list));

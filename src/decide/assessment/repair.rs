@@ -15,13 +15,14 @@ use crate::{
 };
 
 /// The commands that bring servers back on their own volumes. They lose nothing, so they come before
-/// any repair. `members` is the Raft configuration, if it is known.
+/// any repair. `members` is the Raft configuration, if a server has reported it.
 pub(crate) fn remedies(
     assessment: &Assessment,
     observed: &Observation,
     inventory: &Inventory,
     members: Option<&Membership>,
 ) -> Vec<NextStep> {
+    let members = members.or(assessment.logged_members.as_ref());
     let servers = assessment.servers.iter();
     let lost = servers.filter(|it| it.condition == Some(ProblemId::NodeLost));
     let scale = absent_servers::scale_back(observed, inventory, members)
@@ -35,9 +36,8 @@ pub(super) fn add_remedies(
     assessment: &mut Assessment,
     observed: &Observation,
     inventory: &Inventory,
-    members: Option<&Membership>,
 ) {
-    let steps = remedies(assessment, observed, inventory, members);
+    let steps = remedies(assessment, observed, inventory, None);
     let problems = assessment.problems.iter_mut();
     let solved = problems.filter(|it| matches!(it.id, ProblemId::NoLeader | ProblemId::NodeLost));
     if let Some(problem) = solved.min_by_key(|it| it.id) {

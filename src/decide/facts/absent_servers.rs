@@ -32,6 +32,13 @@ pub(crate) fn pod_of(peer: &Peer, set: &Workload) -> Option<PodName> {
     peer.pod.clone().or(own)
 }
 
+/// The pods beyond the replica count that are voters in this list.
+pub(crate) fn listed(set: &Workload, members: &Membership) -> Vec<PodName> {
+    let pods = members.voters().filter_map(|it| pod_of(it, set));
+    pods.filter(|it| it.ordinal_in(&set.name) >= Some(set.replicas))
+        .collect()
+}
+
 /// Those of [`with_volumes`] that may be voters. Only a list of the members can rule one out.
 pub(crate) fn voters(
     set: &Workload,
@@ -58,11 +65,7 @@ pub(crate) fn scale_back(
 ) -> Option<NextStep> {
     let (cluster, set) = (observed.cluster.known()?, observed.voters.known()?);
     let mut pods = voters(set, inventory, members);
-    if inventory.claims.known().is_none() {
-        let listed = members.into_iter().flat_map(Membership::voters);
-        pods.extend(listed.filter_map(|it| pod_of(it, set)));
-        pods.retain(|it| it.ordinal_in(&set.name) >= Some(set.replicas));
-    }
+    pods.extend(members.into_iter().flat_map(|it| listed(set, it)));
     let last = pods
         .iter()
         .filter_map(|it| it.ordinal_in(&set.name))
@@ -83,7 +86,7 @@ pub(crate) fn scale_back(
         format!(", set server.ha.replicas to {replicas} in your Helm values, and run")
     });
     let description = format!(
-        "The StatefulSet was scaled down. To start {} again without losing data{values}",
+        "The StatefulSet was scaled down. To start {} again{values}",
         names.join(", ")
     );
     Some(NextStep::run(description, command))

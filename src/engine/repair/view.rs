@@ -62,7 +62,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Box::pin(gather_evidence(ports, &all)),
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
-        evidence.inventory = inventory;
+        (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
         let whole = assess(&all, &evidence);
         let id = match repair {
             Some(repair) => repair.cluster_id.clone(),

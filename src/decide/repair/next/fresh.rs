@@ -17,9 +17,11 @@ use crate::{
 };
 
 impl Pass<'_> {
-    /// Whether a server has new claims, and the repair has not changed the files on them.
-    fn is_renewed(self, pod: &PodName) -> bool {
-        self.repair.completed().any(|it| it.renews(pod)) && self.repair.was_never_blocked(pod)
+    /// Whether a server must start empty, although the repair has not changed the files on its claim.
+    /// That claim is new, or was not bound when the repair set the files aside.
+    fn relies_on_empty_claim(self, pod: &PodName) -> bool {
+        let joins = |it: &Step| matches!(it, Step::Join { pod: it, .. } if it == pod);
+        self.repair.was_never_blocked(pod) && self.repair.remaining().any(joins)
     }
 
     fn has_unusable_files(self, pod: &PodName) -> bool {
@@ -54,7 +56,7 @@ impl Pass<'_> {
     /// other server.
     pub(super) fn old_data_at_join(self, pod: &PodName) -> Option<Decision> {
         let view = self.view;
-        if !self.is_renewed(pod) {
+        if !self.relies_on_empty_claim(pod) {
             None
         } else if self.has_unusable_files(pod) {
             Some(self.set_old_data_aside(pod))
@@ -74,8 +76,9 @@ impl Pass<'_> {
     pub(super) fn former_voters_empty(self) -> Option<Decision> {
         let view = self.view;
         let mut unproven: Vec<PodName> = self.set.pod_names().collect();
-        unproven
-            .retain(|pod| self.is_renewed(pod) && view.health(pod).is_none_or(|it| it.initialized));
+        unproven.retain(|pod| {
+            self.relies_on_empty_claim(pod) && view.health(pod).is_none_or(|it| it.initialized)
+        });
         let first = unproven.first()?;
         if let Err(refusal) = survivor::check_lost(view) {
             return Some(Decision::Fail(
@@ -128,13 +131,18 @@ impl Pass<'_> {
             let found = view.inventory.volumes.get(volume);
             found.is_some_and(|it| it.reach == Reach::OneNode)
         };
-        let mut old = self.repair.retired().filter(|(pod, _)| *pod == name);
+        let mut old = self
+            .repair
+            .retired()
+            .filter(|(pod, _)| *pod == name)
+            .peekable();
         let lacks_node = view
             .observed
             .pod(name)
             .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
         lacks_node
             && !view.nodes_off.is_empty()
+            && old.peek().is_some()
             && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
     }
 }

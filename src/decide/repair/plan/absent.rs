@@ -9,7 +9,9 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        command::Command,
         names::PodName,
+        raft::quorum,
         repair::{Step, Volume},
     },
 };
@@ -37,6 +39,22 @@ impl Draft<'_> {
             return Err(Refusal::new(why)
                 .steps(view.remedies())
                 .hint("Otherwise, repeat this command once that pod is gone"));
+        }
+        // A new claim can get the old directory, and only a running server shows whether it has.
+        if let Some(members) = view.list().or(view.whole.logged_members.as_ref()) {
+            let mut unfenced = absent_servers::listed(set, members);
+            unfenced.retain(|it| !view.inventory.may_have_volume(it));
+            if unfenced.len() >= quorum(members.voters().count()) {
+                let why = format!(
+                    "the voters {} have no volumes now, but could elect a leader if a scale-up gives \
+                     them their old data",
+                    joined(&unfenced)
+                );
+                return Err(Refusal::new(why).steps(view.remedies()).run(
+                    "Then check the servers",
+                    Command::baoctl("status", &self.cluster.reference),
+                ));
+            }
         }
         let model = checks::volume(model, view)?;
         let mut pods = Vec::new();

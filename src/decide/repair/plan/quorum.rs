@@ -183,7 +183,8 @@ Refusal::new(format!("{pod} has no cluster address that other servers can reach"
             );
         }
         let absent = absent_servers::voters(self.set, &view.inventory, view.list());
-        let compared = loss::by_choosing(survivor, lost, 1 + lost.len() + absent.len(), view);
+        let voters = (1 + lost.len() + absent.len()).max(view.whole.health.voters);
+        let compared = loss::by_choosing(survivor, lost, voters, view);
         for Loss { why, remedy, .. } in compared
             .into_iter()
             .chain(loss::by_giving_up(survivor, view))

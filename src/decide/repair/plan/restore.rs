@@ -9,7 +9,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        assessment::ProblemId,
+        assessment::{Problem, ProblemId},
         chart_hold::{ALL_PODS, switch_to_on_delete},
         names::PodName,
         repair::{Goal, SealKey, Step},
@@ -173,7 +173,10 @@ impl Draft<'_> {
 /// with a Raft TLS key that the other servers no longer accept.
 pub(in crate::decide::repair) fn may_upload(view: &View) -> Result<&Pod, String> {
     let mut problems = view.whole.problems.iter();
-    match problems.find(|it| !it.pods.is_empty() && it.id != ProblemId::NonVoter) {
+    let is_obstacle = |it: &&Problem| {
+        !it.pods.is_empty() && it.id != ProblemId::NonVoter || it.id == ProblemId::VoterWithoutPod
+    };
+    match problems.find(is_obstacle) {
         Some(problem) => Err(problem.message.clone()),
         None => match view
             .whole

@@ -243,3 +243,22 @@ fn each_new_claim_needs_a_provisioner_or_a_free_volume_of_its_own() {
     assert_eq!(check(None, Fact::Known(vec![free(10), free(20)])), Some(0));
     assert_eq!(check(None, Fact::Known(vec![free(10), free(5)])), None);
 }
+
+#[test]
+fn a_recovery_is_refused_if_a_quorum_of_voters_has_neither_pods_nor_claims() {
+    let mut case = Case::of(Goal::Quorum {
+        survivor: pod(0),
+        lost: Vec::new(),
+    });
+    case.world.claims(0, false);
+    case.world.observed.nodes.retain(|it, _| *it == pod(0));
+    let set = case.world.voters_mut();
+    set.replicas = 1;
+    set.pods.truncate(1);
+    case.request.options.accepts_data_loss = true;
+    let text = case.refusal();
+    assert!(text.contains("prod-1, prod-2 have no volumes"), "{text}");
+    assert!(text.contains("--replicas=3"), "{text}");
+    case.has_claim(1, ClaimState::Bound);
+    assert_eq!(case.plan(None).map(drop), Ok(()));
+}
