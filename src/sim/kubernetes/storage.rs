@@ -359,6 +359,14 @@ impl Kubernetes {
         }))
     }
 
+    /// Whether a claim is being deleted, and will take its volume with it.
+    pub(in crate::sim) fn is_doomed(&self, claim: &Key) -> bool {
+        self.store.get(claim).is_some_and(|it| it.deleting())
+            && self
+                .volume_of(claim)
+                .is_some_and(|it| it["spec"][POLICY] == "Delete")
+    }
+
     /// Deletes a claim, which stays Terminating while a pod uses it.
     pub(in crate::sim) fn delete_claim(&mut self, claim: &Key) {
         let now = stamp(self.now);

@@ -1,6 +1,6 @@
 //! Compares the commands that baoctl prints with the actual state of the cluster.
 
-use super::{PODS, key};
+use super::{PODS, claim_of, key};
 use crate::sim::{kubernetes::Kind, world::World};
 
 /// What the checker has to know about baoctl's output so far.
@@ -63,10 +63,13 @@ impl World {
         }
         let victim = if deletes && has(command, &["pvc", "persistentvolumeclaim"]) {
             PODS.into_iter().find(|pod| {
-                has(command, &[&format!("data-{pod}")])
+                has(command, &[&claim_of(pod).name])
                     && self.kubernetes.object(&key(Kind::Pod, pod)).is_some()
                     && self.servers.has_data(pod)
             })
+        } else if deletes && has(command, &["pod", "pods"]) {
+            let mut pods = PODS.into_iter();
+            pods.find(|pod| has(command, &[pod]) && self.kubernetes.is_doomed(&claim_of(pod)))
         } else if has(command, &["rm"]) {
             let pod = PODS.into_iter().find(|pod| has(command, &[pod]))?;
             let inner = command.splitn(2, |it| it == "--").nth(1)?;

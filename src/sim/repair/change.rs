@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::{NAMESPACE, NEW_VERSION, PODS, key, shell};
+use super::{NAMESPACE, NEW_VERSION, PODS, claim_of, key, shell};
 use crate::sim::{kubernetes::Kind, world::World};
 
 const DAY: Duration = Duration::from_secs(25 * 3600);
@@ -102,8 +102,7 @@ impl World {
                 if !stays {
                     return;
                 }
-                let claim = key(Kind::PersistentVolumeClaim, &format!("data-{}", PODS[pod]));
-                self.kubernetes.delete_claim(&claim);
+                self.kubernetes.delete_claim(&claim_of(PODS[pod]));
             }
             Change::ScaledDown => self.scale(1),
             Change::Back => {

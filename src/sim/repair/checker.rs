@@ -3,9 +3,8 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-use super::{OLD_VERSION, PODS, key};
+use super::{OLD_VERSION, PODS, claim_of};
 use crate::sim::{
-    kubernetes::Kind,
     servers::recovery::{Data, Incident},
     world::World,
 };
@@ -262,8 +261,7 @@ impl World {
     pub(crate) fn check_health(&self) -> Result<(), String> {
         self.common_data(self.wanted_pods())?;
         let is_deleted = |pod: &&str| {
-            let claim = key(Kind::PersistentVolumeClaim, &format!("data-{pod}"));
-            let claim = self.kubernetes.object(&claim);
+            let claim = self.kubernetes.object(&claim_of(pod));
             claim.is_some_and(|it| it["metadata"]["deletionTimestamp"].is_string())
         };
         let ready = self

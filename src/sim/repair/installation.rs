@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Access, Change, NAMESPACE, NEW_VERSION, OLD_VERSION, PODS, key};
+use super::{Access, Change, NAMESPACE, NEW_VERSION, OLD_VERSION, PODS, claim_of, key};
 use crate::sim::{
     fixture,
     kubernetes::{Kind, Provisioner},
@@ -39,6 +39,14 @@ pub(crate) enum Damage {
     /// The pods with these ordinals are deleted with their volume claims. Deleting all of them is
     /// equivalent to a fresh installation.
     LostClaims(&'static [usize]),
+}
+
+impl Damage {
+    /// Whether a node is dead or a server was scaled away.
+    pub(crate) fn can_come_back(self) -> bool {
+        let is_temporary = |it: &Change| matches!(it, Change::DeadNode(_) | Change::ScaledDown);
+        matches!(self, Self::Changes(changes) if changes.iter().any(is_temporary))
+    }
 }
 
 impl Installation {
@@ -112,9 +120,7 @@ impl Installation {
             Damage::LostClaims(ordinals) => {
                 for pod in ordinals.iter().map(|it| PODS[*it]) {
                     world.kubernetes.force_delete(&key(Kind::Pod, pod));
-                    world
-                        .kubernetes
-                        .force_delete(&key(Kind::PersistentVolumeClaim, &format!("data-{pod}")));
+                    world.kubernetes.force_delete(&claim_of(pod));
                 }
             }
         }

@@ -72,6 +72,10 @@ fn key(kind: Kind, name: &str) -> Key {
     Key::new(kind, NAMESPACE, name)
 }
 
+fn claim_of(pod: &str) -> Key {
+    key(Kind::PersistentVolumeClaim, &format!("data-{pod}"))
+}
+
 impl World {
     pub(crate) fn note(&mut self, line: impl std::fmt::Display) {
         self.repair.transcript.push(format!("{}  {line}", self.now));

@@ -9,7 +9,7 @@ use crate::model::exit_code::ExitCode;
 
 /// Runs a case until the cluster is healthy.
 #[track_caller]
-fn passes(case: &str) -> Terminal {
+pub(super) fn passes(case: &str) -> Terminal {
     let (terminal, result) = case::run(case);
     assert_eq!(result, Ok(()), "{case}\n{}", transcript(&terminal));
     terminal
@@ -17,7 +17,7 @@ fn passes(case: &str) -> Terminal {
 
 /// Runs a case until the cluster is healthy, and checks the exit code of the case's last command.
 #[track_caller]
-fn exits(case: &str, expected: &[ExitCode]) -> Terminal {
+pub(super) fn exits(case: &str, expected: &[ExitCode]) -> Terminal {
     let terminal = passes(case);
     let code = terminal.history[case.split(' ').count() - 2].code;
     assert!(
@@ -28,13 +28,13 @@ fn exits(case: &str, expected: &[ExitCode]) -> Terminal {
     terminal
 }
 
-fn transcript(terminal: &Terminal) -> String {
+pub(super) fn transcript(terminal: &Terminal) -> String {
     terminal.world.lock().repair.transcript.join("\n")
 }
 
-const OK: &[ExitCode] = &[ExitCode::Ok];
-const REFUSED: &[ExitCode] = &[ExitCode::PreflightFailed];
-const HALTED: &[ExitCode] = &[ExitCode::Halted, ExitCode::HaltedAtRisk];
+pub(super) const OK: &[ExitCode] = &[ExitCode::Ok];
+pub(super) const REFUSED: &[ExitCode] = &[ExitCode::PreflightFailed];
+pub(super) const HALTED: &[ExitCode] = &[ExitCode::Halted, ExitCode::HaltedAtRisk];
 
 #[test]
 fn every_uninterrupted_repair_succeeds() {

@@ -12,7 +12,6 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
     let mut pods = PODS.into_iter().filter(|pod| has(command, pod));
     let values = || command.iter().flat_map(|it| it.split(','));
     let value = |prefix: &str| values().find_map(|it| it.strip_prefix(prefix));
-    let after = |word: &str| command.iter().skip_while(|it| *it != word).nth(1);
     let image_tag = || Some(value("openbao=")?.rsplit_once(':')?.1);
     if let Some(inner) = inner {
         world.exec(pods.next()?, inner)?;
@@ -28,9 +27,15 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
     } else if has(command, "patch") {
         let patch = command.iter().find(|it| it.starts_with('{'))?;
         let patch = serde_json::from_str(patch).ok()?;
-        world
-            .kubernetes
-            .patch_volume(after("persistentvolume")?, &patch)?;
+        let volumes = command.iter().skip_while(|it| *it != "persistentvolume");
+        let mut volumes = volumes
+            .skip(1)
+            .take_while(|it| !it.starts_with('-'))
+            .peekable();
+        volumes.peek()?;
+        for volume in volumes {
+            world.kubernetes.patch_volume(volume, &patch)?;
+        }
     } else if has(command, "delete") && (has(command, "pod") || has(command, "pods")) {
         let (now, is_forced) = (world.now(), has(command, "--force"));
         pods.for_each(|pod| world.kubernetes.delete_pod("vault", pod, is_forced, now));

@@ -6,6 +6,7 @@ mod held;
 mod incidents;
 mod kubectl;
 mod setups;
+mod storage;
 mod sweep;
 mod terminal;
 mod user;

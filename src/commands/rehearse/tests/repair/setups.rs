@@ -55,6 +55,12 @@ const TWO_CORRUPT: Damage = Damage::Changes(&[Change::Corrupt(0), Change::Corrup
 
 const TWO_DEAD_NODES: Damage =
     Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2), Change::Writes]);
+const TWO_TAINTED_NODES: Damage = Damage::Changes(&[
+    Change::DeadNode(1),
+    Change::DeadNode(2),
+    Change::OutOfService(1),
+    Change::OutOfService(2),
+]);
 const SCALED_DOWN: Damage = Damage::Changes(&[Change::ScaledDown, Change::Writes]);
 const CLAIMS_DELETED: Damage = Damage::Changes(&[
     Change::ClaimDeleted(0),
@@ -109,12 +115,13 @@ pub(super) const MAIN: &[Setup] = &[
     setup("new-volume", NEW_VOLUME, PARALLEL),
     setup(
         "dead-nodes",
-        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1,node-2 --accept-data-loss",
+        DEAD_NODES,
         damaged(
             ORDERED,
             Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2)]),
         ),
     ),
+    setup("scaled-down", ALONE, damaged(ORDERED, SCALED_DOWN)),
     setup("reinitialize", REINITIALIZE, PARALLEL),
     setup(
         "new-release",
@@ -151,6 +158,39 @@ pub(super) const VARIANTS: &[Setup] = &[
         "baoctl repair member prod -n vault prod-2 --node-off node-2",
         damaged(SHAMIR, Damage::Changes(&[Change::DeadNode(2)])),
     ),
+    setup(
+        "scaled-down-lagging",
+        ALONE,
+        lagging(damaged(PARALLEL, SCALED_DOWN)),
+    ),
+    setup(
+        "scaled-down-reinitialize",
+        REINITIALIZE,
+        damaged(ORDERED, SCALED_DOWN),
+    ),
+    setup(
+        "old-directory-member",
+        NEW_VOLUME,
+        stored_on(Provisioner::NamedDirectory, PARALLEL),
+    ),
+    setup(
+        "old-directory-corrupt",
+        "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1 --new-volume",
+        stored_on(Provisioner::NamedDirectory, damaged(PARALLEL, TWO_CORRUPT)),
+    ),
+    setup(
+        "network-volumes",
+        DEAD_NODES,
+        stored_on(
+            Provisioner::Network,
+            lagging(damaged(PARALLEL, TWO_DEAD_NODES)),
+        ),
+    ),
+    setup(
+        "tainted-nodes",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --accept-data-loss",
+        lagging(damaged(PARALLEL, TWO_TAINTED_NODES)),
+    ),
     setup("restore-shamir", RESTORE, SHAMIR),
     setup("restore-operator", RESTORE, OPERATOR),
     setup(
@@ -166,19 +206,8 @@ pub(super) const VARIANTS: &[Setup] = &[
     setup("reinitialize-operator", REINITIALIZE, OPERATOR),
 ];
 
-/// Setups that only individual tests use.
-const OTHERS: &[Setup] = &[
-    setup("scaled-down", ALONE, damaged(ORDERED, SCALED_DOWN)),
-    setup(
-        "scaled-down-lagging",
-        ALONE,
-        lagging(damaged(PARALLEL, SCALED_DOWN)),
-    ),
-    setup(
-        "scaled-down-reinitialize",
-        REINITIALIZE,
-        damaged(ORDERED, SCALED_DOWN),
-    ),
+/// Setups whose command must halt, because the new claims bring the quorum back.
+pub(super) const HALTING: &[Setup] = &[
     setup(
         "old-directory",
         DEAD_NODES,
@@ -198,32 +227,10 @@ const OTHERS: &[Setup] = &[
             )
         },
     ),
-    setup(
-        "old-directory-member",
-        NEW_VOLUME,
-        stored_on(Provisioner::NamedDirectory, PARALLEL),
-    ),
-    setup(
-        "network-volumes",
-        DEAD_NODES,
-        stored_on(
-            Provisioner::Network,
-            lagging(damaged(PARALLEL, TWO_DEAD_NODES)),
-        ),
-    ),
-    setup(
-        "tainted-nodes",
-        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --accept-data-loss",
-        lagging(damaged(
-            PARALLEL,
-            Damage::Changes(&[
-                Change::DeadNode(1),
-                Change::DeadNode(2),
-                Change::OutOfService(1),
-                Change::OutOfService(2),
-            ]),
-        )),
-    ),
+];
+
+/// Setups that only individual tests use.
+const OTHERS: &[Setup] = &[
     setup("claims-deleted", RESTORE, damaged(PARALLEL, CLAIMS_DELETED)),
     setup(
         "no-provisioner",
@@ -270,7 +277,7 @@ const OTHERS: &[Setup] = &[
 ];
 
 pub(super) fn named(name: &str) -> &'static Setup {
-    let mut all = MAIN.iter().chain(VARIANTS).chain(OTHERS);
+    let mut all = MAIN.iter().chain(VARIANTS).chain(HALTING).chain(OTHERS);
     all.find(|it| it.name == name)
         .unwrap_or_else(|| panic!("unknown setup {name}"))
 }

@@ -16,11 +16,11 @@ use sha2::{Digest as _, Sha256};
 
 use super::{
     case,
-    setups::{MAIN, Setup, VARIANTS},
+    setups::{HALTING, MAIN, Setup, VARIANTS},
 };
 use crate::sim::repair::Violation;
 
-const CHANGES: [&str; 9] = [
+const CHANGES: [&str; 11] = [
     "none",
     "writes",
     "day",
@@ -30,13 +30,15 @@ const CHANGES: [&str; 9] = [
     "minority-",
     "dead-node-",
     "corrupt-",
+    "claim-deleted-",
+    "back",
 ];
 const QUICK_CASES: usize = 20;
-const VARIANT_CASES: usize = 150;
+const VARIANT_CASES: usize = 250;
 
 /// A stable pseudorandom number, so that adding a case does not change the choice of the others.
 fn hash(text: &str) -> u32 {
-    let digest = Sha256::digest(text);
+    let digest = Sha256::digest(env::var("BAOCTL_REPAIR_SEED").unwrap_or_default() + text);
     u32::from_le_bytes([digest[0], digest[1], digest[2], digest[3]])
 }
 
@@ -49,10 +51,15 @@ fn writes_of(case: &str) -> Vec<String> {
 fn interruptions(setup: &Setup, prefix: &str, writes: &[String]) -> Vec<String> {
     // The operator owns the pod template of its clusters, and is paused during a repair.
     let is_chart = setup.installation.scenario().cluster.is_chart();
+    let applies = |change: &&str| match *change {
+        "image" => is_chart,
+        "back" => setup.installation.damage.can_come_back(),
+        _ => true,
+    };
     let mut all = Vec::new();
     for write in writes {
         for moment in ["before", "after", "lost"] {
-            for change in CHANGES.into_iter().filter(|it| is_chart || *it != "image") {
+            for change in CHANGES.into_iter().filter(applies) {
                 let case = format!("{prefix}:{moment}:{write}:{change}");
                 all.push(if change.ends_with('-') {
                     format!("{case}{}", hash(&case) % 3)
@@ -75,8 +82,9 @@ fn cases_of(setup: &Setup) -> Vec<String> {
             continue;
         }
         for ending in ["continue", "cancel"] {
-            let must_finish =
-                ending == "continue" && (case.ends_with(":none") || case.ends_with(":writes"));
+            let must_finish = ending == "continue"
+                && HALTING.iter().all(|it| it.name != setup.name)
+                && (case.ends_with(":none") || case.ends_with(":writes"));
             let suffix = if must_finish { " succeeds" } else { "" };
             cases.push(format!("{case} {ending}{suffix}"));
             match hash(&format!("{ending} {case}")) % 8 {
@@ -120,7 +128,8 @@ fn covering_cases() -> Vec<String> {
                 .map(|(interruption, _)| interruption.to_owned()),
         )
     });
-    cases.extend(shuffled(VARIANTS).into_iter().take(VARIANT_CASES));
+    let variants = shuffled(VARIANTS.iter().chain(HALTING));
+    cases.extend(variants.into_iter().take(VARIANT_CASES));
     cases.sort_by_cached_key(|it| hash(&format!("order {it}")));
     cases
 }
@@ -188,7 +197,7 @@ fn repairs_keep_their_invariants_when_interrupted_at_every_write() {
         return sweep(&covering_cases());
     };
     let filter = regex::Regex::new(&filter).expect("a regular expression");
-    let mut cases = shuffled(MAIN.iter().chain(VARIANTS));
+    let mut cases = shuffled(MAIN.iter().chain(VARIANTS).chain(HALTING));
     cases.retain(|it| filter.is_match(it));
     println!("{} cases match", cases.len());
     cases.truncate(

@@ -1,0 +1,62 @@
+//! Tests the incidents in which a server's volume outlives its pod, its node or its claim.
+//!
+//! `incidents::every_uninterrupted_repair_succeeds` covers the repairs that give such a volume up.
+
+use super::{
+    incidents::{HALTED, REFUSED, exits, passes, transcript},
+    terminal::Terminal,
+    user::NEEDED_RETURN,
+};
+
+/// The verbs of the `kubectl` commands that made the cluster healthy without further help.
+#[track_caller]
+fn kubectl_verbs(terminal: &Terminal) -> Vec<String> {
+    let transcript = transcript(terminal);
+    assert!(!transcript.contains(NEEDED_RETURN), "{transcript}");
+    let commands = transcript
+        .lines()
+        .filter_map(|it| it.split_once("$ kubectl "));
+    commands
+        .filter_map(|(_, it)| it.trim_start_matches("-n vault ").split(' ').next())
+        .map(str::to_owned)
+        .collect()
+}
+
+#[test]
+fn status_undoes_a_scale_down_that_lost_the_quorum() {
+    let terminal = passes("scaled-down-lagging");
+    assert_eq!(kubectl_verbs(&terminal), ["scale"]);
+    assert!(terminal.history.is_empty(), "{}", transcript(&terminal));
+}
+
+#[test]
+fn status_moves_servers_with_network_volumes_off_their_dead_nodes() {
+    let terminal = passes("network-volumes");
+    assert_eq!(kubectl_verbs(&terminal), ["taint"]);
+    assert!(terminal.history.is_empty(), "{}", transcript(&terminal));
+}
+
+#[test]
+fn status_leads_to_a_recovery_if_the_volumes_are_tied_to_the_dead_nodes() {
+    assert_eq!(kubectl_verbs(&passes("dead-nodes")), [""; 0]);
+}
+
+#[test]
+fn a_recovery_halts_if_the_new_claims_have_the_old_directories() {
+    exits("old-directory start", HALTED);
+    exits("old-directory-late start", HALTED);
+}
+
+#[test]
+fn a_restore_is_refused_while_claims_are_terminating_and_the_advice_saves_their_volumes() {
+    let terminal = exits("claims-deleted start", REFUSED);
+    assert_eq!(
+        kubectl_verbs(&terminal),
+        ["patch", "delete", "delete", "delete"]
+    );
+}
+
+#[test]
+fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
+    exits("no-provisioner start", REFUSED);
+}
