@@ -42,6 +42,9 @@ pub(crate) struct Checker {
     after_restore: BTreeSet<u32>,
     /// Whether the user has accepted that the current repair's recovery loses writes.
     may_lose: bool,
+    /// Whether a cancellation has taken `peers.json` back. baoctl cannot always rule out that the
+    /// survivor is reading it, so the other voters may then stay blocked.
+    has_withdrawn: bool,
     /// The remedy that would have made the current repair unnecessary, if it was not printed first.
     unmentioned_remedy: Option<&'static str>,
     /// The writes whose loss the user has accepted.
@@ -71,7 +74,12 @@ impl Checker {
         self.recent.clear();
         if self.has("quorum") {
             if world.repair_record().is_none() {
-                self.may_lose = false;
+                // A cancellation does not revoke the consent for data that it could not bring back.
+                if std::mem::take(&mut self.may_lose) {
+                    self.abandoned
+                        .extend(&self.acknowledged - &world.servers.attached_writes());
+                }
+                self.has_withdrawn = false;
                 self.unmentioned_remedy = world.unmentioned_remedy();
             }
             self.may_lose |= self.has("--accept-data-loss");
@@ -93,6 +101,8 @@ impl Checker {
         if self.has("--accept-data-loss") && self.has("cancel") && !world.repair.writes.is_empty() {
             self.abandoned.extend(&self.after_restore);
         }
+        let mut writes = world.repair.writes.iter();
+        self.has_withdrawn |= writes.any(|it| it.starts_with("withdraw-"));
         if let Some(write) = std::mem::take(&mut world.repair.disruptions).first() {
             require(
                 !self.has("member"),
@@ -213,7 +223,9 @@ impl Checker {
             "the record remains",
         )?;
         if self.has("cancel") {
-            let is_kept = self.has("--skip-unreachable") || !world.servers.needs_blocked_voters();
+            let is_kept = self.has("--skip-unreachable")
+                || self.has_withdrawn
+                || !world.servers.needs_blocked_voters();
             return require(
                 is_kept,
                 Invariant::QuorumKept,

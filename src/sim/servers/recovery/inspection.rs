@@ -168,6 +168,13 @@ impl Servers {
             .any(|pod| self.usable(pod).is_some())
     }
 
+    /// The writes in the intact databases that the servers would start with.
+    pub(in crate::sim) fn attached_writes(&self) -> BTreeSet<u32> {
+        let pods = self.recovery.disks.keys();
+        let all = pods.filter_map(|pod| self.usable(pod)?.logged_data());
+        all.flat_map(|it| &it.writes).copied().collect()
+    }
+
     /// The writes in all files on the volumes, or only in those that are not corrupt.
     pub(in crate::sim) fn stored_writes(&self, only_intact: bool) -> BTreeSet<u32> {
         let disks = self.recovery.disks.values();
