@@ -48,6 +48,40 @@ const SUITE: &[(&str, &str, &str)] = &[
         "QuorumKept",
         "quorum-crashing start:before:recover-prod-2#1:return continue",
     ),
+    ("DeletesUnretainedVolume", "OldDataKept", "new-volume start"),
+    ("SkipsLastCheck", "SuccessIsTrue", "quorum start"),
+    ("OmitsMemberRepair", "AdviceWorks", "member-shamir"),
+    (
+        "DeletesSharedDirectory",
+        "AdviceIsSafe",
+        "old-directory-member start",
+    ),
+    (
+        "LeavesAbsentVoters",
+        "WritesKept",
+        "scaled-down-reinitialize start",
+    ),
+    ("LeavesAbsentVoters", "QuorumKept", "scaled-down start"),
+    (
+        "OmitsLosslessRemedy",
+        "WritesKept",
+        "scaled-down-lagging start",
+    ),
+    ("OmitsLosslessRemedy", "WritesKept", "network-volumes"),
+    (
+        "GivesUpIntactVolumes",
+        "WritesKept",
+        "network-volumes start",
+    ),
+    ("TrustsNewClaims", "WritesKept", "old-directory-late start"),
+    (
+        "KeepsOldFiles",
+        "RepairFinishes",
+        "old-directory-member start succeeds",
+    ),
+    ("IgnoresSupply", "AdviceWorks", "no-provisioner start"),
+    ("IgnoresDeletedClaims", "AdviceWorks", "claims-deleted"),
+    ("RestartsBeforeRetaining", "AdviceIsSafe", "claims-deleted"),
 ];
 
 /// Runs the `named` bugs, or all if none is named. Returns whether each was caught in a case that

@@ -471,6 +471,102 @@
             return None;
         }
 
+- file: src/k8s/repair/claims.rs
+  rule: |
+    self.retain(&volume, mode).await?;
+  wrong: |
+    if !bugs::has(Bug::DeletesUnretainedVolume) {
+        self.retain(&volume, mode).await?;
+    }
+
+- file: src/decide/repair/next/mod.rs
+  rule: |
+    fn verify(self) -> Decision {
+  wrong: |
+    fn verify(self) -> Decision {
+        if bugs::has(Bug::SkipsLastCheck) {
+            return Decision::Done;
+        }
+
+- file: src/decide/assessment/repair.rs
+  rule: |
+    let is_safe = whole.original_id.is_some()
+  wrong: |
+    let is_safe = !bugs::has(Bug::OmitsMemberRepair) && whole.original_id.is_some()
+
+- file: src/decide/repair/advice.rs
+  rule: |
+    if repair.changes_files_of(&it.pod) || !inventory.is_unused(&it.volume) {
+  wrong: |
+    let may_be_used = repair.changes_files_of(&it.pod) || !inventory.is_unused(&it.volume);
+    if may_be_used && !bugs::has(Bug::DeletesSharedDirectory) {
+
+- file: src/decide/repair/plan/absent.rs
+  rule: |
+    for pod in absent_servers::with_volumes(set, &view.inventory) {
+  wrong: |
+    for pod in absent_servers::with_volumes(set, &view.inventory) {
+        if bugs::has(Bug::LeavesAbsentVoters) {
+            continue;
+        }
+
+- file: src/decide/assessment/repair.rs
+  rule: |
+    scale.into_iter().chain(moves).collect()
+  wrong: |
+    scale.into_iter().chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect()
+
+- file: src/decide/repair/loss.rs
+  rule: |
+    pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
+  wrong: |
+    pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
+        if bugs::has(Bug::GivesUpIntactVolumes) {
+            return Vec::new();
+        }
+
+- file: src/decide/repair/next/fresh.rs
+  rule: |
+    pub(super) fn former_voters_empty(self) -> Option<Decision> {
+  wrong: |
+    pub(super) fn former_voters_empty(self) -> Option<Decision> {
+        if bugs::has(Bug::TrustsNewClaims) {
+            return None;
+        }
+
+- file: src/decide/repair/next/fresh.rs
+  rule: |
+    pub(super) fn old_data_at_join(self, pod: &PodName) -> Option<Decision> {
+  wrong: |
+    pub(super) fn old_data_at_join(self, pod: &PodName) -> Option<Decision> {
+        if bugs::has(Bug::KeepsOldFiles) {
+            return None;
+        }
+
+- file: src/decide/repair/supply.rs
+  rule: |
+    ) -> Result<Vec<String>, Refusal> {
+  wrong: |
+    ) -> Result<Vec<String>, Refusal> {
+        if bugs::has(Bug::IgnoresSupply) {
+            return Ok(Vec::new());
+        }
+
+- file: src/decide/assessment/claims.rs
+  rule: |
+    ) -> Option<Problem> {
+  wrong: |
+    ) -> Option<Problem> {
+        if bugs::has(Bug::IgnoresDeletedClaims) {
+            return None;
+        }
+
+- file: src/decide/assessment/claims.rs
+  rule: |
+    let steps = if unsaved().next().is_some() {
+  wrong: |
+    let steps = if unsaved().next().is_some() && !bugs::has(Bug::RestartsBeforeRetaining) {
+
 - file: src/decide/repair/resume.rs
   rule: |
     if !request.options.accepts_data_loss {

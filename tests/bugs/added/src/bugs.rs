@@ -138,6 +138,30 @@ pub enum Bug {
     RemovesPeerUnchecked,
     /// `peers.json` is written while the other voters run.
     RecoversBesideQuorum,
+    /// A claim is deleted without retaining its volume.
+    DeletesUnretainedVolume,
+    /// A repair succeeds before the rebuilt servers are voters.
+    SkipsLastCheck,
+    /// `status` prints no repair for a corrupt server.
+    OmitsMemberRepair,
+    /// The printed cleanup deletes a volume whose directory a new claim uses.
+    DeletesSharedDirectory,
+    /// The servers that were scaled away keep their data.
+    LeavesAbsentVoters,
+    /// Neither the scale-up nor the out-of-service taint is printed.
+    OmitsLosslessRemedy,
+    /// A recovery gives up intact volumes without `--accept-data-loss`.
+    GivesUpIntactVolumes,
+    /// A recovery assumes that new claims are empty.
+    TrustsNewClaims,
+    /// A server is expected to join although its new claim has the old files.
+    KeepsOldFiles,
+    /// A claim is replaced although nothing can bind a new one.
+    IgnoresSupply,
+    /// A Terminating claim is not a problem.
+    IgnoresDeletedClaims,
+    /// `status` prints the restart of a pod before its volume is retained.
+    RestartsBeforeRetaining,
 }
 
 /// Whether the environment variable `BAOCTL_BUG` enables this bug.

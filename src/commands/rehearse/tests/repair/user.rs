@@ -191,6 +191,7 @@ impl User<'_> {
     }
 
     fn run(&mut self, command: &[String]) -> Result<(), Violation> {
+        self.terminal.check_data()?;
         if has(command, "--restart") {
             self.terminal.upgrade(command);
         } else if command[0] == "baoctl" {
