@@ -521,7 +521,7 @@
     pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
   wrong: |
     pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
-        if bugs::has(Bug::GivesUpIntactVolumes) {
+        if bugs::has(Bug::GivesUpIntactVolumes) || bugs::has(Bug::UnreachedForLost) {
             return Vec::new();
         }
 
