@@ -94,7 +94,8 @@ impl Scan {
         let free_kib = parts.next()?.parse().ok()?;
         let stores = parts.map(|part| {
             let mut words = part.split(' ');
-            let features = || part.split(' ').skip(4);
+            // Only `file` storage has a version before these.
+            let features = || part.split(' ').skip(3);
             let time = |key| {
                 let seconds = features().find_map(|it| it.strip_prefix(key))?;
                 Timestamp::from_second(seconds.parse().ok()?).ok()

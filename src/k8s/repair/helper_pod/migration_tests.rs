@@ -98,7 +98,8 @@ fn is_locked(root: &Scratch) -> bool {
 
 fn scan(root: &Scratch) -> Scan {
     let output = run(root, &FileOperation::Scan, 0, "").expect("a scan");
-    Scan::parse(&output, "/data").expect("stores")
+    // Like the output of a pod, which loses repeated spaces.
+    Scan::parse(&clean(&output), "/data").expect("stores")
 }
 
 fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
