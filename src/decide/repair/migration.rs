@@ -310,6 +310,17 @@ pub(crate) fn after_migration(
         Command::baoctl("upgrade rolling", name),
     ));
     steps.extend(to_return(RETURN, migration, view));
+    steps.extend(to_remove(source, volume, name));
+    (
+        format!(
+            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and locked",
+            volume.path
+        ),
+        steps,
+    )
+}
+
+fn to_remove(source: &Store, volume: &Volume, name: &ClusterRef) -> Option<NextStep> {
     let old = match source.kind {
         StoreKind::File => Some(
             Store::FILE_DIRECTORIES
@@ -318,20 +329,13 @@ pub(crate) fn after_migration(
         ),
         _ => (!source.contains(&volume.path)).then(|| vec![source.path.clone()]),
     };
-    steps.extend(old.map(|paths| {
+    old.map(|paths| {
         NextStep::run(
             "When you no longer need the old files, remove them. This fails unless the server runs on Raft",
             Command::kubectl(&name.namespace, "exec")
-                .arg(pod)
+                .arg(&volume.pod)
                 .words("-- sh -c").arg(REMOVE).arg("sh")
                 .args(paths),
         )
-    }));
-    (
-        format!(
-            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and locked",
-            volume.path
-        ),
-        steps,
-    )
+    })
 }

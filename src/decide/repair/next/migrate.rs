@@ -26,14 +26,14 @@ impl Pass<'_> {
             return Decision::Fail(Refusal::new("the record does not name the old storage"));
         };
         match (stage, migration::running(pod, self.view)) {
-            (Stage::Search, _) => Decision::Done,
             (Stage::Block, Running::Unknown) => self.wait_for(pod),
             (Stage::Block, _) => files(pod, FileOperation::SetAside),
             (Stage::Lock, _) => files(pod, FileOperation::Lock(self.locked(migration))),
             (Stage::Unlock, running) => self.unlock(pod, migration, running),
             (Stage::Return, _) if migration.stays_locked => Decision::Done,
             (Stage::Copy, running) => self.copy(pod, migration, running),
-            (Stage::Start | Stage::Return, Running::On(_) | Running::Other) => Decision::Done,
+            (Stage::Search, _)
+            | (Stage::Start | Stage::Return, Running::On(_) | Running::Other) => Decision::Done,
             (Stage::Start, running) => self.end_backoff(pod, running),
             (Stage::CheckServer | Stage::CheckSource, Running::Empty) => {
                 self.end_backoff(pod, Running::Empty)
