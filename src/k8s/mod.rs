@@ -37,5 +37,7 @@ pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster};
 pub use operator::account::find_operator;
 pub use operator::schema::Schema;
+#[cfg(test)]
+pub(crate) use run_record::rewritten;
 pub(crate) use server_config::{Manifests, Proposed, parse_config};
 pub(crate) use support::{Collection, Redactor};

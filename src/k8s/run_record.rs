@@ -131,6 +131,15 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
+/// Reads a stored record and writes it again, without the fields that this version does not know.
+#[cfg(test)]
+pub(crate) fn rewritten(stored: &Value) -> (RecordSupplement, Value) {
+    let record = RunRecord::deserialize(stored).expect("a record");
+    let supplement = supplement_of(stored);
+    let text = to_text(&record, &supplement, None);
+    (supplement, serde_json::from_str(&text).expect("JSON"))
+}
+
 fn supplement_of(stored: &Value) -> RecordSupplement {
     let snapshot = &stored["snapshot"];
     let version = Deserialize::deserialize(&snapshot["version"]).ok();

@@ -1,7 +1,7 @@
 //! Whole upgrades with the run records and the Role of released versions. The other
 //! compatibility tests are in `tests/it/project/compatibility.rs`.
 
-use std::{env, fs, path::Path};
+use std::{env, fs, path::Path, time::Duration};
 
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -9,10 +9,13 @@ use serde_json::{Value, json};
 use super::cluster::{Cluster, DONE, KILLED, REFUSED};
 use crate::{
     commands::rehearse::{command_line::Purpose, process::USER, snapshot_file::SnapshotFile},
+    k8s::rewritten,
     model::{
         exit_code::ExitCode,
         finding::Verdict,
         record::RunRecord,
+        record_supplement::RecordSupplement,
+        repair::Repair,
         revision::Revision,
         rights::{Role, Rule},
     },
@@ -23,13 +26,15 @@ use crate::{
     },
 };
 
+const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/released");
+
 fn released<T: DeserializeOwned>(name: &str) -> T {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
+    let directory = Path::new(RELEASED);
     let text = fs::read_to_string(directory.join(format!("{name}.yaml"))).expect(name);
     serde_yaml::from_str(&text).expect(name)
 }
 
-/// A scenario that kills baoctl, and the record that a release had written by then.
+/// A scenario that kills or halts baoctl, and the record that a release had written by then.
 #[derive(Deserialize)]
 struct Interrupted {
     scenario: String,
@@ -41,7 +46,7 @@ impl Interrupted {
     fn read_whole(&self) -> RunRecord {
         let stored: Value = serde_json::from_str(&self.record).expect("JSON");
         let record = RunRecord::deserialize(&stored).expect(&self.record);
-        assert_eq!(json!(record), stored);
+        assert_eq!(rewritten(&stored).1, stored);
         record
     }
 }
@@ -60,7 +65,14 @@ impl Cluster {
             cluster.scenario.snapshot = Some(env::temp_dir().join(name));
         }
         let _removed_on_drop = SnapshotFile::of(&cluster.scenario);
-        assert_eq!(cluster.start(Purpose::Upgrade), KILLED, "{}", case.scenario);
+        let ended = cluster.start(Purpose::Upgrade);
+        if record.get("lastHalt").is_some() {
+            assert_eq!(ended, Ended::With(ExitCode::Halted), "{}", case.scenario);
+            // The fault ends, and the StatefulSet controller's backoff after it.
+            cluster.wait(Duration::from_secs(10 * 60));
+        } else {
+            assert_eq!(ended, KILLED, "{}", case.scenario);
+        }
         if cluster.scenario.back {
             cluster.world.lock().turn_back(&cluster.scenario);
             assert_eq!(cluster.start(Purpose::GoBack), KILLED, "{}", case.scenario);
@@ -109,6 +121,12 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("dbdf47b/records/blue-green", ""),
         ("dbdf47b/records/chart", ""),
         ("dbdf47b/records/rolling", ""),
+        ("ba97117/records/blue-green", ""),
+        ("ba97117/records/chart", ""),
+        ("ba97117/records/failed-mounts", ""),
+        ("ba97117/records/halted", ""),
+        ("ba97117/records/rolling", ""),
+        ("ba97117/records/snapshot", ""),
     ] {
         let case: Interrupted = released(name);
         let record = case.read_whole();
@@ -118,6 +136,92 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         }
         cluster.assert_resumes(flags);
     }
+}
+
+/// The pattern names every field, so a new one does not compile until it is reviewed here. A released
+/// baoctl would resume the run without it: see "For contributors" in `docs/compatibility.md`.
+#[test]
+fn each_field_of_the_supplement_is_read_from_a_released_record() {
+    for (name, expected) in [
+        ("snapshot", [true, false, false, false]),
+        ("blue-green", [false, true, false, false]),
+        ("halted", [false, false, true, false]),
+        ("failed-mounts", [false, false, false, true]),
+    ] {
+        let case: Interrupted = released(&format!("ba97117/records/{name}"));
+        let RecordSupplement {
+            snapshot_source,
+            earlier_claims,
+            last_halt,
+            failed_mounts,
+        } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
+        let found = [
+            snapshot_source.is_some(),
+            earlier_claims.is_some(),
+            last_halt.is_some(),
+            failed_mounts.is_some(),
+        ];
+        assert_eq!(found, expected, "{name}");
+    }
+}
+
+/// Whether `outer` has every value of `inner`.
+fn includes(outer: &Value, inner: &Value) -> bool {
+    match inner {
+        Value::Object(fields) => fields.iter().all(|(name, it)| includes(&outer[name], it)),
+        Value::Array(items) => {
+            outer.as_array().map(Vec::len) == Some(items.len())
+                && (0..items.len()).all(|at| includes(&outer[at], &items[at]))
+        }
+        _ => outer == inner,
+    }
+}
+
+#[test]
+fn repair_records_in_format_4_parse_without_loss() {
+    for name in [
+        "cancel",
+        "member",
+        "migrate",
+        "new-volume",
+        "quorum",
+        "reinitialize",
+        "restore",
+        "start",
+    ] {
+        let text = fs::read_to_string(format!("{RELEASED}/ba97117/repairs/{name}.json"));
+        let stored: Value = serde_json::from_str(&text.expect(name)).expect(name);
+        assert!(Repair::FORMATS.iter().any(|v| stored["v"] == *v), "{name}");
+        let repair = Repair::deserialize(&stored["repair"]).expect(name);
+        assert!(repair.is_valid(), "{name}");
+        let written = json!(repair);
+        assert!(includes(&written, &stored["repair"]), "{name}: {written}");
+    }
+}
+
+#[test]
+fn an_upgrade_ends_a_released_hold_and_restores_the_strategy() {
+    let hold: Value = released("ba97117/hold");
+    let mut cluster = Cluster::new("name: hold\nto: 2.7.2\ncluster: { strategy: chart }");
+    let mut world = cluster.world.lock();
+    let now = world.now();
+    world.use_rolling_update(None);
+    world
+        .kubernetes
+        .insert(hold["lease"].clone(), "baoctl", now);
+    drop(world);
+    let set = (Kind::StatefulSet, "prod");
+    cluster.patch(set, hold["statefulSet"].clone(), "baoctl");
+    assert!(cluster.discovered().pause_requested.is_some());
+    assert_eq!(
+        cluster.start(Purpose::Upgrade),
+        DONE,
+        "{}",
+        cluster.report()
+    );
+    // The invariant checker compares the strategy with the original one.
+    let violations = cluster.violations();
+    assert!(violations.is_empty(), "{violations:#?}");
 }
 
 /// A cluster that was switched from rolling upgrades to blue/green.
