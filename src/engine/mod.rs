@@ -4,6 +4,7 @@
 mod answers;
 mod assessment;
 mod blue_green;
+mod deletion_gate;
 mod emit;
 mod inventory;
 mod late_pods;

@@ -20,6 +20,8 @@ pub(crate) enum HaltCause {
     OwnRequest,
     /// The Job of `--step-down-via job` failed or did not finish.
     StepDownJob,
+    /// A volume claim would be deleted with the pod that is to be replaced.
+    Claim,
 }
 
 impl HaltCause {
@@ -32,7 +34,7 @@ impl HaltCause {
             Self::Seal => {
                 "Check the seal's settings, and the pods' network access and permissions to its service. Restart no unsealed server until the seal works"
             }
-            Self::Mount | Self::OwnRequest | Self::StepDownJob => return None,
+            Self::Mount | Self::OwnRequest | Self::StepDownJob | Self::Claim => return None,
         };
         Some(NextStep::note(text))
     }

@@ -236,6 +236,17 @@ faults:
   - when: { event: podReady, pod: prod-2, after: 20s }
     what: { secondDriver: {} }
 "
+    SUSPENDED: "
+name: baoctl is suspended just before an eviction, and another server hangs meanwhile
+cluster: { strategy: chart, leader: 0, budget: false, roundTrip: 200ms }
+to: 2.7.2
+faults:
+  - when: { event: podDone, pod: prod-2, after: 3s }
+    what: { suspend: { for: 8s } }
+  - when: { event: podDone, pod: prod-2, after: 4s }
+    what: { freezeNode: { on: prod-2, for: 20s } }
+expect: { exit: 0 }
+"
     NOBODY: "
 name: after the step-down nobody can be elected for a while
 cluster: { leader: 1 }

@@ -70,6 +70,12 @@
     };
     let now = clock.monotonic();
 
+- file: src/engine/deletion_gate.rs
+  rule: |
+    let is_recent = || self.age(clock) <= limit.get();
+  wrong: |
+    let is_recent = || self.age(clock) <= limit.get() || bugs::has(Bug::ActsOnOldObservation);
+
 - file: src/engine/upgrade/fence.rs
   rule: |
     let taken = |message: String| Claim::Another(Halt::new(HaltReason::LockLost, message));

@@ -13,7 +13,7 @@ use crate::{
             start_steps_done::is_unrecorded, unseal,
         },
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
-        safety::{gates, idle, irreversible, leader_candidates},
+        safety::{gates, idle, irreversible, leader_candidates, pod_deletion::ClaimAtRisk},
         steps::{chart_partition, hung_step_down},
         waiting::blocked_eviction,
     },
@@ -126,6 +126,10 @@ impl Halted<'_> {
                 steps.push(self.to_resume(THEN));
             }
             HaltCause::Seal => steps.push(self.to_resume(THEN)),
+            HaltCause::Claim => {
+                steps.extend(ClaimAtRisk::remedy(self.cluster));
+                steps.push(self.to_resume("When the pod has a claim that outlives it, run"));
+            }
             HaltCause::Mount => {
                 steps.push(self.to_resume("When the mounts work, run"));
                 steps.extend(self.rollback());

@@ -1,8 +1,9 @@
 //! The errors that the repair engine reports, such as timeouts and failed requests, and the refusal
 //! to start while another repair is unfinished.
 
+use super::View;
 use crate::{
-    decide::run_choice::Refusal,
+    decide::{run_choice::Refusal, safety::pod_deletion::ClaimAtRisk},
     model::{
         names::{ClusterRef, PodName},
         next_step::NextStep,
@@ -30,6 +31,12 @@ impl Refusal {
             repair.user
         );
         Self::new(why).steps(super::to_continue(repair, cluster))
+    }
+
+    pub(crate) fn claim_at_risk(risk: &ClaimAtRisk, view: &View) -> Self {
+        let cluster = view.observed.cluster.known();
+        let remedy = cluster.map(|it| ClaimAtRisk::remedy(&it.reference));
+        Self::new(risk.message()).steps(remedy.into_iter().flatten())
     }
 
     pub(crate) fn timed_out(why: &str, advice: Vec<NextStep>) -> Self {

@@ -9,6 +9,7 @@ pub mod leaderless;
 pub mod may_disrupt;
 pub(crate) mod mounts;
 pub(crate) mod node_id;
+pub(crate) mod pod_deletion;
 pub(crate) mod quorum;
 pub(crate) mod seal;
 pub(crate) mod services;

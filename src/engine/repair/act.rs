@@ -4,7 +4,11 @@ use std::{path::Path, time::Duration};
 
 use super::{Repairer, TRANSFER, helper::Job};
 use crate::{
-    decide::repair::{Act, Decision, Memory, View, after_withdrawal, next},
+    decide::{
+        repair::{Act, Decision, Memory, View, after_withdrawal, next},
+        run_choice::Refusal,
+        safety::pod_deletion::{Claims, PodDeletion},
+    },
     engine::{Kube, lease::Ownership},
     model::{
         names::{PodName, PodRef},
@@ -21,9 +25,41 @@ use crate::{
 /// The timeout for initializing a server (about 8 s) or joining one to the cluster (about 5 s).
 const SLOW_REQUEST: Duration = Duration::from_secs(60);
 
+fn pod_deletion(act: &Act) -> Option<PodDeletion> {
+    let (pods, retired) = match act {
+        Act::Delete(pods) => (pods.as_slice(), [].as_slice()),
+        Act::Retire {
+            pod: Some(pod),
+            claims,
+            ..
+        } => (std::slice::from_ref(pod), claims.as_slice()),
+        _ => return None,
+    };
+    Some(PodDeletion {
+        pods: pods.iter().map(|it| it.name.clone()).collect(),
+        claims: Claims::Required {
+            retired: retired.iter().map(|it| it.name.clone()).collect(),
+        },
+    })
+}
+
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Performs one write of a repair. Returns the new repair record if the write changed it.
+    /// Performs one write of a repair, unless it would delete a claim with its pod. Returns the new
+    /// repair record if the write changed it.
     pub(super) async fn act(
+        &self,
+        act: &Act,
+        repair: &Repair,
+        view: &View,
+        memory: &Memory,
+        lease: &Ownership,
+    ) -> Result<Result<Option<Repair>, PortError>, Refusal> {
+        let write = Box::pin(self.write(act, repair, view, memory, lease));
+        let result = self.gate.send(self.ports(), pod_deletion(act), write).await;
+        result.map_err(|risk| Refusal::claim_at_risk(&risk, view))
+    }
+
+    async fn write(
         &self,
         act: &Act,
         repair: &Repair,

@@ -19,7 +19,8 @@ use futures::future::{Either, select};
 
 pub(crate) use self::prepare::Prepared;
 use super::{
-    Events, Kube, Ports, Stop, StopReason, lease::Ownership, lease_state::Fence, stop::unless,
+    Events, Kube, Ports, Stop, StopReason, deletion_gate::DeletionGate, lease::Ownership,
+    lease_state::Fence, stop::unless,
 };
 use crate::{
     decide::{
@@ -97,6 +98,7 @@ pub(crate) struct Repairer<'a, K, B, C> {
     nodes: &'a B,
     clock: &'a C,
     settings: Settings<'a>,
+    gate: DeletionGate,
     /// The repair record as last read from or written to the cluster.
     stored: RefCell<Option<Repair>>,
     /// The record of the upgrade that this repair interrupts, if any.
@@ -118,6 +120,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             nodes,
             clock,
             settings,
+            gate: DeletionGate::default(),
             stored: RefCell::default(),
             run: RefCell::new(Fact::Known(None)),
             root: RefCell::default(),
@@ -367,7 +370,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             self.root.take();
         }
         loop {
-            let view = self.view(Some(repair)).await;
+            let view = self.gate.observe(self.clock, self.view(Some(repair))).await;
             memory.temporary = self.root.borrow().as_ref().map(|it| it.seal);
             if let Some(last) = &mut memory.last {
                 last.age = self.since(acted);
@@ -404,7 +407,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 }
                 Decision::Act(act) | Decision::Finish(act) => {
                     tracing::debug!("starting: {act:?}");
-                    let result = Box::pin(self.act(&act, repair, &view, &memory, lease)).await;
+                    let result = Box::pin(self.act(&act, repair, &view, &memory, lease)).await?;
                     tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
                     acted = self.clock.monotonic();
                     // The marker of a recovery is not an action of the current step.

@@ -1,6 +1,6 @@
 //! Performs one action under the Lease, and handles its failure.
 
-use std::{pin::pin, time::Duration};
+use std::{pin::pin, rc::Rc, time::Duration};
 
 use futures::{
     FutureExt as _,
@@ -10,7 +10,13 @@ use tracing::{Instrument as _, debug_span};
 
 use super::{execute::Act, fence::UNRENEWED, reconcile::Engine, run_state::RunState};
 use crate::{
-    decide::{observed::history::Refusal, safety::irreversible},
+    decide::{
+        observed::history::Refusal,
+        safety::{
+            irreversible,
+            pod_deletion::{ClaimAtRisk, PodDeletion},
+        },
+    },
     engine::{Kube, lease::Ownership, lease_state::Fence, stop::unless},
     event::EventKind,
     model::{
@@ -112,15 +118,22 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let perform = Box::pin(perform);
         let result = if matches!(action, Action::TakeSnapshot { .. }) {
             // The download may outlast the Lease. The action waits for a renewal before it writes.
-            self.while_ours(ownership, perform).await
+            Ok(self.while_ours(ownership, perform).await)
         } else {
-            let perform = self.while_held(ownership, perform);
+            let gate = Rc::clone(&run_state.gate);
+            let deletion = PodDeletion::of(&action, &self.run, observed);
+            let perform = Box::pin(self.while_held(ownership, perform));
+            let perform = gate.send(self.ports, deletion, perform);
             let perform = Box::pin(self.acknowledging_stop(run_state, &action, perform));
             let unpaused = Box::pin(self.unpaused(&action, observed));
             unless(perform, unpaused).await.unwrap_or_else(|| {
                 let why = "another user or controller unpaused the operator";
-                Err(PortError::NoAnswer(why.to_owned()))
+                Ok(Err(PortError::NoAnswer(why.to_owned())))
             })
+        };
+        let result = match result {
+            Ok(result) => result,
+            Err(risk) => return Err(self.halt_for_claim(run_state, action, &risk).await),
         };
         let now = clock.monotonic();
         match result {
@@ -167,6 +180,19 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 result
             }
         }
+    }
+
+    async fn halt_for_claim(
+        &self,
+        run_state: &mut RunState,
+        action: Action,
+        risk: &ClaimAtRisk,
+    ) -> Halt {
+        let error = risk.message();
+        let halt = Halt::new(HaltReason::VolumesOwned, &error).about(&risk.pod);
+        self.emit(EventKind::ActionFailed { action, error }).await;
+        run_state.cause = Some(HaltCause::Claim);
+        halt
     }
 
     /// Reports a stop request that arrives while a step-down Job runs, which can take 90 s.

@@ -58,7 +58,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .map(|step_down| &step_down.node.name),
             waits_for_connections: false,
         };
-        let mut observed = Box::pin(observe_but(self.ports, freshness, known)).await;
+        let read = Box::pin(observe_but(self.ports, freshness, known));
+        let mut observed = run_state.gate.observe(clock, read).await;
         let now = clock.monotonic();
         run_state
             .late

@@ -1,6 +1,6 @@
 //! The in-memory state that a run keeps between passes.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 use jiff::Timestamp;
 
@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     decide::observed::history::History,
-    engine::late_pods::Late,
+    engine::{deletion_gate::DeletionGate, late_pods::Late},
     event::PodTimings,
     model::{
         blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts,
@@ -26,6 +26,7 @@ pub(super) struct RunState {
     pub(super) history: History,
     pub(super) changes: Changes,
     pub(super) late: Late,
+    pub(super) gate: Rc<DeletionGate>,
     pub(super) cleanup: Option<Cleanup>,
     pub(super) mounts: super::mounts::Compared,
     pub(super) inspected: super::leader_mounts::Inspected,

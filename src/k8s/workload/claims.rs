@@ -2,11 +2,16 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
+use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean},
+    k8s::{
+        adapter::Kube,
+        client::{errors::clean, wire},
+        names::core_path,
+    },
     model::{
         claim::{FoundClaim, MountedClaim},
         names::PodName,
@@ -22,8 +27,27 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<Vec<MountedClaim>, PortError> {
         let all = self.pods(Freshness::Fresh).await?;
         let what = "persistentvolumeclaims";
-        let (claims, _) = self.list::<PersistentVolumeClaim>(what, "").await?;
-        Ok(mounted(pods, &all, &claims))
+        match self.list::<PersistentVolumeClaim>(what, "").await {
+            Ok((claims, _)) => Ok(mounted(pods, &all, &claims)),
+            // The repair Role of earlier releases may only get claims.
+            Err(denied @ PortError::Forbidden(_)) => {
+                let named = mounted(pods, &all, &[]);
+                match try_join_all(named.iter().map(|it| self.get_claim(&it.name))).await {
+                    Ok(claims) => {
+                        let claims: Vec<_> = claims.into_iter().flatten().map(Rc::new).collect();
+                        Ok(mounted(pods, &all, &claims))
+                    }
+                    Err(PortError::Forbidden(_)) => Err(denied),
+                    Err(error) => Err(error),
+                }
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn get_claim(&self, name: &str) -> Result<Option<PersistentVolumeClaim>, PortError> {
+        let path = core_path(&self.reference.namespace, "persistentvolumeclaims", name);
+        wire::get(&self.own, &format!("persistentvolumeclaim {name}"), &path).await
     }
 }
 

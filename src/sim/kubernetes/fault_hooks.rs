@@ -74,6 +74,16 @@ impl Kubernetes {
         self.change(key, Change::Merge(patch), &terms).is_ok()
     }
 
+    /// Deletes a PersistentVolumeClaim, which stays Terminating while a pod uses it.
+    #[cfg(test)]
+    pub(crate) fn delete_claim_in_use(&mut self, namespace: &str, name: &str, now: SimTime) {
+        self.now = self.now.max(now);
+        let key = Key::new(Kind::PersistentVolumeClaim, namespace, name);
+        let mut claim = self.object(&key).expect("a claim").clone();
+        claim["metadata"]["deletionTimestamp"] = now.wall().to_string().into();
+        self.commit(&key, claim);
+    }
+
     /// Deletes a pod, bypassing admission. `force` skips the grace period.
     pub fn delete_pod(&mut self, namespace: &str, name: &str, force: bool, now: SimTime) {
         self.now = self.now.max(now);

@@ -108,6 +108,8 @@ fn regression_seeds_keep_every_invariant() {
         ),
         ("--from 2.6.1 --to 2.6.2 --replicas 5 --leader 1", 7_153_074),
         ("--to 2.7.2 --any-cluster", 1009),
+        // baoctl is suspended between its decision and the eviction.
+        ("--to 2.7.2 --chart --any-cluster", 9_600_287),
     ] {
         assert_invariants_hold(
             &format!("{flags} --faults all --seeds {seed}..{}", seed + 1),
@@ -450,4 +452,43 @@ fn the_request_timeout_applies_to_each_request_separately() {
         assert_eq!(output.status.code(), Some(code), "{limit}: {text}");
         assert!(text.contains(told), "{limit}: {text}");
     }
+}
+
+/// Rehearses an upgrade of a chart cluster with this latency and these faults.
+#[track_caller]
+fn rehearse_with_latency(round_trip_ms: u32, faults: &str) -> String {
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("latency-{round_trip_ms}.yaml"));
+    let cluster =
+        format!("strategy: chart, leader: 0, budget: false, roundTrip: {round_trip_ms}ms");
+    let text = format!("name: x\nto: 2.7.2\ncluster: {{ {cluster} }}\nfaults: [{faults}]\n");
+    fs::write(&file, text).expect("written");
+    let mut command = command("rehearse rolling --speed max --seed 1 -o ndjson --scenario");
+    let output = command.arg(file).output().expect("the binary runs");
+    let told = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{faults}: {told}");
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+/// Each delay falls into another request, from the last observation to the eviction.
+#[test]
+fn no_pod_is_evicted_on_an_observation_from_before_a_suspension() {
+    let mut rejections = 0;
+    for delay in (2400..=3800).step_by(200) {
+        let after = |ms| format!("when: {{ event: podDone, pod: prod-2, after: {ms}ms }}");
+        let faults = format!(
+            "{{ {}, what: {{ suspend: {{ for: 8s }} }} }}, \
+             {{ {}, what: {{ freezeNode: {{ on: prod-2, for: 20s }} }} }}",
+            after(delay),
+            after(delay + 1000)
+        );
+        let events = rehearse_with_latency(200, &faults);
+        rejections += events.matches("observes the cluster again").count();
+    }
+    assert!(rejections >= 3, "the delays miss the gate: {rejections}");
+}
+
+/// Every observation is older than the gate's least limit when the eviction is sent.
+#[test]
+fn an_upgrade_finishes_over_a_slow_connection() {
+    rehearse_with_latency(500, "");
 }

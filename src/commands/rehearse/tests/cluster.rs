@@ -34,7 +34,7 @@ use crate::{
         kubernetes::{Key, Kind},
         oracle::{Ending, Violation},
         scenario::Scenario,
-        world::{Death, Shared},
+        world::{Death, Shared, World},
     },
     ui::document::{Document, ErrorBody, UpgradeResult, UpgradeStatus},
 };
@@ -43,6 +43,8 @@ const ANNOTATION: &str = "baoctl.openbao.org/run";
 pub(super) const DONE: Ended<ExitCode> = Ended::With(ExitCode::Ok);
 pub(super) const REFUSED: Ended<ExitCode> = Ended::With(ExitCode::PreflightFailed);
 pub(super) const KILLED: Ended<ExitCode> = Ended::By(Death::Killed);
+
+pub(super) type Interference = Box<dyn Fn(&mut World) -> bool>;
 
 /// A simulated cluster on which commands run one after another.
 pub(super) struct Cluster {
@@ -56,6 +58,8 @@ pub(super) struct Cluster {
     /// The delay after which each command receives SIGTERM.
     pub(super) terminate_after: Option<Duration>,
     pub(super) terminated_by: StopReason,
+    /// Called repeatedly during the next command, until it returns true.
+    pub(super) meanwhile: Option<Interference>,
 }
 
 impl Cluster {
@@ -73,6 +77,7 @@ impl Cluster {
             refusal: None,
             terminate_after: None,
             terminated_by: StopReason::Terminated,
+            meanwhile: None,
         }
     }
 
@@ -99,7 +104,15 @@ impl Cluster {
             &self.told,
             &stop,
         );
+        let meanwhile = self.meanwhile.take();
         let signal = async {
+            while meanwhile
+                .as_ref()
+                .is_some_and(|it| !it(&mut self.world.lock()))
+            {
+                let clock = VirtualClock::start(&self.world);
+                clock.sleep(Duration::from_millis(100)).await;
+            }
             if let Some(delay) = self.terminate_after {
                 VirtualClock::start(&self.world).sleep(delay).await;
                 stopper.ask(self.terminated_by);

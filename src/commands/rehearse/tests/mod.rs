@@ -5,6 +5,7 @@ mod blue_green;
 mod cluster;
 mod compatibility;
 mod configurations;
+mod deletion_gate;
 mod leaderless;
 mod least_role;
 mod mounts;

@@ -120,6 +120,8 @@ pub enum Bug {
     LeavesPaused,
     /// K18: leaves baoctl's `managedFields` entries in place after the run.
     LeavesOwnership,
+    /// S2: evicts a pod although it was suspended after its last observation.
+    ActsOnOldObservation,
     /// A quorum recovery treats the servers that baoctl cannot reach as lost.
     UnreachedForLost,
     /// A cancellation discards a restored server that has accepted writes.

@@ -1,0 +1,108 @@
+//! The gate for every request that deletes a server's pod. `decide::safety::pod_deletion` has its
+//! rules.
+
+use std::{cell::Cell, time::Duration};
+
+use super::{Kube, Ports, stop::as_long_as};
+use crate::{
+    decide::safety::pod_deletion::{AgeLimit, ClaimAtRisk, Claims, PodDeletion},
+    model::{claim::MountedClaim, survey::Permission},
+    ports::{Checkpoints, Clock, PortError, Workloads},
+};
+
+#[derive(Debug, Default)]
+pub(super) struct DeletionGate {
+    /// When the latest observation began.
+    observed_at: Cell<Duration>,
+    limit: Cell<AgeLimit>,
+}
+
+impl DeletionGate {
+    /// Runs the observation that the next decision is based on.
+    pub(super) async fn observe<T>(&self, clock: &impl Clock, read: impl Future<Output = T>) -> T {
+        self.observed_at.set(clock.monotonic());
+        let observed = read.await;
+        let mut limit = self.limit.get();
+        limit.observed_in(self.age(clock));
+        self.limit.set(limit);
+        observed
+    }
+
+    fn age(&self, clock: &impl Clock) -> Duration {
+        clock.monotonic().saturating_sub(self.observed_at.get())
+    }
+
+    /// Reads the claims of the pods that `request` deletes, and runs it unless one is at risk. If
+    /// the observation gets too old, fails with a transient error, so that the caller observes again.
+    pub(super) async fn send<K: Kube, B, C: Clock, T>(
+        &self,
+        Ports { kube, clock, .. }: Ports<'_, K, B, C>,
+        deletion: Option<PodDeletion>,
+        request: impl Future<Output = Result<T, PortError>>,
+    ) -> Result<Result<T, PortError>, ClaimAtRisk> {
+        let Some(deletion) = deletion else {
+            return Ok(request.await);
+        };
+        match Box::pin(read_claims(&kube, &deletion)).await {
+            Ok(claims) => deletion.check(&claims)?,
+            Err(error) => return Ok(Err(error)),
+        }
+        let mut limit = self.limit.get();
+        // A request can read before it writes, and the process can be suspended in between. So
+        // check the age whenever the request would continue, not only before it starts.
+        let is_recent = || self.age(clock) <= limit.get();
+        let has_started = is_recent();
+        let result = as_long_as(is_recent, request).await;
+        let age = self.age(clock);
+        limit.ended_at(age);
+        self.limit.set(limit);
+        Ok(result.unwrap_or_else(|| {
+            let why = format!(
+                "the observation is {:.1} s old, so baoctl observes the cluster again",
+                age.as_secs_f32()
+            );
+            // A request that has already left cannot be recalled, so it may still take effect.
+            Err(if has_started {
+                PortError::NoAnswer(why)
+            } else {
+                PortError::Other(why)
+            })
+        }))
+    }
+}
+
+async fn read_claims(
+    kube: &(impl Workloads + Checkpoints),
+    deletion: &PodDeletion,
+) -> Result<Vec<MountedClaim>, PortError> {
+    if deletion.claims == Claims::Unneeded {
+        return Ok(Vec::new());
+    }
+    match kube.claims(&deletion.pods).await {
+        Err(PortError::Forbidden(_))
+            if deletion.claims == Claims::IfPermitted && lacks_permission(kube).await =>
+        {
+            Ok(Vec::new())
+        }
+        // Callers take `NoAnswer` to mean that the write may have been applied.
+        Err(error) if error.is_transient() => Err(PortError::Other(format!(
+            "cannot read the volume claims: {error}"
+        ))),
+        result => result,
+    }
+}
+
+/// A denied read does not prove this, because an API server that has just started forbids
+/// everything (`docs/facts/kubernetes.md` K31).
+async fn lacks_permission(kube: &impl Checkpoints) -> bool {
+    let permission = Permission {
+        group: String::new(),
+        resource: "persistentvolumeclaims".to_owned(),
+        verb: "list".to_owned(),
+        name: None,
+        namespace: None,
+        why: String::new(),
+    };
+    let answers = kube.review(&[permission]).await;
+    answers.iter().any(|(_, it)| it.known() == Some(&false))
+}
