@@ -24,6 +24,26 @@ pub(super) struct PodNameVerifier {
     pub(super) algorithms: WebPkiSupportedAlgorithms,
 }
 
+impl PodNameVerifier {
+    /// Returns the name for which the certificate is accepted: `name`, or one that may replace it.
+    pub(super) fn verified_name(
+        &self,
+        certificate: &ParsedCertificate<'_>,
+        name: &ServerName<'_>,
+    ) -> Result<String, Error> {
+        let mismatch = match verify_server_name(certificate, name) {
+            Ok(()) => return Ok(name.to_str().into_owned()),
+            Err(error) if self.is_exact => return Err(error),
+            Err(error) => error,
+        };
+        let trusted = self.trust.other_name.as_ref();
+        let trusted = trusted.filter(|it| verify_server_name(certificate, it).is_ok());
+        other_name(certificate, &name.to_str(), &mismatch)
+            .or_else(|| trusted.map(|it| it.to_str().into_owned()))
+            .ok_or(mismatch)
+    }
+}
+
 impl ServerCertVerifier for PodNameVerifier {
     fn verify_server_cert(
         &self,
@@ -36,15 +56,8 @@ impl ServerCertVerifier for PodNameVerifier {
         let certificate =
             self.trust
                 .verify_chain(end_entity, intermediates, now, self.algorithms)?;
-        let is_accepted = |mismatch: &Error| {
-            let mut other = self.trust.other_name.iter();
-            has_other_name(&certificate, &name.to_str(), mismatch)
-                || other.any(|other| verify_server_name(&certificate, other).is_ok())
-        };
-        match verify_server_name(&certificate, name) {
-            Err(error) if self.is_exact || !is_accepted(&error) => Err(error),
-            _ => Ok(ServerCertVerified::assertion()),
-        }
+        self.verified_name(&certificate, name)
+            .map(|_| ServerCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -70,19 +83,23 @@ impl ServerCertVerifier for PodNameVerifier {
     }
 }
 
-fn has_other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Error) -> bool {
+fn other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Error) -> Option<String> {
     let labels: Vec<&str> = name.split('.').collect();
     let [pod, service, namespace, "svc"] = labels[..] else {
-        return false;
+        return None;
     };
+    let short = format!("{pod}.{service}");
     let others = [
         format!("{name}.cluster.local"),
-        format!("{pod}.{service}.{namespace}"),
-        format!("{pod}.{service}"),
+        format!("{short}.{namespace}"),
+        short.clone(),
     ];
-    let mut others = others.into_iter().flat_map(ServerName::try_from);
-    if others.any(|other| verify_server_name(certificate, &other).is_ok()) {
-        return true;
+    let is_valid = |other: &String| {
+        ServerName::try_from(other.as_str())
+            .is_ok_and(|it| verify_server_name(certificate, &it).is_ok())
+    };
+    if let Some(other) = others.into_iter().find(is_valid) {
+        return Some(other);
     }
     // Also accept `*.SERVICE`, which Helm chart installations commonly use. The `bao` CLI accepts a
     // wildcard that is followed by only one label, but rustls does not. So look for that name in
@@ -90,9 +107,10 @@ fn has_other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Er
     let Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) =
         mismatch
     else {
-        return false;
+        return None;
     };
-    presented.contains(&format!("DnsName(\"*.{service}\")"))
+    let wildcard = format!("DnsName(\"*.{service}\")");
+    presented.contains(&wildcard).then_some(short)
 }
 
 #[cfg(test)]
@@ -146,6 +164,28 @@ mod tests {
             self_signed("other", 2099),
         ] {
             assert!(verify(&verifier(&wrong.pem()), wrong.der()).is_err());
+        }
+    }
+
+    #[test]
+    fn the_verified_name_is_one_that_the_certificate_has() {
+        let issuer = authority();
+        let mut verifier = verifier(&issuer.pem());
+        verifier.trust.accept_name("bao.example.com");
+        let pod = ServerName::try_from("bao-0.bao-internal.vault.svc").expect("a name");
+        for name in [
+            "*.bao-internal",
+            "*.bao-internal.vault",
+            "*.bao-internal.vault.svc",
+            "*.bao-internal.vault.svc.cluster.local",
+            "bao.example.com",
+        ] {
+            let params = CertificateParams::new([name.to_owned()]).expect("a name");
+            let key = KeyPair::generate().expect("a key");
+            let certificate = params.signed_by(&key, &issuer).expect("a certificate");
+            let parsed = ParsedCertificate::try_from(certificate.der()).expect("DER");
+            let verified = verifier.verified_name(&parsed, &pod);
+            assert_eq!(verified, Ok(name.replace('*', "bao-0")));
         }
     }
 

@@ -72,22 +72,29 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
             format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n")
         };
         // The new server trusts exactly the certificate that baoctl has verified.
-        let direct = json!({
-            "leader_api_addr": route.address,
-            "leader_ca_cert": route.certificate.as_deref().map(pem).unwrap_or_default(),
-            "leader_tls_servername": route.certificate.map(|_| route.server_name).unwrap_or_default(),
-            "non_voter": !is_voter,
-        });
-        let send = async |body| {
-            let call = Call::put("sys/storage/raft/join").with(&body)?;
+        let verified = route.certificate.as_deref().map(pem);
+        let verified = verified
+            .as_deref()
+            .map(|it| (it, route.server_name.as_str()));
+        let send = async |address: &str, trust: Option<(&str, &str)>| {
+            let (certificate, name) = trust.unwrap_or_default();
+            let call = Call::put("sys/storage/raft/join").with(&json!({
+                "leader_api_addr": address,
+                "leader_ca_cert": certificate,
+                "leader_tls_servername": name,
+                "non_voter": !is_voter,
+            }))?;
             whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?).map(drop)
         };
-        match (send(direct).await, advertised) {
+        match (send(&route.address, verified).await, advertised) {
             // Retry with the leader's advertised address: the listener that baoctl uses may be on
-            // the loopback interface, where other servers cannot reach it.
+            // the loopback interface, where other servers cannot reach it. That address can also
+            // have another certificate, which only the server's own CAs can verify.
             (Err(error @ PortError::Other(_)), Some(address)) => {
-                let body = json!({ "leader_api_addr": address, "non_voter": !is_voter });
-                send(body).await.map_err(|_| error)
+                if verified.is_some() && send(address, verified).await.is_ok() {
+                    return Ok(());
+                }
+                send(address, None).await.map_err(|_| error)
             }
             (result, _) => result,
         }

@@ -95,6 +95,20 @@ impl Connector {
         Arc::clone(&self.config.borrow())
     }
 
+    /// The name for which `certificate` passes the name check of a connection to `name`.
+    pub(super) fn verified_name(
+        &self,
+        certificate: &CertificateDer<'_>,
+        name: &str,
+    ) -> Option<String> {
+        let certificate = rustls::server::ParsedCertificate::try_from(certificate).ok()?;
+        let name = rustls_pki_types::ServerName::try_from(name).ok()?;
+        self.verifier
+            .borrow()
+            .verified_name(&certificate, &name)
+            .ok()
+    }
+
     /// Adds the certificates in `trust` to the trusted CAs, and returns true if any of them is new.
     /// The previous CAs stay trusted, because servers change their certificates one at a time.
     pub(super) fn add_trust(&self, trust: Trust) -> bool {

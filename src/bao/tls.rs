@@ -445,13 +445,16 @@ impl<D: Dial + 'static, C: Clock> RepairTransport for TlsTransport<D, C> {
         let certificate = connection.certificates.first().cloned();
         self.connections.put(&pod.pod, connection);
         let scheme = certificate.as_ref().map_or("http", |_| "https");
-        let shared_name = self
-            .connector
-            .as_ref()
-            .and_then(|it| it.server_name.clone());
+        let connector = self.connector.as_ref();
+        let requested = connector.and_then(|it| it.server_name.clone());
+        let requested = requested.unwrap_or_else(|| self.names.of(&pod.pod.name));
+        // baoctl accepts several names for a pod, but another server checks only the one it is given.
+        let verified = connector
+            .zip(certificate.as_ref())
+            .and_then(|(connector, it)| connector.verified_name(it, &requested));
         Ok(PeerRoute {
             address: format!("{scheme}://{}", self.authority(pod)),
-            server_name: shared_name.unwrap_or_else(|| self.names.of(&pod.pod.name)),
+            server_name: verified.unwrap_or(requested),
             certificate,
         })
     }
