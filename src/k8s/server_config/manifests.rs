@@ -147,6 +147,9 @@ impl Proposed {
                         .and_then(|it| thousandths(it.requests?.get("storage")?).ok());
                     (
                         claim.metadata.name.clone(),
+                        claim.metadata.labels.clone().unwrap_or_default(),
+                        claim.metadata.annotations.clone().unwrap_or_default(),
+                        spec.selector,
                         size,
                         spec.storage_class_name,
                         spec.access_modes,
@@ -255,6 +258,21 @@ mod tests {
             sized("2Gi").immutable_change(live),
             Some("volumeClaimTemplates")
         );
+    }
+
+    #[test]
+    fn the_labels_and_annotations_of_a_claim_template_are_immutable() {
+        let with = |metadata| {
+            let claims =
+                format!("  volumeClaimTemplates:\n  - metadata: {{name: data, {metadata}}}");
+            select(&format!("{SET}{claims}")).expect(metadata)
+        };
+        let live = &with("").set;
+        assert_eq!(with("labels: {}").immutable_change(live), None);
+        for metadata in ["labels: {a: b}", "annotations: {a: b}"] {
+            let change = with(metadata).immutable_change(live);
+            assert_eq!(change, Some("volumeClaimTemplates"), "{metadata}");
+        }
     }
 
     #[test]
