@@ -16,6 +16,9 @@ use crate::{
 const REVISION: &str = "controller-revision-hash";
 /// Marks a pod that still needs its labels. The value is its revision.
 const UNLABELED: &str = "baoctl.openbao.org/unlabeled";
+/// The prefixes of the labels by which the admission lock, the StatefulSet and the Services select
+/// the operator's pods.
+const MANAGED: [&str; 2] = ["app.kubernetes.io/", "openbao.org/"];
 
 impl<C: Clock + 'static> Kube<C> {
     /// The operator's account may patch pods but not create them. The user therefore creates the pod,
@@ -36,6 +39,7 @@ impl<C: Clock + 'static> Kube<C> {
             metadata["labels"].take(),
             metadata["ownerReferences"].take(),
         );
+        metadata["labels"] = unmanaged(&labels);
         metadata["annotations"][UNLABELED] = labels[REVISION].clone();
         let pod: Value = match wire::get(&self.own, &what, &path).await? {
             Some(pod) => pod,
@@ -53,6 +57,14 @@ impl<C: Clock + 'static> Kube<C> {
         }
         Ok(())
     }
+}
+
+/// The labels that the user may set. A pod needs them from the start, because admission webhooks,
+/// such as that of Azure Workload Identity, select by label and change a pod only at its creation.
+fn unmanaged(labels: &Value) -> Value {
+    let mut labels = labels.as_object().cloned().unwrap_or_default();
+    labels.retain(|key, _| key != REVISION && !MANAGED.iter().any(|it| key.starts_with(it)));
+    labels.into()
 }
 
 pub(super) fn manifest(set: &StatefulSet, revision: &str, name: &PodName) -> Value {
@@ -79,4 +91,21 @@ pub(super) fn manifest(set: &StatefulSet, revision: &str, name: &PodName) -> Val
     pod["spec"]["hostname"] = json!(name);
     pod["spec"]["subdomain"] = spec["serviceName"].take();
     pod
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pod_is_created_with_every_label_that_does_not_make_it_a_managed_one() {
+        let labels = json!({
+            "app.kubernetes.io/managed-by": "openbao-operator",
+            "openbao.org/cluster": "prod",
+            REVISION: "prod-1",
+            "azure.workload.identity/use": "true",
+        });
+        let expected = json!({ "azure.workload.identity/use": "true" });
+        assert_eq!(unmanaged(&labels), expected);
+    }
 }
