@@ -105,6 +105,8 @@ pub(crate) struct CliSupplement {
     pub(crate) self_init: bool,
     /// Whether `rbac --rolling-update` was given.
     pub(crate) rolling_update: bool,
+    /// Whether `pause --require-hold` was given.
+    pub(crate) requires_hold: bool,
 }
 
 /// A parsed command line. The recovery commands (`snapshot`, `restore` and `repair`) have their own
@@ -167,6 +169,9 @@ impl Cli {
             recovery_purpose: rbac::recovery_purpose(&matches),
             self_init: rbac::is_self_init(&matches),
             rolling_update: rbac::is_rolling_update(&matches),
+            requires_hold: matches
+                .subcommand_matches("pause")
+                .is_some_and(|it| it.get_flag("require_hold")),
         };
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
@@ -254,7 +259,7 @@ pub enum Command {
     #[command(after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
     Status(Box<StatusArgs>),
     /// Pause the operator, and stop a running upgrade at its next safe point
-    #[command(after_help = help::PAUSE_EXAMPLES)]
+    #[command(after_help = help::PAUSE_EXAMPLES, arg = require_hold_flag())]
     Pause(PauseArgs),
     /// Finish an interrupted upgrade, or end a pause
     ///
@@ -312,6 +317,15 @@ pub struct PauseArgs {
     /// Maximum time to wait; exits with code 124 on timeout
     #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
+}
+
+fn require_hold_flag() -> clap::Arg {
+    clap::Arg::new("require_hold")
+        .long("require-hold")
+        .action(clap::ArgAction::SetTrue)
+        .help(
+            "Exit with code 3 if a chart cluster uses RollingUpdate and its rollout cannot be held",
+        )
 }
 
 /// Arguments of `baoctl completions`.

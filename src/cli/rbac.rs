@@ -71,7 +71,7 @@ const RECOVERY: [(&str, RecoveryPurpose, &str); 5] = [
         "`baoctl repair` and `baoctl restore`",
     ),
     ("restore", RecoveryPurpose::Repair, "The same as repair"),
-    ("migrate", RecoveryPurpose::Repair, "The same as repair"),
+    ("migrate", RecoveryPurpose::Migrate, "`baoctl migrate`"),
     (
         "new-volume",
         RecoveryPurpose::NewVolume,

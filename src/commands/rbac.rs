@@ -14,14 +14,15 @@ use crate::{
         cluster::Cluster,
         command::Command,
         exit_code::ExitCode,
-        names::{ClusterRef, is_name},
+        names::{ClusterRef, Pool, is_name},
         next_step::NextStep,
         platform::ApiGroup,
         rights::{
-            ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind, Subject,
-            policy_json, policy_needs,
+            ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind,
+            ReplaceableStorage, Subject, policy_json, policy_needs,
         },
     },
+    ports::{Freshness, PortError, Workloads as _},
     ui::{Format, Screen, manifests, policy, self_init},
 };
 
@@ -85,13 +86,20 @@ pub(super) async fn run(
             .as_ref()
             .map_or(declared, |it| Conventions::of(it).kind);
         check_flags(kind, &reference, arguments)?;
+        let storage = match recovery {
+            Some(RecoveryPurpose::NewVolume) => storage(target, screen, &reference).await,
+            _ => None,
+        };
+        // Of the recovery commands, only a migration needs a hold.
+        let needs_hold = recovery.is_none_or(|it| it == RecoveryPurpose::Migrate);
         let account = Account {
             operator,
             maintenance: arguments.maintenance_override,
             sets_image: arguments.set_image,
-            holds_rollout: rolling_update || hold != ChartHold::Unneeded,
+            holds_rollout: rolling_update || needs_hold && hold != ChartHold::Unneeded,
             logs_in_as: service_account(arguments)?,
             recovery,
+            storage,
         };
         let grants = if let Some(live) = &live {
             if account.writes(purpose) {
@@ -216,6 +224,8 @@ pub(super) struct Account {
     pub(super) logs_in_as: Option<String>,
     /// The recovery command, if any, whose permissions are added to those of `status`.
     pub(super) recovery: Option<RecoveryPurpose>,
+    /// The storage that `--for new-volume` is limited to, if it could be read.
+    pub(super) storage: Option<ReplaceableStorage>,
 }
 
 /// Builds the Roles for a cluster that was read from Kubernetes. Some operator versions also
@@ -277,9 +287,9 @@ impl Account {
                 (None, true) => LockAccess::Maintenance,
                 (None, false) => LockAccess::None,
             };
-            recovery.extend(&mut grants, cluster, groups, lock);
+            recovery.extend(&mut grants, cluster, groups, lock, self.storage.as_ref());
         }
-        if self.holds_rollout && purpose != Purpose::Status {
+        if self.holds_rollout && self.writes(purpose) {
             grants.allow_hold(cluster.1);
         }
         if self.maintenance && self.writes(purpose) {
@@ -335,6 +345,30 @@ async fn read(
         ));
     }
     Ok((reference, live.ok(), hold))
+}
+
+/// Reads the storage that a repair may replace. If that fails, warns that the Roles are not limited.
+async fn storage(
+    target: &TargetArgs,
+    screen: Screen,
+    cluster: &ClusterRef,
+) -> Option<ReplaceableStorage> {
+    let read = async {
+        let kubernetes = KubeSession::open_to_read(target, Some(&cluster.name)).await?;
+        let (kube, live) = (kubernetes.with_deadlines(), kubernetes.cluster().await?);
+        let set = kube.workload(&live, Pool::Voters, Freshness::Fresh).await?;
+        let set = set.ok_or_else(|| PortError::NotFound(format!("statefulset {cluster}")))?;
+        Ok::<_, Error>(kubernetes.kube.replaceable_storage(&set.name).await?)
+    };
+    let storage = Box::pin(read).await;
+    if let Err(error) = &storage {
+        let _ = screen.announce(&format!(
+            "the claims of {cluster} could not be read ({}), so these Roles may delete any claim \
+             in the namespace and patch any PersistentVolume",
+            error.body().message
+        ));
+    }
+    storage.ok()
 }
 
 /// Warns if the Role can read Secrets, which is far more access than an upgrade needs.

@@ -328,6 +328,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     }
     let account = Account {
         recovery: None,
+        storage: None,
         holds_rollout: kubernetes.kube.chart_hold() != ChartHold::Unneeded,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: request.change.lock.maintenance_override,

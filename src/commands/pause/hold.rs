@@ -23,19 +23,27 @@ use crate::{
     ui::document::UpgradeResult,
 };
 
+/// Whether a new pod template would make Kubernetes replace the pods.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::commands) enum Rollout {
+    /// It would not, or a running upgrade sets the hold when it stops.
+    Controlled,
+    Unheld,
+}
+
 /// Sets the hold if the cluster needs one, and adds the outcome to the result of `pause`.
 pub(super) async fn set<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     result: &mut UpgradeResult,
-) -> Result<(), Error> {
+) -> Result<Rollout, Error> {
     let (hold, cluster) = (kubernetes.kube.chart_hold(), kubernetes.kube.reference());
     if hold == ChartHold::Unneeded {
-        return Ok(());
+        return Ok(Rollout::Controlled);
     }
     let (why, remedy) = match hold.obstacle() {
         Some(obstacle) => obstacle,
         None => match retried(kubernetes, || write(kubernetes)).await {
-            Ok(None) => return Ok(()),
+            Ok(None) => return Ok(Rollout::Controlled),
             Ok(Some(set)) => {
                 result.message.get_or_insert_default().push_str(". The rollout is held: a new template replaces no pod until you run the upgrade");
                 if is_rollout_pending(&set, &kubernetes.kube.chart_hold()) && set.is_observed()
@@ -43,7 +51,7 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
                 {
                     result.advise(finish_rollout(cluster, &set));
                 }
-                return Ok(());
+                return Ok(Rollout::Controlled);
             }
             // The Role of earlier releases may pause, but may not write the StatefulSet.
             Err(error @ PortError::Forbidden(_)) => (error.to_string(), print_role(cluster)),
@@ -67,7 +75,7 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
         .chain(result.next_steps.clone())
         .collect();
     result.advise(steps);
-    Ok(())
+    Ok(Rollout::Unheld)
 }
 
 /// Returns the StatefulSet as it was before the hold, or `None` if this command need not hold it.

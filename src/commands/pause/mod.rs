@@ -8,6 +8,7 @@ use std::pin::pin;
 
 use futures::future::{Either, select};
 
+use self::hold::Rollout;
 use super::{
     connect::{
         first_reads::{FirstReads, PAUSE},
@@ -43,6 +44,7 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &PauseArgs,
+    requires_hold: bool,
 ) -> Result<ExitCode, Error> {
     let kubernetes = KubeSession::open(
         target,
@@ -51,7 +53,7 @@ pub(super) async fn run(
         FirstReads::patient(target.request_timeout).with_login_timeout(arguments.timeout),
     )
     .await?;
-    let mut result = request(&kubernetes, arguments.reason.as_deref()).await?;
+    let (mut result, mut rollout) = request(&kubernetes, arguments.reason.as_deref()).await?;
     let mut code = ExitCode::Ok;
     if arguments.wait {
         let stop = signals::listen(arguments.timeout)?;
@@ -79,9 +81,12 @@ pub(super) async fn run(
         };
         result.message = Some(waited);
         // The upgrade may have been killed before it could set the hold.
-        if code == ExitCode::Ok && result.warnings.is_empty() {
-            hold::set(&kubernetes, &mut result).await?;
+        if code == ExitCode::Ok && rollout == Rollout::Controlled {
+            rollout = hold::set(&kubernetes, &mut result).await?;
         }
+    }
+    if requires_hold && code == ExitCode::Ok && rollout == Rollout::Unheld {
+        code = ExitCode::PreflightFailed;
     }
     result.ended(code);
     let document = Document::UpgradeResult(Box::new(result));
@@ -95,7 +100,7 @@ pub(super) async fn run(
 pub(super) async fn request<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     reason: Option<&str>,
-) -> Result<UpgradeResult, Error> {
+) -> Result<(UpgradeResult, Rollout), Error> {
     let mut result = UpgradeResult::new(ExitCode::Ok);
     let by = kubernetes.user().await?;
     let mut tries = 0;
@@ -155,8 +160,8 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
         result.advise(vec![NextStep::run("To end the pause", resume)]);
     }
     result.cluster = Some(cluster.reference);
-    hold::set(kubernetes, &mut result).await?;
-    Ok(result)
+    let rollout = hold::set(kubernetes, &mut result).await?;
+    Ok((result, rollout))
 }
 
 /// The message that describes the effect of a new pause.

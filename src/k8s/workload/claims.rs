@@ -14,7 +14,8 @@ use crate::{
     },
     model::{
         claim::{FoundClaim, MountedClaim},
-        names::PodName,
+        names::{PodName, Pool},
+        rights::ReplaceableStorage,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -43,6 +44,27 @@ impl<C: Clock + 'static> Kube<C> {
             }
             Err(error) => Err(error),
         }
+    }
+
+    /// Reads the names of the claims of a StatefulSet's current replicas, and of their volumes.
+    pub(crate) async fn replaceable_storage(
+        &self,
+        statefulset: &str,
+    ) -> Result<ReplaceableStorage, PortError> {
+        let set = self.statefulset(statefulset, Pool::Voters, Freshness::Fresh);
+        let spec = set.await?.and_then(|it| it.spec.clone());
+        let spec = spec.ok_or_else(|| PortError::NotFound(format!("statefulset {statefulset}")))?;
+        let mut storage = ReplaceableStorage::default();
+        for template in spec.volume_claim_templates.iter().flatten() {
+            for ordinal in 0..spec.replicas.unwrap_or(1) {
+                let name = format!("{}-{statefulset}-{ordinal}", template.name_any());
+                let claim = self.get_claim(&name).await?;
+                let volume = claim.and_then(|it| it.spec?.volume_name);
+                storage.volumes.extend(volume.filter(|it| !it.is_empty()));
+                storage.claims.push(name);
+            }
+        }
+        Ok(storage)
     }
 
     async fn get_claim(&self, name: &str) -> Result<Option<PersistentVolumeClaim>, PortError> {

@@ -202,6 +202,7 @@ pub const NEEDS: &[Need] = &[
     any("", "services", &["list"], UPGRADES, CLIENTS),
     any("discovery.k8s.io", "endpointslices", &["list"], UPGRADES, CLIENTS),
     any("", CLAIMS, &["list"], UPGRADES, "to check that no volume is deleted with its pod"),
+    any("", CLAIMS, &["get", "list"], &[Status], "to check the servers' volumes"),
     any("", CLAIMS, &["delete"], BLUE_GREEN, "to delete the blue or green volumes"),
     any("", "resourcequotas", &["list"], BLUE_GREEN, "to check the quota for green"),
     any("coordination.k8s.io", "leases", &["get"], ALL, ONE_HOLDER),

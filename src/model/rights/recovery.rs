@@ -12,6 +12,8 @@ pub(crate) enum RecoveryPurpose {
     Snapshot,
     /// `repair` and `restore`.
     Repair,
+    /// `migrate`. Its Role is that of a repair.
+    Migrate,
     /// A repair that gives a server new volumes.
     NewVolume,
 }
@@ -42,33 +44,48 @@ const REPAIR: &[PathNeed] = &[
     need("sys/storage/raft/promote", &["update"], "to promote a member that autopilot does not"),
     need("sys/storage/raft/snapshot", &["read", "update"], "to save and restore a snapshot"),
     need("sys/storage/raft/snapshot-force", &["update"], "for --different-seal-key"),
-    need("sys/mounts", &["read"], "to compare the secrets engines after a migration"),
-    need("sys/auth", &["read"], "to compare the auth methods after a migration"),
     need("sys/step-down", &["sudo", "update"], "to move the leadership before the leader restarts"),
     need("sys/wrapping/wrap", &["update"], "to create the marker that proves a restore"),
 ];
 
+#[rustfmt::skip] // One row a line.
+const MIGRATE: &[PathNeed] = &[
+    need("sys/mounts", &["read"], "to compare the secrets engines after a migration"),
+    need("sys/auth", &["read"], "to compare the auth methods after a migration"),
+];
+
+/// The storage that a repair may replace: that of the StatefulSet's current replicas.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ReplaceableStorage {
+    pub(crate) claims: Vec<String>,
+    /// The PersistentVolumes that those claims are bound to.
+    pub(crate) volumes: Vec<String>,
+}
+
 impl RecoveryPurpose {
     /// Every path of the OpenBao policy.
     pub(crate) fn policy_needs(self) -> impl Iterator<Item = &'static PathNeed> {
-        let own = match self {
-            Self::Snapshot => SNAPSHOT,
-            Self::Repair | Self::NewVolume => REPAIR,
+        let own: &[&[PathNeed]] = match self {
+            Self::Snapshot => &[SNAPSHOT],
+            Self::Migrate => &[MIGRATE],
+            Self::Repair | Self::NewVolume => &[REPAIR, MIGRATE],
         };
-        own.iter().chain(policy_needs(Purpose::Status))
+        let own = own.iter().copied().flatten();
+        own.chain(policy_needs(Purpose::Status))
     }
 
     /// Turns the `status` Role in `grants` into the Role for this purpose, by renaming it and
-    /// adding the extra rules.
+    /// adding the extra rules. Without `storage`, the rules for new volumes apply to any object.
     pub(crate) fn extend(
         self,
         grants: &mut Grants,
         (kind, cluster): (ClusterKind, &ClusterRef),
         groups: &[ApiGroup],
         lock: LockAccess,
+        storage: Option<&ReplaceableStorage>,
     ) {
         if self == Self::NewVolume {
-            allow_new_volumes(grants, cluster, lock);
+            allow_new_volumes(grants, cluster, lock, storage);
         }
         let (role, name) = (&mut grants.roles[0], &cluster.name);
         if self == Self::Snapshot {
@@ -106,13 +123,6 @@ impl RecoveryPurpose {
             None,
             &["get", "create"],
             "to restart the survivor's server in its pod",
-        );
-        allow(
-            "",
-            "persistentvolumeclaims",
-            None,
-            &["get"],
-            "to check the servers' volumes",
         );
         allow(
             "",
@@ -154,35 +164,61 @@ impl RecoveryPurpose {
     }
 }
 
-fn allow_new_volumes(grants: &mut Grants, cluster: &ClusterRef, lock: LockAccess) {
-    let rule = |resource, verbs: &[&'static str], why| Rule {
+fn allow_new_volumes(
+    grants: &mut Grants,
+    cluster: &ClusterRef,
+    lock: LockAccess,
+    storage: Option<&ReplaceableStorage>,
+) {
+    const CLAIMS: &str = "persistentvolumeclaims";
+    const VOLUMES: &str = "persistentvolumes";
+    const BINDS: &str = "to check that a new claim can be bound";
+    let any = |resource, verbs: &[&'static str], why| Rule {
         group: "",
         resource,
         objects: Vec::new(),
         verbs: verbs.to_vec(),
         why: vec![why],
     };
+    // A rule without names would apply to every object.
+    let only = |names: Option<&Vec<String>>, rule: Rule| match names {
+        Some(names) if names.is_empty() => None,
+        names => Some(Rule {
+            objects: names.cloned().unwrap_or_default(),
+            ..rule
+        }),
+    };
     let verbs: &[&str] = if lock == LockAccess::Maintenance {
         &["delete", "patch"]
     } else {
         &["delete"]
     };
-    grants.roles[0].rules.push(rule(
-        "persistentvolumeclaims",
-        verbs,
-        "to replace a server's claims",
+    let own = &mut grants.roles[0].rules;
+    own.push(any(CLAIMS, &["create"], BINDS));
+    own.extend(only(
+        storage.map(|it| &it.claims),
+        any(CLAIMS, verbs, "to replace a server's claims"),
+    ));
+    let mut rules = vec![
+        any(
+            VOLUMES,
+            &["get", "list"],
+            "to check the old and the free volumes",
+        ),
+        Rule {
+            group: "storage.k8s.io",
+            ..any("storageclasses", &["get", "list"], BINDS)
+        },
+        any("nodes", &["get"], "to recognize a lost node"),
+    ];
+    rules.extend(only(
+        storage.map(|it| &it.volumes),
+        any(VOLUMES, &["patch"], "to retain the old volumes"),
     ));
     grants.roles.push(Role {
         name: format!("baoctl-{}-{}-volumes", cluster.namespace, cluster.name),
         namespace: None,
-        rules: vec![
-            rule(
-                "persistentvolumes",
-                &["get", "patch"],
-                "to retain the old volumes",
-            ),
-            rule("nodes", &["get"], "to recognize a lost node"),
-        ],
+        rules,
     });
 }
 

@@ -2,12 +2,15 @@
 
 use std::{process::Output, time::Duration};
 
-use baoctl::model::{
-    names::ClusterRef,
-    rights::{ClusterKind, Purpose, Role},
+use baoctl::{
+    model::{
+        names::ClusterRef,
+        rights::{ClusterKind, Purpose, Role},
+    },
+    sim::kubernetes::{Key, Kind},
 };
 use k8s_openapi::api::rbac::v1::{Role as KubernetesRole, RoleBinding};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::{program::baoctl, served::Server};
 
@@ -180,4 +183,70 @@ fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
             "{flags}"
         );
     }
+}
+
+/// The names that the printed Roles limit a verb to. `None` if they do not grant the verb.
+fn granted(list: &[u8], verb: &str, resource: &str) -> Option<Vec<String>> {
+    let list: Value = serde_json::from_slice(list).expect("JSON");
+    let roles = list["items"].as_array().expect("items").iter();
+    let mut rules = roles.flat_map(|it| it["rules"].as_array().expect("rules"));
+    let verb = Value::from(verb);
+    let rule = rules.find(|it| {
+        it["resources"][0] == resource && it["verbs"].as_array().expect("verbs").contains(&verb)
+    })?;
+    Some(serde_json::from_value(rule["resourceNames"].clone()).unwrap_or_default())
+}
+
+#[test]
+fn the_new_volume_roles_change_only_the_clusters_own_storage() {
+    const LINE: &str = "rbac prod -n vault --for new-volume --kind statefulset -o json";
+    let scenario = "name: x\nto: 2.7.2\ncluster: { strategy: chart }\n";
+    let roles = Server::start("new-volume", scenario).run(LINE).stdout;
+    let claims = granted(&roles, "delete", "persistentvolumeclaims").expect("a rule");
+    assert_eq!(claims, ["data-prod-0", "data-prod-1", "data-prod-2"]);
+    let volumes = granted(&roles, "patch", "persistentvolumes").expect("a rule");
+    assert_eq!(volumes.len(), 3, "{volumes:?}");
+    // Claims beyond the replica count are read too.
+    for verb in ["get", "list"] {
+        let claims = granted(&roles, verb, "persistentvolumeclaims");
+        assert_eq!(claims, Some(Vec::new()), "{verb}");
+    }
+
+    let offline = baoctl(&format!("{LINE} {OFFLINE}"));
+    let claims = granted(&offline.stdout, "delete", "persistentvolumeclaims");
+    assert_eq!(claims, Some(Vec::new()));
+    assert!(String::from_utf8_lossy(&offline.stderr).contains("may delete any claim"));
+}
+
+#[test]
+fn a_migration_may_hold_the_rollout_and_only_reads_from_openbao() {
+    let line = format!("rbac prod -n vault --for migrate --rolling-update -o json {OFFLINE}");
+    let sets = granted(printed(&line).as_bytes(), "patch", "statefulsets");
+    assert_eq!(sets, Some(vec!["prod".to_owned()]));
+    let policy = printed("rbac --for migrate --openbao-policy");
+    assert!(policy.contains("sys/mounts"), "{policy}");
+    assert!(
+        !policy.contains("snapshot") && !policy.contains("remove-peer"),
+        "{policy}"
+    );
+}
+
+#[test]
+fn pause_fails_on_request_if_the_role_cannot_hold_the_rollout() {
+    let scenario = "name: x\nto: 2.6.2\ncluster: { version: 2.6.2, strategy: chart }\n";
+    let server = Server::start("require-hold", scenario);
+    let (key, now) = (
+        Key::new(Kind::StatefulSet, "vault", "prod"),
+        server.world().now(),
+    );
+    let patch = json!({ "spec": { "updateStrategy": { "type": "RollingUpdate" } } });
+    assert!(server.world().kubernetes.edit(&key, patch, "helm", now));
+    for (flags, code) in [("", 0), ("--require-hold", 3), ("--require-hold --wait", 3)] {
+        let account = (ClusterKind::StatefulSet, Purpose::Pause);
+        let (output, _) = run_as(&server, account, &format!("pause prod -n vault {flags}"));
+        assert_eq!(output.status.code(), Some(code), "{flags}: {output:?}");
+    }
+    let account = (ClusterKind::WrittenStatefulSet, Purpose::Rolling);
+    let (output, _) = run_as(&server, account, "pause prod -n vault --require-hold");
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
 }

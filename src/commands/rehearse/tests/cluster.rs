@@ -273,7 +273,7 @@ impl Cluster {
             crate::commands::pause::request(&session.kubernetes, None).await
         };
         match self.executor.play(Box::pin(command)) {
-            Ended::With(result) => Some(result.expect("a pause")),
+            Ended::With(result) => Some(result.expect("a pause").0),
             Ended::By(_) => {
                 self.world.lock().revive();
                 None
