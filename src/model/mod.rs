@@ -72,6 +72,7 @@ pub mod shell;
 pub mod storage;
 pub(crate) mod store;
 pub mod survey;
+pub(crate) mod template_revision;
 pub mod upgrade_line;
 pub mod verification;
 pub mod version;

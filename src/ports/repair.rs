@@ -16,6 +16,7 @@ use crate::model::{
     record::RunRecord,
     repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
     server_details::ServerDetails,
+    template_revision::TemplateRevision,
     workload::{Pod, Workload},
 };
 
@@ -138,6 +139,9 @@ pub(crate) trait RepairKube {
     /// The deletion is also forced if no kubelet has confirmed an earlier one, and the helper can no
     /// longer start.
     async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError>;
+
+    /// Returns the pod templates that Kubernetes keeps in the StatefulSet's history.
+    async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError>;
 
     /// Creates a server's pod and its missing claims as its StatefulSet would, unless the template has
     /// changed since `set`.

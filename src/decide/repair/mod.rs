@@ -6,6 +6,7 @@ mod cancel;
 mod checks;
 mod failures;
 
+mod last_image;
 mod limits;
 mod loss;
 mod migration;
@@ -58,6 +59,7 @@ use crate::model::{
     repair::{Claim, Mounts, Scan, Volume},
     server_config::Server,
     server_details::ServerDetails,
+    template_revision::TemplateRevision,
     workload::{Pod, Workload},
 };
 
@@ -75,6 +77,8 @@ pub(crate) struct View {
     pub(crate) whole: Assessment,
     pub(crate) servers: Fact<Vec<Server>>,
     pub(crate) details: Vec<ServerDetails>,
+    /// The history of the voters' pod template. Read only for the plan of `repair start`.
+    pub(crate) revisions: Fact<Vec<TemplateRevision>>,
     /// Whether the operator adds `initialize` stanzas to the configuration of pod 0, with which an
     /// empty server creates a new cluster.
     pub(crate) has_self_init: Fact<bool>,

@@ -3,6 +3,7 @@
 
 mod guards;
 mod inventory;
+mod last_image;
 mod migrate;
 
 use std::time::Duration;
@@ -36,6 +37,7 @@ struct Case {
     world: Example,
     servers: Vec<Server>,
     details: Vec<ServerDetails>,
+    revisions: Fact<Vec<TemplateRevision>>,
     has_self_init: bool,
     inventory: Inventory,
     markers: BTreeMap<PodName, Fact<bool>>,
@@ -134,6 +136,7 @@ impl Case {
             world: Example::three("2.6.2"),
             servers: (0..3).map(server).collect(),
             details: (0..3).map(details).collect(),
+            revisions: Fact::Unknown("forbidden".to_owned()),
             has_self_init: false,
             scan: None,
             mounts: Mounts::default(),
@@ -219,6 +222,7 @@ impl Case {
             whole,
             servers: Fact::Known(self.servers.clone()),
             details: self.details.clone(),
+            revisions: self.revisions.clone(),
             has_self_init: Fact::Known(self.has_self_init),
             other_list: None,
             markers: self.markers.clone(),

@@ -19,6 +19,7 @@ use crate::{
         observation::Observation,
         raft::Membership,
         repair::{Goal, Mounts, Repair, Step},
+        template_revision::TemplateRevision,
         workload::Workload,
     },
     ports::{
@@ -123,6 +124,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             inventory: evidence.inventory,
             nodes_off: self.settings.request.options.nodes_off.clone(),
             details: self.kube.details(),
+            revisions: self.revisions(repair, &observed).await,
             blank: Vec::new(),
             scan: None,
             mounts: Mounts::default(),
@@ -135,6 +137,19 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         view.mounts = Box::pin(self.mounts(repair, &view)).await;
         (view, id)
+    }
+
+    async fn revisions(
+        &self,
+        repair: Option<&Repair>,
+        observed: &Observation,
+    ) -> Fact<Vec<TemplateRevision>> {
+        match (repair, &self.settings.request.goal, observed.voters.known()) {
+            (None, Goal::Start, Some(set)) => {
+                self.api(self.kube.template_history(set)).await.into()
+            }
+            _ => Fact::Unknown("the revisions were not read".to_owned()),
+        }
     }
 
     async fn removal(&self, repair: Option<&Repair>, observed: &Observation) -> Removal {

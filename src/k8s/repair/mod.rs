@@ -34,6 +34,7 @@ use crate::{
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, Repair, Volume},
         server_details::ServerDetails,
+        template_revision::TemplateRevision,
         workload::Workload,
     },
     ports::{
@@ -313,6 +314,10 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             Err(PortError::NotFound(_)) => Ok(()),
             result => result,
         }
+    }
+
+    async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError> {
+        self.read_revisions(set).await
     }
 
     async fn create_server(

@@ -14,6 +14,7 @@ pub(super) mod ownership;
 pub(super) mod pods;
 pub(super) mod port;
 pub(super) mod quotas;
+mod revisions;
 pub(super) mod services;
 pub(super) mod statefulset_writes;
 pub(super) mod statefulsets;

@@ -125,6 +125,13 @@ impl RecoveryPurpose {
             "to restart the survivor's server in its pod",
         );
         allow(
+            "apps",
+            "controllerrevisions",
+            None,
+            &["list"],
+            "to check which images the servers can have run",
+        );
+        allow(
             "",
             "configmaps",
             None,

@@ -12,7 +12,11 @@ use crate::{
     decide::{
         facts::{cluster_ids, image_version, members},
         repair::steps::consequences,
-        repair::{View, checks, joined, new_volume, pins, resume},
+        repair::{
+            View, checks, joined,
+            last_image::{self, LastImage},
+            new_volume, pins, resume,
+        },
         run_choice::Refusal,
     },
     model::{
@@ -341,31 +345,44 @@ impl Draft<'_> {
                 self.check(checks::rejoins(pod, other, set, view));
             }
         }
-        let image = set.image.as_deref().unwrap_or_default();
-        if set.current_revision != set.update_revision
-            && view.leader().is_none()
-            && !checks::belongs_to_upgrade(set.image.as_ref(), set, view)
-        {
-            let why = format!(
-                "the pod template has changed. If an older version than {image} wrote the data, starting the servers can upgrade it irreversibly"
-            );
-            if self.request.options.accepts_new_version {
-                self.warnings.push(why);
-            } else {
-                let cluster = &self.cluster.reference;
-                let earlier = Command::kubectl(&cluster.namespace, "get controllerrevision")
-                    .arg(&set.current_revision)
-                    .flag("-o", "jsonpath={..image}");
-                self.obstacles.push(
-                    Refusal::new(why)
-                        .run("To see the image of an earlier template", earlier)
-                        .run(
-                            "Once the template has the version that you want",
-                            self.request.command(cluster).arg("--accept-new-version"),
-                        ),
-                );
-            }
+        if view.leader().is_none() && !checks::belongs_to_upgrade(set.image.as_ref(), set, view) {
+            self.check_last_image();
         }
         Ok(vec![Step::Start { pods }])
+    }
+
+    /// Asks for consent if the missing servers may start with another version than they last ran.
+    fn check_last_image(&mut self) {
+        let now = self.set.image.as_deref().unwrap_or_default();
+        let evidence = match last_image::of(self.set, self.view) {
+            LastImage::Same => return,
+            // An older version cannot lead on newer data, but does not damage it.
+            LastImage::FirstTemplate => {
+                return self.warnings.push(format!(
+                    "baoctl cannot read the history of the pod template. If a newer version than \
+                     {now} has led the cluster, the servers may not elect a leader"
+                ));
+            }
+            LastImage::Other { pod, image } => format!("{pod} last ran {image}"),
+            LastImage::Unknown(why) => {
+                format!("baoctl cannot tell which image they last ran: {why}")
+            }
+        };
+        let why = format!(
+            "the missing servers would start with {now}, but {evidence}. A newer version can \
+             upgrade the data irreversibly, and an older one may be unable to lead"
+        );
+        if self.request.options.accepts_new_version {
+            return self.warnings.push(why);
+        }
+        let command = self.request.command(&self.cluster.reference);
+        self.obstacles.push(
+            Refusal::new(why)
+                .hint("Look up the last completed upgrade in your deployment history")
+                .run(
+                    "Once the template has that version, or one that you want to upgrade to",
+                    command.arg("--accept-new-version"),
+                ),
+        );
     }
 }

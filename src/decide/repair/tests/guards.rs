@@ -479,21 +479,3 @@ fn a_removed_server_on_a_lost_node_gets_a_complete_command() {
         "{command}"
     );
 }
-
-#[test]
-fn missing_servers_start_on_a_changed_template_only_with_consent() {
-    let mut case = Case::of(Goal::Start);
-    case.inventory = Inventory::default();
-    (0..3).for_each(|it| case.world.down(it));
-    let set = case.world.voters_mut();
-    (set.ordered_ready, set.strategy) = (true, UpdateStrategy::OnDelete);
-    set.pods.truncate(1);
-    assert_eq!(case.plan(None).map(drop), Ok(()));
-    case.world.voters_mut().update_revision.push('x');
-    assert!(
-        case.plan(None)
-            .is_err_and(|it| it.message.contains("has changed"))
-    );
-    case.request.options.accepts_new_version = true;
-    assert_eq!(case.plan(None).map(drop), Ok(()));
-}

@@ -1,0 +1,40 @@
+//! Reads the ControllerRevisions of a StatefulSet.
+
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::ResourceExt as _;
+
+use crate::{
+    k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
+    model::{template_revision::TemplateRevision, workload::Workload},
+    ports::{Clock, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(crate) async fn read_revisions(
+        &self,
+        set: &Workload,
+    ) -> Result<Vec<TemplateRevision>, PortError> {
+        let what = "controllerrevisions";
+        let (all, _) = self.list::<ControllerRevision>(what, "").await?;
+        let owned = all
+            .iter()
+            .filter(|it| it.owner_references().iter().any(|it| it.uid == set.uid));
+        Ok(owned.map(|it| parse(it)).collect())
+    }
+}
+
+fn parse(revision: &ControllerRevision) -> TemplateRevision {
+    let containers = revision.data.as_ref();
+    let containers = containers.and_then(|it| it.0.pointer("/spec/template/spec/containers"));
+    let mut containers = containers
+        .and_then(|it| it.as_array())
+        .into_iter()
+        .flatten();
+    let server = containers.find(|it| it["name"] == CONTAINER);
+    TemplateRevision {
+        name: revision.name_any(),
+        number: revision.revision,
+        created: revision.creation_timestamp().map(|it| it.0),
+        image: server.and_then(|it| it["image"].as_str()).map(clean),
+    }
+}
