@@ -10,7 +10,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                left_config, locked, migrate, migrate_speed,
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
-               restore_in_place,
+               repair_ordinary, restore_in_place,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
 
@@ -36,4 +36,4 @@ def all_scenarios():
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
-            *drills_inventory.SCENARIOS]
+            *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS]

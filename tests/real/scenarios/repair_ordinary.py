@@ -1,0 +1,90 @@
+"""Repairs of clusters with a short certificate name, an edited template, or a deleted claim."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from fixture.outages import delete_all_pods
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import NAMESPACE, Scenario, check, entry, image_of
+from .chart_case import GROUP, Entry
+from .printed_role import ACCOUNT, printed_role
+from .repair_case import HALTED, self_joining
+from .rest import pod_uids
+
+VERSION = "2.6.2"
+_TEXT = "written before the fault"
+_RELEASED_ROLE = Path(__file__).parents[2] / "it/fixtures/released/ba97117/roles/repair.json"
+
+
+def short_names(ctx: Context) -> Entry:
+    """baoctl must join the emptied servers itself. It has the Role of 0.3.0, which cannot list claims."""
+    case, _ = self_joining(ctx, VERSION, tls=True, tls_names=("*.prod-internal",))
+    case.store(_TEXT)
+    account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": ACCOUNT, "namespace": NAMESPACE}}
+    ctx.stack.apply(account, *json.loads(_RELEASED_ROLE.read_text())["items"])
+    case.kubeconfig = ctx.stack.service_account_kubeconfig(NAMESPACE, ACCOUNT)
+    case.run("repair quorum", *case.lose_quorum(2), "--step-timeout", "60s")
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
+def edited_template(ctx: Context) -> Entry:
+    """Under OnDelete, `repair start` asks for consent only once the template has had another image."""
+    case, cluster = self_joining(ctx, VERSION, policy="OrderedReady")
+    case.store(_TEXT)
+    path = cluster.shape.path("statefulsets", cluster.name)
+
+    def edit(*words: str) -> None:
+        ctx.stack.kubectl(*words, "-n", cluster.namespace)
+        generation = cluster.api.get(path)["metadata"]["generation"]
+        until(lambda: cluster.api.get(path)["status"]["observedGeneration"] == generation, 30, "the edit is observed")
+
+    edit("patch", "statefulset/prod", "-p", '{"spec":{"template":{"metadata":{"annotations":{"a":"b"}}}}}')
+    case.corrupt(0)
+    delete_all_pods(cluster)
+    until(lambda: cluster.node(0).address, 60, "the first pod starts")
+    with printed_role(ctx, "--for", "repair") as case.kubeconfig:
+        case.run("repair start", "--dry-run")
+        for version in ("2.7.2", VERSION):
+            edit("set", "image", "statefulset/prod", f"openbao={image_of(version)}")
+        refusal = case.refused("repair start", saying="has had other images")
+        case.follow({"error": refusal}, "--accept-new-version")
+    check(case.read() == _TEXT, "the started servers lack the data")
+    return entry(VERSION, VERSION, case.runs)
+
+
+def claims_deleted(ctx: Context) -> Entry:
+    """The claims are deleted after the plan of a restore was checked, and before its restart."""
+    case, cluster = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    file, before = case.save("before.snap"), pod_uids(cluster)
+    claims = cluster.shape.path("persistentvolumeclaims")
+    run = case.run_until("[1/", "restore", file)
+    cluster.api.delete(claims)
+    error = run.finish(expect=HALTED).result["error"]
+    check("Terminating" in error["message"], f"the halt does not name the cause: {error}")
+    check(pod_uids(cluster) == before and not any(it.leaving for it in cluster.nodes()), "a pod was deleted")
+    check(len(cluster.api.get(claims)["items"]) == 3, "a claim is gone")
+    return entry(VERSION, VERSION, case.runs)
+
+
+def named_volumes(ctx: Context) -> Entry:
+    """The Roles for new volumes name the claims and volumes, and suffice."""
+    case, _ = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    with printed_role(ctx, "--for", "new-volume") as case.kubeconfig:
+        case.run("repair member", "prod-2", "--new-volume")
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
+SCENARIOS = [
+    Scenario("repair-short-names", GROUP, "the certificate has only *.RELEASE-internal", short_names),
+    Scenario("repair-start-edited", GROUP, "missing pods are started after edits of the template", edited_template),
+    Scenario("restore-claims-deleted", GROUP, "the claims are deleted during a restore", claims_deleted),
+    Scenario("repair-new-volume-role", GROUP, "a new volume with only the printed Roles", named_volumes),
+]
