@@ -82,6 +82,11 @@ const SUITE: &[(&str, &str, &str)] = &[
     ("IgnoresSupply", "AdviceWorks", "no-provisioner start"),
     ("IgnoresDeletedClaims", "AdviceWorks", "claims-deleted"),
     ("RestartsBeforeRetaining", "AdviceIsSafe", "claims-deleted"),
+    (
+        "DeletesPodWithClaim",
+        "OldDataKept",
+        "restore start:after:upload#1:claim-deleted-1 continue",
+    ),
 ];
 
 /// Runs the `named` bugs, or all if none is named. Returns whether each was caught in a case that

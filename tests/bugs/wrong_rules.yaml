@@ -573,6 +573,12 @@
   wrong: |
     let steps = if unsaved().next().is_some() && !bugs::has(Bug::RestartsBeforeRetaining) {
 
+- file: src/decide/safety/pod_deletion.rs
+  rule: |
+    Some(found) if found.terminating => Risk::Terminating,
+  wrong: |
+    Some(found) if found.terminating && !bugs::has(Bug::DeletesPodWithClaim) => Risk::Terminating,
+
 - file: src/decide/repair/resume.rs
   rule: |
     if !request.options.accepts_data_loss {

@@ -164,6 +164,8 @@ pub enum Bug {
     IgnoresDeletedClaims,
     /// `status` prints the restart of a pod before its volume is retained.
     RestartsBeforeRetaining,
+    /// A pod is deleted although its claim is Terminating.
+    DeletesPodWithClaim,
 }
 
 /// Whether the environment variable `BAOCTL_BUG` enables this bug.

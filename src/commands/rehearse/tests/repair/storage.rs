@@ -57,6 +57,14 @@ fn a_restore_is_refused_while_claims_are_terminating_and_the_advice_saves_their_
 }
 
 #[test]
+fn a_restore_halts_if_a_claim_is_deleted_before_the_restart_of_its_pod() {
+    exits(
+        "restore start:after:upload#1:claim-deleted-1 continue",
+        HALTED,
+    );
+}
+
+#[test]
 fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
     exits("no-provisioner start", REFUSED);
 }
