@@ -31,6 +31,7 @@ fn require(holds: bool, invariant: Invariant, otherwise: &str) -> Result<(), Vio
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent consents")]
 pub(crate) struct Checker {
     command: Vec<String>,
     acknowledged: BTreeSet<u32>,
