@@ -3,14 +3,14 @@
 use super::{
     View, joined, steps, survivor,
     temporary::{self, Data},
+    uncompared,
 };
 use crate::{
     decide::{
-        facts::{absent_servers, held_back, unreached},
+        facts::{held_back, unreached},
         run_choice::Refusal,
     },
     model::{
-        assessment::ProblemId,
         names::{ClusterRef, PodName},
         raft::quorum,
         repair::{Goal, Repair, Step},
@@ -225,24 +225,10 @@ pub(super) fn by_choosing(
     all
 }
 
-/// The voters that baoctl cannot compare with the survivor, although their data may be intact. Only a
-/// new plan needs this: a server that stays down receives no further writes.
+/// What the voters that baoctl cannot compare may hold. Only a new plan needs this: a server that
+/// stays down receives no further writes.
 pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
-    let Some(set) = view.observed.voters.known() else {
-        return Vec::new();
-    };
-    let may_have_data = |pod: &PodName| {
-        let is_ruled_out = matches!(
-            view.condition(pod),
-            Some(ProblemId::CorruptData | ProblemId::Blocked)
-        );
-        // `compare` reports a server that may still be running.
-        let is_compared =
-            view.responds(pod) || view.is_unreached(pod) && view.lost_node(pod).is_none();
-        !is_ruled_out && !is_compared && view.inventory.may_have_volume(pod)
-    };
-    let mut pods: Vec<PodName> = set.pod_names().filter(may_have_data).collect();
-    pods.extend(absent_servers::voters(set, &view.inventory, view.list()));
+    let pods = uncompared::pods(view);
     let mut all = Vec::new();
     if !pods.is_empty() {
         let loss = Loss::new(format!(
@@ -258,14 +244,7 @@ pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
             loss
         });
     }
-    let voters = view.list().into_iter().flat_map(|it| it.voters());
-    let unmatched = voters.filter(|peer| {
-        absent_servers::pod_of(peer, set).is_none()
-            && !set.pod_names().any(|pod| view.peer(&pod) == Some(*peer))
-    });
-    // Behind an IP address can be a pod that has since restarted, which is covered above.
-    let named = unmatched.filter(|it| it.address.parse::<std::net::SocketAddr>().is_err());
-    all.extend(named.map(|peer| {
+    all.extend(uncompared::outsiders(view).into_iter().map(|peer| {
         Loss::new(format!(
             "the voter {} at {} is not a pod of this StatefulSet, so baoctl can neither compare nor stop it",
             peer.id, peer.address

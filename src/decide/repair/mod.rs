@@ -22,6 +22,7 @@ mod survivor;
 mod temporary;
 #[cfg(test)]
 mod tests;
+mod uncompared;
 
 use std::collections::BTreeMap;
 

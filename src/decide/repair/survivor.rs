@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::{View, held_back, loss, new_volume};
+use super::{View, held_back, new_volume, uncompared};
 use crate::{
     decide::{
         assessment::ways_to_keep,
@@ -148,7 +148,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
     let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
-    let consent = (!loss::by_giving_up(&survivor, view).is_empty()).then_some("--accept-data-loss");
+    let consent = uncompared::exist(view).then_some("--accept-data-loss");
     let command = Goal::Quorum {
         survivor,
         lost: lost.clone(),

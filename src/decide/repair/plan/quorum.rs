@@ -5,7 +5,7 @@ use crate::{
     decide::{
         facts::{absent_servers, held_back, image_version, members, versions},
         repair::loss::Loss,
-        repair::{View, checks, joined, loss, survivor},
+        repair::{View, checks, joined, loss, survivor, uncompared},
         run_choice::Refusal,
         safety::irreversible,
     },
@@ -66,7 +66,7 @@ impl<'a> Draft<'a> {
         }
         let survivor = self.survivor(name)?;
         self.check(checks::no_read_replicas(view));
-        self.check_nodes_off(!loss::by_giving_up(name, view).is_empty());
+        self.check_nodes_off(uncompared::exist(view));
         self.compare(name, &others);
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);

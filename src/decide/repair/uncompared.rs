@@ -1,0 +1,51 @@
+//! The voters that baoctl cannot compare with a survivor, although their data may be intact.
+
+use std::net::SocketAddr;
+
+use super::View;
+use crate::{
+    decide::facts::absent_servers,
+    model::{
+        assessment::ProblemId,
+        names::PodName,
+        raft::{Membership, Peer},
+    },
+};
+
+/// Whether giving up the other voters needs the user's consent.
+pub(super) fn exist(view: &View) -> bool {
+    !pods(view).is_empty() || !outsiders(view).is_empty()
+}
+
+/// The servers that are down or scaled away, unless their data is known to be unusable.
+pub(super) fn pods(view: &View) -> Vec<PodName> {
+    let Some(set) = view.observed.voters.known() else {
+        return Vec::new();
+    };
+    let may_have_data = |pod: &PodName| {
+        let is_ruled_out = matches!(
+            view.condition(pod),
+            Some(ProblemId::CorruptData | ProblemId::Blocked)
+        );
+        // A server that may still be running is a loss of its own.
+        let may_run = view.responds(pod) || view.is_unreached(pod) && view.lost_node(pod).is_none();
+        !is_ruled_out && !may_run && view.inventory.may_have_volume(pod)
+    };
+    let down = set.pod_names().filter(may_have_data);
+    down.chain(absent_servers::voters(set, &view.inventory, view.list()))
+        .collect()
+}
+
+/// The voters that never were pods of the StatefulSet.
+pub(super) fn outsiders(view: &View) -> Vec<&Peer> {
+    let Some(set) = view.observed.voters.known() else {
+        return Vec::new();
+    };
+    let voters = view.list().into_iter().flat_map(Membership::voters);
+    // An IP address can belong to a pod that has since restarted, which `pods` covers.
+    voters
+        .filter(|it| {
+            absent_servers::pod_of(it, set).is_none() && it.address.parse::<SocketAddr>().is_err()
+        })
+        .collect()
+}
