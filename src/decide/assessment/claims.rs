@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::model::{
-    assessment::{Evidence, Problem, ProblemId, Server},
+    assessment::{Evidence, Problem, ProblemId, Role, Server},
     command::Command,
     inventory::Binding,
     names::PodName,
@@ -43,6 +43,16 @@ pub(super) fn deleting(
     let names: Vec<&str> = claims.iter().map(|(_, it)| it.name.as_str()).collect();
     let unsaved = || claims.iter().map(|(_, it)| *it).filter(|it| !is_saved(it));
     let restart = Command::kubectl(&cluster.reference.namespace, "delete pod").arg(first);
+    // The restart waits for the other servers only to keep a quorum. If they need a repair that
+    // this claim holds up, they would never become healthy.
+    let has_leader = servers.iter().any(|it| it.role == Role::Leader);
+    let holds_repair_up = (evidence.repair.iter()).any(|it| it.volume(first).is_some());
+    let is_awaited = |server: &&Server| {
+        let needs_repair = |id| matches!(id, ProblemId::Blocked | ProblemId::Empty);
+        has_leader
+            && server.pod != *first
+            && (server.condition).is_some_and(|id| !(holds_repair_up && needs_repair(id)))
+    };
     let steps = if unsaved().next().is_some() {
         let patch = json!({ "spec": {
             "persistentVolumeReclaimPolicy": "Retain",
@@ -64,10 +74,7 @@ pub(super) fn deleting(
             ),
             NextStep::note(next),
         ]
-    } else if let Some(down) = servers
-        .iter()
-        .find(|it| it.condition.is_some() && it.pod != *first)
-    {
+    } else if let Some(down) = servers.iter().find(is_awaited) {
         vec![NextStep::note(format!(
             "The volumes are safe. Run baoctl status again once {} is healthy",
             down.pod

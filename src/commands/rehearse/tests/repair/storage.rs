@@ -65,6 +65,11 @@ fn a_restore_halts_if_a_claim_is_deleted_before_the_restart_of_its_pod() {
 }
 
 #[test]
+fn a_saved_claim_of_the_survivor_does_not_wait_for_the_servers_that_need_the_recovery() {
+    passes("tainted-nodes start:before:recover-prod-0#1:claim-deleted-0 continue");
+}
+
+#[test]
 fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
     exits("no-provisioner start", REFUSED);
 }
