@@ -137,7 +137,7 @@ impl Clusters for RealClusters {
 
     async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy> {
         let mut token = self.tokens.borrow_mut().remove(&member.id).flatten();
-        let health = self.on(member).health(&mut token).await;
+        let health = Box::pin(self.on(member).health(&mut token)).await;
         self.tokens.borrow_mut().insert(member.id.clone(), token);
         health
     }

@@ -8,6 +8,7 @@ use crate::model::{
     inventory::Binding,
     names::PodName,
     next_step::NextStep,
+    node::NodeView,
     observation::Observation,
     repair::{Claim, Repair},
 };
@@ -39,7 +40,7 @@ pub(super) fn deleting(
     pods.dedup();
     let first = pods
         .iter()
-        .min_by_key(|pod| observed.node(pod).is_some_and(|it| it.is_active()))?;
+        .min_by_key(|pod| observed.node(pod).is_some_and(NodeView::is_active))?;
     let names: Vec<&str> = claims.iter().map(|(_, it)| it.name.as_str()).collect();
     let unsaved = || claims.iter().map(|(_, it)| *it).filter(|it| !is_saved(it));
     let restart = Command::kubectl(&cluster.reference.namespace, "delete pod").arg(first);

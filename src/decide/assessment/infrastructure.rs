@@ -35,8 +35,8 @@ impl Context<'_> {
             .get(node)
             .map_or_else(|| shows_lost_node(pod), |is_ready| !is_ready);
         let message = format!("{name} does not respond, and its node {node} is not Ready");
-        let note = format!("If {node} returns, {name} continues with its data");
-        is_lost.then(|| Problem::new(ProblemId::NodeLost, message).steps([NextStep::note(note)]))
+        let advice = format!("If {node} returns, {name} continues with its data");
+        is_lost.then(|| Problem::new(ProblemId::NodeLost, message).steps([NextStep::note(advice)]))
     }
 
     fn unavailable_volume(self, pod: &Pod) -> Option<Problem> {

@@ -116,24 +116,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
         logged_members: logged,
     };
-    let may_return = |it: &&Server| {
-        matches!(
-            it.condition,
-            Some(
-                ProblemId::SealStalled
-                    | ProblemId::CertificateExpired
-                    | ProblemId::VolumeFull
-                    | ProblemId::CannotLead
-            )
-        ) || context.origin(&it.pod).is_some()
-            || context.is_starting(&it.pod)
-    };
-    let returning = assessment
-        .servers
-        .iter()
-        .find(may_return)
-        .map(|it| it.pod.clone());
-
+    let returning = may_return(&assessment.servers, context);
     match other_storage {
         Some(_) => storage::without_quorum(&mut assessment, own),
         None => repair::add_steps(&mut assessment, own, returning.as_ref()),
@@ -147,6 +130,19 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
     assessment
+}
+
+/// A server whose problem is not in its data.
+fn may_return(servers: &[Server], context: Context<'_>) -> Option<PodName> {
+    use ProblemId::{CannotLead, CertificateExpired, SealStalled, VolumeFull};
+    let found = servers.iter().find(|it| {
+        matches!(
+            it.condition,
+            Some(SealStalled | CertificateExpired | VolumeFull | CannotLead)
+        ) || context.origin(&it.pod).is_some()
+            || context.is_starting(&it.pod)
+    });
+    found.map(|it| it.pod.clone())
 }
 
 /// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.

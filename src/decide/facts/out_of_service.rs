@@ -46,7 +46,7 @@ fn taint(pods: &[&Pod], reach: Reach, observed: &Observation) -> Option<NextStep
     };
     let nodes = pods.iter().filter_map(|it| it.node.as_deref());
     let nodes: BTreeSet<&str> = nodes.filter(|it| !is_shared(it)).collect();
-    let names = Vec::from_iter(nodes.iter().copied()).join(" and ");
+    let names = nodes.iter().copied().collect::<Vec<_>>().join(" and ");
     let (verb, volumes, servers) = match pods.len() {
         1 => ("is", "volume", "pod"),
         _ if nodes.len() == 1 => ("is", "volumes", "pods"),

@@ -44,12 +44,11 @@ pub(super) fn resumption(
     if let Some(why) = pins::unknown(&stored, set, view) {
         return Err(Refusal::new(why));
     }
-    let mut plan = match request.goal {
-        Goal::Cancel => cancel::cancellation(request, &stored, set, view)?,
-        _ => {
-            new_volume::check_planned(&stored, request, &cluster.reference)?;
-            continuation(request, &stored, set, view)?
-        }
+    let mut plan = if request.goal == Goal::Cancel {
+        cancel::cancellation(request, &stored, set, view)?
+    } else {
+        new_volume::check_planned(&stored, request, &cluster.reference)?;
+        continuation(request, &stored, set, view)?
     };
     if let Some(why) = version_change(request, &stored, &plan.repair, set, view) {
         if !request.options.accepts_new_version {

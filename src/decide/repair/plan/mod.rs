@@ -138,14 +138,7 @@ pub(crate) fn propose(
             .drain(..)
             .rfold(last, |rest, it| it.and(rest))
     })?;
-    let first = PodName::of(&set.name, 0);
-    let empties_first = steps
-        .iter()
-        .any(|it| matches!(it, Step::Unblock { pod } | Step::Join { pod, .. } if *pod == first));
-    if view.has_self_init.known() == Some(&true) && empties_first {
-        steps.insert(0, Step::HideSelfInit);
-        steps.push(Step::ShowSelfInit);
-    }
+    hide_self_init(&mut steps, set, view);
     let newest = || {
         set.pods
             .iter()
@@ -180,13 +173,13 @@ pub(crate) fn propose(
         stale: Vec::new(),
         migration: draft.migration,
     };
-    draft.obstacles.extend(pins::node_ids(&repair, view).err());
-    draft
-        .obstacles
-        .extend(checks::keeps_claims(&repair, view).err());
-    draft
-        .obstacles
-        .extend(checks::template_fits_config(&repair.goal, set, view).err());
+    let checked = [
+        pins::node_ids(&repair, view),
+        checks::keeps_claims(&repair, view),
+        checks::template_fits_config(&repair.goal, set, view),
+    ];
+    let failed = checked.into_iter().filter_map(Result::err);
+    draft.obstacles.extend(failed);
     draft.warnings.extend(consequences(&repair, view));
     Ok(Proposal {
         plan: Plan {
@@ -195,6 +188,18 @@ pub(crate) fn propose(
         },
         obstacles: draft.obstacles,
     })
+}
+
+/// Adds the steps that keep the operator's first pod from initializing itself, if it is emptied.
+fn hide_self_init(steps: &mut Vec<Step>, set: &Workload, view: &View) {
+    let first = PodName::of(&set.name, 0);
+    let empties_first = steps
+        .iter()
+        .any(|it| matches!(it, Step::Unblock { pod } | Step::Join { pod, .. } if *pod == first));
+    if view.has_self_init.known() == Some(&true) && empties_first {
+        steps.insert(0, Step::HideSelfInit);
+        steps.push(Step::ShowSelfInit);
+    }
 }
 
 struct Draft<'a> {

@@ -106,7 +106,8 @@ fn a_voter_that_was_scaled_away_needs_consent_but_a_removed_one_does_not() {
 
 #[test]
 fn no_repair_restarts_a_pod_whose_claim_is_being_deleted() {
-    for mut case in [running(), reinitialize(), quorum()] {
+    for setup in [running, reinitialize, quorum] {
+        let mut case = setup();
         case.has_claim(2, ClaimState::Deleting);
         let text = case.refusal();
         assert!(text.contains("patch persistentvolume pv-2"), "{text}");
