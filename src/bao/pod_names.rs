@@ -184,8 +184,8 @@ mod tests {
             let key = KeyPair::generate().expect("a key");
             let certificate = params.signed_by(&key, &issuer).expect("a certificate");
             let parsed = ParsedCertificate::try_from(certificate.der()).expect("DER");
-            let verified = verifier.verified_name(&parsed, &pod);
-            assert_eq!(verified, Ok(name.replace('*', "bao-0")));
+            let found = verifier.verified_name(&parsed, &pod);
+            assert_eq!(found, Ok(name.replace('*', "bao-0")));
         }
     }
 

@@ -42,6 +42,7 @@ pub(crate) use self::{
     supply::check_supply,
     survivor::{check_standstill, may_have_unseen_leader, survivor_choice},
     temporary::containment,
+    uncompared::has_restarting_voter,
 };
 use super::{
     assessment::remedies,

@@ -17,6 +17,15 @@ pub(super) fn exist(view: &View) -> bool {
     !pods(view).is_empty() || !outsiders(view).is_empty()
 }
 
+/// Whether one of them is only restarting, and will show its state within seconds.
+pub(crate) fn has_restarting_voter(view: &View) -> bool {
+    pods(view).iter().any(|name| {
+        let pod = view.observed.pod(name);
+        pod.is_some_and(|it| !it.terminating)
+            && view.condition(name) == Some(ProblemId::Unavailable)
+    })
+}
+
 /// The servers that are down or scaled away, unless their data is known to be unusable.
 pub(super) fn pods(view: &View) -> Vec<PodName> {
     let Some(set) = view.observed.voters.known() else {

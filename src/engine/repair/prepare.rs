@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::{Failure, Repairer, helper::Job, inspect::Findings};
+use super::{Failure, POLL, Repairer, helper::Job, inspect::Findings};
 use crate::{
     decide::{
         repair::{
             Plan, Proposal, View, check_claim, check_standstill, check_supply, check_token,
-            may_have_unseen_leader, propose, token_paths,
+            has_restarting_voter, may_have_unseen_leader, propose, token_paths,
         },
         run_choice::Refusal,
     },
@@ -28,6 +28,9 @@ use crate::{
 
 /// How long to watch whether the survivor of a quorum recovery still receives entries.
 const STANDSTILL: Duration = Duration::from_secs(3);
+
+/// How long a recovery waits for a restarting voter, before it asks for consent to give that voter up.
+const RESTART: Duration = Duration::from_secs(20);
 
 const DRY_RUN_ATTEMPTS: usize = 5;
 
@@ -56,7 +59,16 @@ pub(crate) struct Prepared {
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Observes the cluster, plans the repair and checks the plan, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
-        let (view, mut proposal) = Box::pin(self.propose(None)).await?;
+        let began = self.clock.monotonic();
+        let (view, mut proposal) = loop {
+            let (view, proposal) = Box::pin(self.propose(None)).await?;
+            let is_new_recovery = matches!(self.settings.request.goal, Goal::Quorum { .. })
+                && self.stored.borrow().is_none();
+            if !is_new_recovery || !has_restarting_voter(&view) || self.since(began) > RESTART {
+                break (view, proposal);
+            }
+            self.clock.sleep(POLL).await;
+        };
         let is_resumed = self.stored.borrow().is_some();
         let findings = match &mut proposal {
             Ok(it) => Box::pin(self.check(it.repair(), &view, is_resumed)).await,

@@ -148,15 +148,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 run_state.stopwatch.acted(&action, began, now);
                 let ms = u64::try_from(now.saturating_sub(began).as_millis()).unwrap_or(u64::MAX);
                 run_state.in_a_row += 1;
-                let endless = (run_state.in_a_row > IN_A_ROW).then(|| {
-                    Halt::new(
-                        HaltReason::WorkloadChanged,
-                        format!(
-                            "{IN_A_ROW} consecutive actions succeeded, but the cluster did not \
-                             reach the expected state; the last action was: {action}"
-                        ),
-                    )
-                });
+                let endless = (run_state.in_a_row > IN_A_ROW).then(|| without_effect(&action));
                 let endless = run_state.action_limits.done(&action).or(endless);
                 self.emit(EventKind::ActionDone { action, ms }).await;
                 endless.map_or(Ok(()), Err)
@@ -348,4 +340,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
     }
+}
+
+fn without_effect(last: &Action) -> Halt {
+    Halt::new(
+        HaltReason::WorkloadChanged,
+        format!(
+            "{IN_A_ROW} consecutive actions succeeded, but the cluster did not reach the expected \
+             state; the last action was: {last}"
+        ),
+    )
 }

@@ -188,8 +188,8 @@ fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
 /// The names that the printed Roles limit a verb to. `None` if they do not grant the verb.
 fn granted(list: &[u8], verb: &str, resource: &str) -> Option<Vec<String>> {
     let list: Value = serde_json::from_slice(list).expect("JSON");
-    let roles = list["items"].as_array().expect("items").iter();
-    let mut rules = roles.flat_map(|it| it["rules"].as_array().expect("rules"));
+    let items = list["items"].as_array().expect("items").iter();
+    let mut rules = items.flat_map(|it| it["rules"].as_array().expect("rules"));
     let verb = Value::from(verb);
     let rule = rules.find(|it| {
         it["resources"][0] == resource && it["verbs"].as_array().expect("verbs").contains(&verb)

@@ -12,7 +12,7 @@ from stack.scenarios_run import Context
 from .base import NAMESPACE, Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry
 from .printed_role import ACCOUNT, printed_role
-from .repair_case import ACCEPT, HALTED, self_joining
+from .repair_case import HALTED, self_joining
 from .rest import pod_uids
 
 VERSION = "2.6.2"
@@ -27,7 +27,7 @@ def short_names(ctx: Context) -> Entry:
     account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": ACCOUNT, "namespace": NAMESPACE}}
     ctx.stack.apply(account, *json.loads(_RELEASED_ROLE.read_text())["items"])
     case.kubeconfig = ctx.stack.service_account_kubeconfig(NAMESPACE, ACCOUNT)
-    case.run("repair quorum", *case.lose_quorum(2), ACCEPT, "--step-timeout", "60s")
+    case.run("repair quorum", *case.lose_quorum(2), "--step-timeout", "60s")
     case.check_whole(_TEXT)
     return entry(VERSION, VERSION, case.runs)
 
