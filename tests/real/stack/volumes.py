@@ -59,6 +59,9 @@ class FolderProvisioner:
         if specification.get("storageClassName") != CLASS or specification.get("volumeName"):
             return
         metadata = claim["metadata"]
+        # Kubernetes asks for a volume only if no existing one is reserved for the claim.
+        if "volume.kubernetes.io/storage-provisioner" not in metadata.get("annotations", {}):
+            return
         name = f"pvc-{metadata['uid']}"
         folder = self._folder / name
         folder.mkdir(exist_ok=True)
