@@ -509,18 +509,18 @@
 
 - file: src/decide/repair/plan/absent.rs
   rule: |
-    for pod in absent_servers::with_volumes(set, &view.inventory) {
+    for pod in dangerous(set, view) {
   wrong: |
-    for pod in absent_servers::with_volumes(set, &view.inventory) {
+    for pod in dangerous(set, view) {
         if bugs::has(Bug::LeavesAbsentVoters) {
             continue;
         }
 
 - file: src/decide/assessment/repair.rs
   rule: |
-    scale.into_iter().chain(moves).collect()
+    warning.into_iter().chain(scale).chain(moves).collect()
   wrong: |
-    scale.into_iter().chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect()
+    warning.into_iter().chain(scale).chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect()
 
 - file: src/decide/repair/loss.rs
   rule: |

@@ -30,8 +30,8 @@ use crate::{
         assessment::{assess, rollout_problem, template_problem},
         diagnosis::login_advice,
         facts::{
-            absence::nobody_answers, image_version, leadership, storage_advice, storage_type,
-            versions,
+            absence::nobody_answers, absent_servers, image_version, leadership, storage_advice,
+            storage_type, versions,
         },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
@@ -266,6 +266,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             status.advise(vec![outdated.restart]);
         }
     }
+    let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
+    status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);
     status.unknown.extend(evidence.namespaces.unchecked());
     Box::pin(complete_commands(

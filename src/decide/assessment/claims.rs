@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::pending_change;
 use crate::model::{
     assessment::{Evidence, Problem, ProblemId, Role, Server},
     command::Command,
@@ -54,6 +55,7 @@ pub(super) fn deleting(
             && server.pod != *first
             && (server.condition).is_some_and(|id| !(holds_repair_up && needs_repair(id)))
     };
+    let pending = pending_change::of_pod(first, observed, evidence);
     let steps = if unsaved().next().is_some() {
         let patch = json!({ "spec": {
             "persistentVolumeReclaimPolicy": "Retain",
@@ -73,8 +75,10 @@ pub(super) fn deleting(
                 "Restart no pod yet. To keep the volumes, and reserve them for the next claims",
                 command,
             ),
-            NextStep::note(next),
+            pending.unwrap_or_else(|| NextStep::note(next)),
         ]
+    } else if let Some(pending) = pending {
+        vec![NextStep::note("The volumes are safe"), pending]
     } else if let Some(down) = servers.iter().find(is_awaited) {
         vec![NextStep::note(format!(
             "The volumes are safe. Run baoctl status again once {} is healthy",

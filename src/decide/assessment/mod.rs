@@ -4,6 +4,7 @@ mod certificate;
 mod claims;
 mod clusters;
 mod infrastructure;
+mod pending_change;
 mod repair;
 mod rollout;
 mod servers;
@@ -170,8 +171,9 @@ fn logged_members(observed: &Observation, evidence: &Evidence) -> Option<Members
     Some(voters_from_logs::newest(lines, &names)?.members)
 }
 
-/// The health of a cluster whose unfinished repair has left it with fewer voters than pods. `list`
-/// comes from the leader's log, because a leader that no majority confirms gets no token.
+/// The health of a cluster that has fewer voters than pods, as it does during a recovery or after the
+/// scale-up that follows one. `list` comes from the leader's log, because a leader that no majority
+/// of the pods confirms gets no token.
 fn after_recovery(
     servers: &[Server],
     observed: &Observation,
@@ -179,8 +181,7 @@ fn after_recovery(
     evidence: &Evidence,
 ) -> Option<ClusterHealth> {
     let leader = &leadership::sole_claimant(observed)?.pod.name;
-    // Without a blocked server or the record of a repair, the leader could be a new cluster beside
-    // the original one.
+    // If an unlisted server may have data, the leader could be a new cluster beside the original one.
     let unlisted = || {
         servers
             .iter()
@@ -188,7 +189,7 @@ fn after_recovery(
             .map(|it| it.condition)
     };
     let is_repair = evidence.repair.is_some() && unlisted().all(|it| it.is_some())
-        || unlisted().any(|it| it == Some(ProblemId::Blocked))
+        || unlisted().next().is_some()
             && unlisted().all(|it| matches!(it, Some(ProblemId::Blocked | ProblemId::Empty)));
     let health = cluster_health(observed, Some(list));
     (is_repair && health.serving >= health.quorum).then(|| ClusterHealth {

@@ -1,5 +1,6 @@
 //! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
+use super::pending_change;
 use crate::{
     decide::facts::{absent_servers, held_back, members, out_of_service, unreached},
     model::{
@@ -8,6 +9,7 @@ use crate::{
         inventory::Inventory,
         names::{ClusterRef, PodName},
         next_step::NextStep,
+        node::NodeView,
         observation::Observation,
         raft::Membership,
         repair::Goal,
@@ -26,9 +28,24 @@ pub(crate) fn remedies(
     let servers = assessment.servers.iter();
     let lost = servers.filter(|it| it.condition == Some(ProblemId::NodeLost));
     let scale = absent_servers::scale_back(observed, inventory, members)
-        .filter(|_| assessment.health.is_down() && !members::are_changing(observed));
+        .filter(|_| needs_absent_voters(assessment, observed) && !members::are_changing(observed));
     let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
-    scale.into_iter().chain(moves).collect()
+    let warning = pending_change::of_image(observed).filter(|_| scale.is_some() || moves.is_some());
+    warning.into_iter().chain(scale).chain(moves).collect()
+}
+
+/// Whether the present servers have shown that they cannot form a quorum. One that is sealed or down
+/// may need no other voter, and the absent servers could then depose it with outdated data.
+fn needs_absent_voters(assessment: &Assessment, observed: &Observation) -> bool {
+    use ProblemId::{Blocked, CorruptData, Empty};
+    let is_known = |server: &Server| {
+        observed
+            .node(&server.pod)
+            .is_some_and(NodeView::is_unsealed)
+            || matches!(server.condition, Some(Blocked | CorruptData | Empty))
+    };
+    let is_listed = assessment.logged_members.is_some();
+    assessment.health.is_down() && (is_listed || assessment.servers.iter().all(is_known))
 }
 
 /// Puts the [`remedies`] before the steps of the most severe problem that they solve.

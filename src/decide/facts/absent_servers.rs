@@ -57,6 +57,22 @@ pub(crate) fn voters(
     pods
 }
 
+/// Warns if the servers that are no longer members outnumber the voters. baoctl cannot tell whether
+/// they know that they were removed.
+pub(crate) fn scale_up_warning(observed: &Observation, inventory: &Inventory) -> Option<NextStep> {
+    let set = observed.voters.known()?;
+    let members = observed.membership.known().filter(|it| !it.assumed)?;
+    let removed = &with_volumes(set, inventory) - &voters(set, inventory, Some(members));
+    let names: Vec<&str> = removed.iter().map(PodName::as_str).collect();
+    (names.len() > members.voters().count()).then(|| {
+        NextStep::note(format!(
+            "Before you scale up, make sure that the claims of {} are empty. With old data, these \
+             former members could elect a leader and discard later writes",
+            names.join(", ")
+        ))
+    })
+}
+
 /// The command that starts the absent voters again, if there are any.
 pub(crate) fn scale_back(
     observed: &Observation,

@@ -345,8 +345,12 @@ pub(crate) fn after_success(
     match (&repair.goal, &repair.backup) {
         (Goal::Restore { method: Method::Reinitialize, .. }, _) => {
             // A swap on only some servers would leave two clusters.
-            let can_return = repair.volumes.iter().all(|it| it.has_data);
-            for volume in repair.volumes.iter().filter(|it| can_return && !repair.is_absent(&it.pod)) {
+            let has_absent = repair.volumes.iter().any(|it| repair.is_absent(&it.pod));
+            let can_return = !has_absent && repair.volumes.iter().all(|it| it.has_data);
+            steps.extend(has_absent.then(|| NextStep::note(
+                "The old data also needs the servers that were scaled away. To read it, copy a directory to an isolated server",
+            )));
+            for volume in repair.volumes.iter().filter(|_| can_return) {
                 let pod = &volume.pod;
                 let swap = exec(pod).words("sh -c").arg(SWAP).arg("sh").arg(&volume.path).arg(repair.directory());
                 steps.push(NextStep::run(format!("Only to return to the old data, swap the files of {pod}"), swap));

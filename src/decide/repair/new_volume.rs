@@ -154,6 +154,13 @@ pub(super) fn check_stopped(pod: &PodName, view: &View) -> Result<(), Refusal> {
 impl Refusal {
     /// Adds the command that avoids an unusable volume, if the repair does not need its data.
     pub(crate) fn or_new_volume(self, volume: &Volume, request: &Request, view: &View) -> Self {
+        if !view.all_pods().contains(&volume.pod) {
+            return self.steps(view.remedies()).hint(format!(
+                "If that volume cannot return, set its reclaim policy to Retain, delete claim {}, \
+                 and repeat this command",
+                volume.claim
+            ));
+        }
         let cluster = view
             .observed
             .cluster

@@ -1,11 +1,13 @@
 //! Fences the servers that the StatefulSet no longer runs. After a scale-up, they would start on their
 //! old data, and could elect a leader that deposes the repaired cluster.
 
+use std::collections::BTreeSet;
+
 use super::Draft;
 use crate::{
     decide::{
         facts::absent_servers,
-        repair::{checks, joined},
+        repair::{View, checks, joined},
         run_choice::Refusal,
     },
     model::{
@@ -13,6 +15,7 @@ use crate::{
         names::PodName,
         raft::quorum,
         repair::{Step, Volume},
+        workload::Workload,
     },
 };
 
@@ -20,6 +23,19 @@ use crate::{
 pub(super) struct Fence {
     pub(super) block: Vec<Step>,
     pub(super) release: Vec<Step>,
+}
+
+/// The absent servers that could take part in an election. A removed server still lists itself beside
+/// the current voters, so such servers matter only if they outnumber those.
+fn dangerous(set: &Workload, view: &View) -> BTreeSet<PodName> {
+    let all = absent_servers::with_volumes(set, &view.inventory);
+    let voters = absent_servers::voters(set, &view.inventory, view.list());
+    let current = view.list().map_or(0, |it| it.voters().count());
+    if all.len() - voters.len() > current {
+        all
+    } else {
+        voters
+    }
 }
 
 impl Draft<'_> {
@@ -58,7 +74,7 @@ impl Draft<'_> {
         }
         let model = checks::volume(model, view)?;
         let mut pods = Vec::new();
-        for pod in absent_servers::with_volumes(set, &view.inventory) {
+        for pod in dangerous(set, view) {
             let own = |text: &str| text.replace(model.pod.as_str(), pod.as_str());
             let claim = own(&model.claim);
             let mut claims = view.claims_of(&pod).into_iter().flatten();

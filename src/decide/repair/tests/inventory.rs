@@ -1,6 +1,7 @@
 //! Tests of the rules for voters and volumes that the current StatefulSet does not show.
 
 use super::*;
+use crate::decide::facts::absent_servers;
 use crate::model::{
     inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
     next_step,
@@ -79,6 +80,9 @@ fn claims_beyond_the_replica_count_are_blocked_before_the_new_history_begins() {
     for mut case in [quorum(), reinitialize()] {
         case.has_claim(4, ClaimState::Bound);
         case.request.options.accepts_data_loss = true;
+        // The list of members shows that prod-4 was removed.
+        assert_eq!(case.plan(None).expect("a plan").volume(&pod(4)), None);
+        case.world.observed.membership = Fact::Unknown("no token".to_owned());
         let repair = case.plan(None).expect("a plan");
         let at = |step: Step| repair.steps.iter().position(|it| *it == step);
         let start = repair.steps.iter().position(is_start);
@@ -99,6 +103,9 @@ fn a_voter_that_was_scaled_away_needs_consent_but_a_removed_one_does_not() {
     case.has_claim(3, ClaimState::Bound);
     assert_eq!(case.plan(None).map(drop), Ok(()));
     case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    for ordinal in [0, 1] {
+        case.returns(ordinal);
+    }
     let text = case.refusal();
     assert!(text.contains("prod-3 may be intact"), "{text}");
     assert!(text.contains(r#""replicas":4"#), "{text}");
@@ -262,4 +269,40 @@ fn a_recovery_is_refused_if_a_quorum_of_voters_has_neither_pods_nor_claims() {
     assert!(text.contains("--replicas=3"), "{text}");
     case.has_claim(1, ClaimState::Bound);
     assert_eq!(case.plan(None).map(drop), Ok(()));
+}
+
+#[test]
+fn a_restart_for_a_saved_claim_is_not_suggested_while_the_template_has_another_image() {
+    let mut case = running();
+    case.has_claim(2, ClaimState::Deleting);
+    let saved = case.inventory.volumes.get_mut("pv-2").expect("pv-2");
+    (saved.is_retained, saved.binding) = (true, Binding::Reserved("data-prod-2".to_owned()));
+    assert!(case.refusal().contains("delete pod prod-2"));
+    case.world.voters_mut().image = Some(image("2.7.2"));
+    let text = case.refusal();
+    assert!(!text.contains("delete pod"), "{text}");
+    assert!(text.contains("would restart with the image"), "{text}");
+}
+
+#[test]
+fn a_scale_up_is_not_suggested_while_the_only_server_is_sealed() {
+    let mut case = member();
+    case.world.claims(0, false);
+    case.world.observed.nodes.retain(|it, _| *it == pod(0));
+    let set = case.world.voters_mut();
+    set.replicas = 1;
+    set.pods.truncate(1);
+    for ordinal in [1, 2] {
+        case.has_claim(ordinal, ClaimState::Bound);
+    }
+    let warning =
+        |case: &Case| absent_servers::scale_up_warning(&case.world.observed, &case.inventory);
+    assert_eq!(warning(&case), None);
+    assert_eq!(case.view().0.remedies().len(), 1);
+    case.unlist(1);
+    case.unlist(2);
+    assert!(warning(&case).is_some());
+    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    case.seal(0);
+    assert_eq!(case.view().0.remedies(), []);
 }

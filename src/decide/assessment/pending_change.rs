@@ -1,0 +1,57 @@
+//! Warns before advice that creates a pod, if that pod would get a change that nothing has checked.
+
+use crate::model::{
+    assessment::Evidence, names::PodName, next_step::NextStep, observation::Observation,
+};
+
+/// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,
+/// the upgrade can be irreversible.
+pub(super) fn of_image(observed: &Observation) -> Option<NextStep> {
+    let set = observed
+        .voters
+        .known()
+        .filter(|_| !is_confirmed(observed))?;
+    let other = set.pods.iter().find(|it| it.image != set.image)?;
+    let (next, now) = (set.image.as_ref()?, other.image.as_ref()?);
+    Some(NextStep::note(format!(
+        "The pod template has {next}, but {} has {now}. Unless the data already belongs to the \
+         template's version, set the previous image first: new pods could upgrade it irreversibly",
+        other.pod.name
+    )))
+}
+
+/// The warning for a pod that would restart with another template or configuration.
+pub(super) fn of_pod(
+    name: &PodName,
+    observed: &Observation,
+    evidence: &Evidence,
+) -> Option<NextStep> {
+    let set = observed
+        .voters
+        .known()
+        .filter(|_| !is_confirmed(observed))?;
+    let pins = evidence.repair.as_ref().and_then(|it| it.pins.as_ref());
+    if pins.is_some_and(|it| it.revision == set.update_revision) {
+        return None;
+    }
+    let pod = observed.pod(name)?;
+    let mut servers = evidence.servers.iter();
+    let change = if pod.image != set.image {
+        format!("the image {}", set.image.as_ref()?)
+    } else if pod.revision != set.update_revision {
+        "a changed pod template".to_owned()
+    } else {
+        let server = servers.find(|it| it.pod == *name)?;
+        format!("the changed {}", server.changed_since_start.first()?)
+    };
+    Some(NextStep::note(format!(
+        "{name} would restart with {change}, which baoctl has not checked. Revert that change \
+         before you delete the pod, and then run baoctl status again"
+    )))
+}
+
+/// Whether an unfinished upgrade has checked the template, and has the snapshot that it wanted.
+fn is_confirmed(observed: &Observation) -> bool {
+    let run = observed.recorded_run();
+    run.is_some_and(|it| it.snapshot_wanted.is_none() || it.snapshot.is_some())
+}
