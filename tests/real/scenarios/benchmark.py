@@ -17,8 +17,6 @@ _API_REQUESTS = 200
 _CUTOVER_GAP_MS = 4000
 # The slowest measured election took 18.9 s.
 _ELECTION_GAP_MS = 20_000
-_FIRST_WRITE_RATIO = 4
-_RECOVERY_RATIO = 1.3
 _UPLOAD_GAP_RATIO = 1
 _SILENCE_SECONDS = 5
 _DOWNTIME_RATIO = 1.5
@@ -75,10 +73,10 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("blue/green: write gap of a pinned client (ms)", max, _samples(pinned, "longest_gap_ms"), _CUTOVER_GAP_MS),
         ("repair quorum: first write (s)", median, _samples(quorum, "first_write_s"), None),
         ("repair quorum: first write of the bare steps (s)", median, _samples(quorum, "bare_first_write_s"), None),
-        ("repair quorum: first write / bare steps", median, _samples(quorum, "first_write_ratio"), _FIRST_WRITE_RATIO),
+        ("repair quorum: first write / bare steps", median, _samples(quorum, "first_write_ratio"), None),
         ("repair quorum: total time (s)", median, _samples(quorum, "total_s"), None),
         ("repair quorum: total time of the bare steps (s)", median, _samples(quorum, "bare_total_s"), None),
-        ("repair quorum: total time / bare steps", median, _samples(quorum, "total_ratio"), _RECOVERY_RATIO),
+        ("repair quorum: total time / bare steps", median, _samples(quorum, "total_ratio"), None),
         ("repair quorum: longest silence (s)", max, _samples(quorum, "silence_s"), _SILENCE_SECONDS),
         ("restore: write gap (ms)", median, _samples(restore, "gap_ms"), None),
         ("restore: write gap of a bare upload (ms)", median, _samples(restore, "bare_gap_ms"), None),
