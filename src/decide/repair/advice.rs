@@ -201,7 +201,7 @@ pub(crate) fn after_cancellation(
     view: &View,
 ) -> Vec<NextStep> {
     let mut steps = Vec::new();
-    // A server on a new claim can have joined by itself.
+    // A server on a new claim may have joined through `retry_join`.
     let mut left_out: Vec<&PodName> = left_out(repair)
         .filter(|it| {
             !repair.is_absent(it) && (repair.changes_files_of(it) || view.condition(it).is_some())

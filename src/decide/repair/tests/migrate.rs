@@ -510,7 +510,7 @@ fn a_store_is_unlocked_only_if_the_server_would_start_on_it() {
     case.run_on("raft:/data/raft");
     assert!(case.plan(None).is_err());
     case.configure("file:/data");
-    // The way back also restores the image, while the newer server still leads.
+    // The rollback also restores the image, while the newer server still leads.
     let set = case.world.voters_mut();
     (set.image, set.update_revision) = (Some(image("2.6.1")), "new".to_owned());
     let repair = case.plan(None).expect("a plan");
