@@ -7,18 +7,22 @@ use std::{
     path::Path,
 };
 
+use serde_json::{Value, json};
+
 use super::{connect::session::KubeSession, output::carried_flags::CarriedFlags, shown};
 use crate::{
     cli::{recovery::MigrateArgs, target::TargetArgs},
     decide::facts::storage_advice,
     error::Error,
-    model::{exit_code::ExitCode, names::Pool},
+    model::{exit_code::ExitCode, names::Pool, yaml},
     ports::{Freshness, Inspection, Workloads as _},
     ui::{
         Screen,
         document::{Document, UpgradeResult},
     },
 };
+
+const HEADER: &str = "# baoctl can replace this file. Copy the setting to your own values.\n";
 
 pub(super) async fn write(
     target: &TargetArgs,
@@ -80,23 +84,56 @@ pub(super) async fn write(
     shown(screen.present(&document), ExitCode::Ok)
 }
 
-/// Never overwrites a file, because it could be the user's own values.
-fn create(file: &Path, text: &str) -> io::Result<()> {
+/// Never overwrites a file that could be the user's own values.
+fn create(file: &Path, values: &str) -> io::Result<()> {
     if file.as_os_str() == "-" {
         return Err(io::Error::other(
             "the values can contain credentials, so they are not printed",
         ));
     }
-    let has_same_size = file
-        .metadata()
-        .is_ok_and(|it| it.len() == text.len() as u64);
-    if has_same_size && fs::read(file)? == text.as_bytes() {
-        return Ok(());
+    let is_small_file = file
+        .symlink_metadata()
+        .is_ok_and(|it| it.is_file() && it.len() < 4 << 20);
+    if is_small_file && fs::read_to_string(file).is_ok_and(|it| is_generated(&it)) {
+        fs::remove_file(file)?;
     }
     fs::File::options()
         .write(true)
         .create_new(true)
         .mode(0o600)
         .open(file)?
-        .write_all(text.as_bytes())
+        .write_all([HEADER, values].concat().as_bytes())
+}
+
+/// Whether baoctl wrote this file, and it still has only that setting. 0.3.0 wrote JSON.
+fn is_generated(text: &str) -> bool {
+    let only = |config: &Value| json!({ "server": { "standalone": { "config": config } } });
+    yaml::read::<Value>(text).is_ok_and(|values| {
+        let expected = only(&values["server"]["standalone"]["config"]);
+        values == expected && text.starts_with(HEADER) || text == format!("{expected:#}\n")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_baoctl_wrote_is_replaced() {
+        let file = std::env::temp_dir().join(format!("baoctl-values-{}", std::process::id()));
+        let own = "server:\n  standalone:\n    config: old\n";
+        let released = json!({ "server": { "standalone": { "config": "old" } } });
+        for (old, is_replaced) in [
+            (format!("{HEADER}{own}"), true),
+            (format!("{released:#}\n"), true),
+            (own.to_owned(), false),
+            (format!("{HEADER}{own}ui: true\n"), false),
+        ] {
+            fs::write(&file, &old).expect("a file");
+            assert_eq!(create(&file, "new").is_ok(), is_replaced, "{old}");
+            let now = fs::read_to_string(&file).expect("a file");
+            assert_eq!(now != old, is_replaced, "{old}");
+        }
+        fs::remove_file(file).expect("no file");
+    }
 }
