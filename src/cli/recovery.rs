@@ -237,10 +237,9 @@ pub(crate) struct MigrateArgs {
     /// Data to copy if the volume holds several stores, such as file:/openbao/data
     #[arg(long, value_name = "TYPE:PATH")]
     from: Option<Store>,
-    /// Only unlock the storage from before a migration, so that the server can start on it again.
-    /// That storage lacks every later write
-    #[arg(long, value_name = "TYPE:PATH", conflicts_with_all = ["from", "write_values"])]
-    unlock: Option<Store>,
+    /// Copy nothing. Run the server on this storage, and lock all other storage on its volume
+    #[arg(long = "use", value_name = "TYPE:PATH", conflicts_with_all = ["from", "write_values"])]
+    store: Option<Store>,
     /// Only write the Helm values that change the storage. FILE contains the whole server
     /// configuration, so only its owner can read it
     #[arg(long, value_name = "FILE", conflicts_with = "dry_run")]
@@ -416,7 +415,7 @@ impl RecoveryCommand {
                     return Task::WriteValues(it, file);
                 }
                 options.source.clone_from(&it.from);
-                let goal = it.unlock.clone().map(|store| Goal::Unlock { store });
+                let goal = it.store.clone().map(|store| Goal::Use { store });
                 let requested = RequestedRepair::Goal(goal.unwrap_or(Goal::Migrate));
                 (&it.cluster, requested, &it.arguments)
             }

@@ -457,7 +457,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 options
                     .source
                     .as_ref()
-                    .filter(|_| lacks("--from") && lacks("--unlock"))
+                    .filter(|_| lacks("--from") && lacks("--use"))
                     .map(Store::argument),
             )
             .optional(

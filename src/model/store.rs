@@ -67,19 +67,6 @@ impl Store {
         components(path).starts_with(&components(&self.path))
     }
 
-    /// The relative path from `directory` to this store.
-    pub(crate) fn relative_to(&self, directory: &str) -> String {
-        let (own, other) = (components(&self.path), components(directory));
-        let shared = own.iter().zip(&other).take_while(|(a, b)| a == b).count();
-        [
-            &["."][..],
-            &vec![".."; other.len() - shared],
-            &own[shared..],
-        ]
-        .concat()
-        .join("/")
-    }
-
     /// The value of `--from` or `--storage`.
     pub(crate) fn argument(&self) -> String {
         format!("{}:{}", self.kind.name(), self.path)
@@ -92,6 +79,15 @@ impl Store {
             self.path
         )
     }
+}
+
+/// The relative path from one directory to another.
+pub(crate) fn relative_path(from: &str, to: &str) -> String {
+    let (from, to) = (components(from), components(to));
+    let shared = to.iter().zip(&from).take_while(|(a, b)| a == b).count();
+    [&["."][..], &vec![".."; from.len() - shared], &to[shared..]]
+        .concat()
+        .join("/")
 }
 
 impl fmt::Display for Store {
@@ -127,8 +123,8 @@ mod tests {
         let store: Store = "file:/data//old/.".parse().expect("a store");
         assert_eq!(store.argument(), "file:/data/old");
         assert!(store.contains("/data/old/raft") && !store.contains("/data/older"));
-        assert_eq!(store.relative_to("/data/old/raft/"), "./..");
-        assert_eq!(store.relative_to("/data/new/raft"), "./../../old");
+        assert_eq!(relative_path("/data/old/raft/", &store.path), "./..");
+        assert_eq!(relative_path("/data/new/raft", &store.path), "./../../old");
     }
 
     #[test]

@@ -65,7 +65,7 @@ pub(super) fn add_migration(
     let mut first = None;
     for problem in &mut assessment.problems {
         if storage_advice::is_locked(problem) {
-            let description = "The Helm values name the storage from before the migration, which lacks later writes. \
+            let description = "The Helm values name storage that a migration has replaced, and that lacks later writes. \
                 Do not remove its lock. To find the current data, and print the commands that start the server on it";
             first = migrate.clone().map(|it| NextStep::run(description, it));
             problem.next_steps.splice(0..0, first.clone());

@@ -224,7 +224,10 @@ fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
         } else {
             "it cannot download a plugin"
         }
-    } else if begins("Storage migration in progress") || begins("\"locked-by-baoctl\"") {
+    } else if begins("Storage migration in progress")
+        || begins("\"locked-by-baoctl\"")
+        || begins("/raft/snapshots: not a directory")
+    {
         LOCKED
     } else if begins("Error initializing core") {
         "its core cannot be initialized"

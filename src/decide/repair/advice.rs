@@ -333,12 +333,10 @@ pub(crate) fn after_success(
         }
         Goal::Start => format!("the missing pods of {cluster} were created"),
         Goal::Migrate => format!("{cluster} uses Raft storage"),
-        Goal::Unlock { store } => {
-            steps.extend(repair.volumes.iter().map(|it| {
-                let restart = Command::kubectl(&cluster.namespace, "delete pod").arg(&it.pod);
-                NextStep::run("To start the server on that storage", restart)
-            }));
-            format!("the {store} of {cluster} is unlocked")
+        Goal::Use { store } => {
+            let status = Command::baoctl("status", cluster);
+            steps.push(NextStep::run("To see whether it needs unseal keys", status));
+            format!("{cluster} runs on the {store}. All other storage on its volume is locked")
         }
         Goal::Cancel => format!("the repair of {cluster} is cancelled"),
     };

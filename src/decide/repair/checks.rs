@@ -275,7 +275,7 @@ pub(super) fn template_fits_config(
     let servers = view
         .servers
         .known()
-        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Unlock { .. } | Goal::Cancel));
+        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Use { .. } | Goal::Cancel));
     let mut held = servers
         .into_iter()
         .flatten()

@@ -13,6 +13,7 @@ use crate::{
         names::{ClusterRef, PodName},
         next_step::NextStep,
         repair::{Goal, Migration, Repair, Request, Stage, Step, Volume},
+        server_config::Server,
         store::{Store, StoreKind},
         workload::Workload,
     },
@@ -67,9 +68,38 @@ pub(super) fn release(view: &View) -> Option<Release<'_>> {
     })
 }
 
+/// Whether the server reports this type of storage, and its container has this path.
+pub(super) fn runs_on(store: &Store, server: &Server, view: &View) -> bool {
+    running(&server.pod, view) == Running::On(store.kind)
+        && server.running.as_ref().and_then(Store::of).as_ref() == Some(store)
+}
+
+/// The steps of `migrate --use`. The server stops first, so that two stores are never able to take writes.
+pub(super) fn steps_to_use(store: &Store, server: &Server, view: &View) -> Vec<Step> {
+    let pod = &server.pod;
+    let step = |stage| Step::Migrate {
+        pod: pod.clone(),
+        stage,
+    };
+    if runs_on(store, server, view) {
+        vec![step(Stage::Select)]
+    } else {
+        vec![Step::replace(pod), step(Stage::Select), step(Stage::Serve)]
+    }
+}
+
 /// The record with which an interrupted repair continues.
-pub(super) fn resumed(stored: &Repair) -> Repair {
+pub(super) fn resumed(stored: &Repair, view: &View) -> Repair {
     let mut repair = stored.clone();
+    // During the interruption, the server can have started on any store.
+    if let (Goal::Use { store }, Some(release)) = (&stored.goal, release(view)) {
+        return Repair {
+            steps: steps_to_use(store, release.server, view),
+            done: 0,
+            replacing: None,
+            ..repair
+        };
+    }
     let position = |stage| stored.steps.iter().position(|it| it.is_stage(stage));
     // During the interruption, the server can have used its old files again.
     repair.done = position(Stage::CheckSource).map_or(stored.done, |it| it.min(stored.done));
@@ -110,6 +140,15 @@ pub(crate) fn check_same_source(
 
 /// Refuses to continue if the server has, or would get, other data than the current step expects.
 pub(super) fn check_storage(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    if let (Goal::Use { store }, Some(Release { server, .. })) = (&repair.goal, release(view))
+        && Store::of(&server.next).as_ref() != Some(store)
+    {
+        let why = format!(
+            "the configuration of {} no longer has the {store}",
+            server.pod
+        );
+        return Err(Refusal::new(why));
+    }
     let (Some(migration), Some(Release { cluster, server })) = (&repair.migration, release(view))
     else {
         return Ok(());
@@ -152,46 +191,44 @@ pub(super) fn check_storage(repair: &Repair, view: &View) -> Result<(), Refusal>
     ))
 }
 
-/// The old image tag, if the pod template has another version.
-fn tag_to_restore<'a>(migration: &'a Migration, view: &View) -> Option<&'a str> {
-    let (tag, set) = (migration.tag.as_deref()?, view.observed.voters.known()?);
+/// The image tag, if the pod template has another version.
+fn tag_to_restore<'a>(tag: &'a str, view: &View) -> Option<&'a str> {
+    let set = view.observed.voters.known()?;
     let is_kept = set.image.as_ref()?.ends_with(&format!(":{tag}"))
         || checks::next_version(set, view).is_some_and(|it| it.to_string() == tag);
     (!is_kept).then_some(tag)
 }
 
-/// The changes to the values that a server needs to start on the source. Empty if it needs none.
-pub(super) fn revert(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
-    let tag = tag_to_restore(migration, view);
-    let release = release(view).filter(|it| {
-        tag.is_some() || Store::of(&it.server.next).as_ref() != Some(&migration.source)
-    });
+/// The changes to the values that a server needs to start on a store. Empty if it needs none.
+pub(super) fn revert(
+    purpose: &str,
+    store: &Store,
+    tag: Option<&str>,
+    view: &View,
+) -> Vec<NextStep> {
+    let tag = tag.and_then(|it| tag_to_restore(it, view));
+    let release = release(view)
+        .filter(|it| tag.is_some() || Store::of(&it.server.next).as_ref() != Some(store));
     release
-        .map(|it| it.configure(purpose, &migration.source, tag))
+        .map(|it| it.configure(purpose, store, tag))
         .unwrap_or_default()
 }
 
-/// The steps that restart the server on the source. They also work while it exits on the lock.
+/// The steps that run the server on the source. They also work while it exits on a lock.
 pub(super) fn to_return(purpose: &str, migration: &Migration, view: &View) -> Vec<NextStep> {
     let Some(Release { cluster, server }) = release(view) else {
         return Vec::new();
     };
-    let (name, store) = (&cluster.reference, migration.source.clone());
-    let mut steps = revert(purpose, migration, view);
-    let found = view.scan.as_ref().and_then(|it| it.find(&store));
-    if store.kind != StoreKind::Raft && found.is_none_or(|it| it.is_locked) {
-        steps.push(NextStep::run(
-            format!("{purpose}, unlock it. It lacks every write since the migration"),
-            Goal::Unlock { store }.command(name, ""),
-        ));
-    }
-    let loss = match running(&server.pod, view) {
-        Running::Down | Running::Empty => "",
-        _ => ". That storage lacks what the server has written to the one that it runs on",
+    let store = migration.source.clone();
+    let mut steps = revert(purpose, &store, migration.tag.as_deref(), view);
+    let action = if runs_on(&store, server, view) {
+        "lock all other storage"
+    } else {
+        "restart the server on it. It lacks what was written to other storage"
     };
     steps.push(NextStep::run(
-        format!("{purpose}, restart the server{loss}"),
-        Command::kubectl(&name.namespace, "delete pod").arg(&server.pod),
+        format!("{purpose}, {action}"),
+        Goal::Use { store }.command(&cluster.reference, ""),
     ));
     steps
 }
@@ -207,7 +244,12 @@ pub(super) fn may_cancel(repair: &Repair, set: &Workload, view: &View) -> Result
     {
         return Ok(());
     }
-    let steps = revert("To return to the old storage", migration, view);
+    let steps = revert(
+        "To return to the old storage",
+        &migration.source,
+        migration.tag.as_deref(),
+        view,
+    );
     if steps.is_empty() {
         return pins::old_seal(repair, set, view);
     }
@@ -241,7 +283,12 @@ pub(crate) fn after_migration(
         let (state, mut steps) = match running(pod, view) {
             Running::On(kind) if kind == source.kind => (
                 format!("runs on {source}"),
-                revert("So that a restart returns to this storage", migration, view),
+                revert(
+                    "So that a restart returns to this storage",
+                    source,
+                    migration.tag.as_deref(),
+                    view,
+                ),
             ),
             Running::On(StoreKind::Raft) if migration.is_outdated => (
                 "runs on a Raft copy that can lack the latest writes to the old files".to_owned(),

@@ -198,7 +198,7 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
             it,
             Step::Bootstrap { .. }
                 | Step::Migrate {
-                    stage: Stage::Copy | Stage::Unlock,
+                    stage: Stage::Copy | Stage::Unlock | Stage::Select,
                     ..
                 }
         )

@@ -133,7 +133,7 @@ fn continuation(
         goal: request.goal.clone(),
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         pins: Some(pins::current(&stored.id, set, view)),
-        ..migration::resumed(stored)
+        ..migration::resumed(stored, view)
     };
     let mut warnings = Vec::new();
     let is_upload_ahead = stored

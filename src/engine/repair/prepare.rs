@@ -251,7 +251,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     | Step::RollingRestart
                     | Step::Revive { .. }
                     | Step::Migrate {
-                        stage: Stage::Start | Stage::Return,
+                        stage: Stage::Start | Stage::Serve | Stage::Return,
                         ..
                     }
             )

@@ -1,9 +1,10 @@
-# Copies file or pebbledb storage to Raft, and changes nothing in the source but its lock. It runs after
-# common.sh. The input is the source's type, its path from the Raft path, the content of its lock, and
-# a setting of the operation, such as the migration's configuration.
+# Copies file or pebbledb storage to Raft, and changes nothing in other stores but their locks. It runs
+# after common.sh. The input is the source's type, the paths of the source and of the volume from the Raft
+# path, the content of a lock, and a setting of the operation, such as the migration's configuration.
 export LC_ALL=C
 kind=${4%% *} rest=${4#* }
 source=${rest%% *} rest=${rest#* }
+root=${rest%% *} rest=${rest#* }
 lock_text=${rest%% *} setting=${rest#* }
 work=$aside-work checksum=.$aside-checksum
 
@@ -11,17 +12,44 @@ work=$aside-work checksum=.$aside-checksum
 lock_file() {
 	case $1 in
 	file) echo "$2/core/_migration" ;;
+	raft) echo "$2/raft/snapshots" ;;
 	*) echo "$2/marker.locked-by-baoctl" ;;
 	esac
 }
 
+is_locked() {
+	[ -f "$(lock_file "$@")" ] && [ -s "$(lock_file "$@")" ]
+}
+
 lock() {
+	! is_locked "$@" || return 0
+	target=$(lock_file "$@")
 	# A server deletes an empty key, and waits forever on an incomplete one.
-	printf '%s\n' "$lock_text" >"$source/.baoctl-lock"
+	printf '%s\n' "$lock_text" >"$2/.baoctl-lock"
+	mkdir -p "${target%/*}"
+	[ ! -d "$target" ] || rmdir "$target" 2>/dev/null || mv "$target" "$target-$aside"
 	flush
-	mv "$source/.baoctl-lock" "$(lock_file "$kind" "$source")"
+	mv "$2/.baoctl-lock" "$target"
+	flush
+	is_locked "$@" || fail "a server has started on the $1 storage in $2"
+}
+
+unlock() {
+	! is_locked "$@" || rm "$(lock_file "$@")"
 	flush
 }
+
+lock_unless_kept() {
+	# No server can use a directory that its user cannot change.
+	[ "$(cd "$2" && pwd -P)" = "$kept" ] || [ ! -w "$2" ] || lock "$@"
+}
+
+# Leaves one store on the volume that a server can start on.
+lock_all_but() (
+	kept=$(cd "$1" && pwd -P)
+	cd "$root"
+	each_store lock_unless_kept
+)
 
 # Runs a command on the entries of a store. Its directory can also hold other stores and logs.
 with_entries() (
@@ -53,7 +81,7 @@ stat_data() {
 	format=$1 pattern='*'
 	shift
 	[ "$kind" != file ] || pattern='_*'
-	find "$@" -type f -name "$pattern" ! -path ./core/_migration -exec stat -c "$format" {} +
+	find "$@" -type f -name "$pattern" ! -path '*/core/_migration' -exec stat -c "$format" {} +
 }
 
 # Modes and owners are left out, because the kubelet changes them when a pod starts.
@@ -63,7 +91,7 @@ describe() {
 
 # The checksum that baoctl 0.3.0 stored.
 describe_all() {
-	find "$@" -type f ! -path ./core/_migration -exec stat -c '%n %s %y' {} + | sort | sha256sum
+	find "$@" -type f ! -path '*/core/_migration' -exec stat -c '%n %s %y' {} + | sort | sha256sum
 }
 
 newest() {
@@ -82,38 +110,43 @@ has_namespaces() {
 	[ -n "$(find "$1/namespaces" -type f 2>/dev/null | head -n 1)" ]
 }
 
-stores() {
+# Runs a command with the type and the directory of each initialized store.
+each_store() {
 	find . -maxdepth 6 \( -name 'baoctl-*' -o -name lost+found -o -name auth -o -name logical -o -name namespaces -o -name sys \) -prune \
 		-o -type f \( -path '*/core/_keyring' -o -name LOCK -o -name vault.db \) -print 2>/dev/null | sort |
 		while IFS= read -r file; do
-			directory=${file%/*} version= used=0 features=
+			directory=${file%/*}
 			case $file in
 			*/vault.db)
-				kind=raft
 				grep -q core/keyring "$file" || [ $? -ne 1 ] || continue
+				"$1" raft "$directory"
 				;;
 			*/LOCK)
-				kind=pebbledb
 				[ -n "$(find "$directory" -maxdepth 1 \( -name '[0-9]*.sst' -o -name '[0-9]*.log' \) -size +0)" ] || continue
+				"$1" pebbledb "$directory"
 				;;
-			*)
-				kind=file directory=${directory%/core}
-				version=$(ls "$directory/core/versions" 2>/dev/null | tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
-				! has_namespaces "$directory" || features=" namespaces"
-				! ls "$directory"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
-				;;
+			*) "$1" file "${directory%/core}" ;;
 			esac
-			if [ $kind = raft ]; then
-				written=$(stat -c %Y "$file")
-			else
-				used=$(with_entries $kind "$directory" size)
-				written=$(with_entries $kind "$directory" stat_data %Y | newest)
-				[ ! -s "$(lock_file $kind "$directory")" ] || features="$features locked"
-			fi
-			chosen=$(stat -c %Y "$directory"/.baoctl-*-checksum "$directory/.baoctl-unlocked" 2>/dev/null | newest)
-			features="$features written=$written chosen=$chosen"
-			printf '%s %s %s %s;' $kind "$(printf %s "$directory" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version$features"
 		done
+}
+
+print_store() {
+	version= used=0 written= features=
+	if [ "$1" = file ]; then
+		version=$(ls "$2/core/versions" 2>/dev/null | tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
+		! has_namespaces "$2" || features=" namespaces"
+		! ls "$2"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
+	fi
+	if [ "$1" != raft ]; then
+		used=$(with_entries "$@" size)
+		written=$(with_entries "$@" stat_data %Y | newest)
+	elif ! is_locked "$@"; then
+		# A server that exits on the lock changes this file too.
+		written=$(stat -c %Y "$2/vault.db")
+	fi
+	! is_locked "$@" || features="$features locked"
+	chosen=$(stat -c %Y "$2"/.baoctl-*-checksum "$2/.baoctl-selected" 2>/dev/null | newest)
+	printf '%s %s %s %s;' "$1" "$(printf %s "$2" | tr -c 'A-Za-z0-9/._-' '?')" "$used" "$version$features written=$written chosen=$chosen"
 }
 
 convert() {
@@ -136,7 +169,8 @@ convert() {
 	cd ..
 	[ "$(with_entries "$kind" "$source" describe)" = "$before" ] || fail "the old files changed during the copy, so a server still uses them"
 	# Raft must take no write while the source can start, even if its lock was removed meanwhile.
-	lock
+	lock "$kind" "$source"
+	lock_all_but .
 	echo "$before" >"$checksum"
 	for name in raft node-id; do
 		keep $name
@@ -153,27 +187,29 @@ scan)
 		command -v "$tool" >/dev/null || fail "the image has no $tool"
 	done
 	[ -w . ] || fail "user $(id -u) cannot write to the volume"
-	found=$(stores)
+	found=$(each_store print_store)
 	# shellcheck disable=SC2046
 	set -- $(df -Pk . | tail -n 1)
 	report "$4;${found}end"
 	;;
 lock)
 	cd "$path"
-	lock
+	lock "$kind" "$source"
+	;;
+select)
+	cd "$path"
+	lock_all_but "$source"
+	echo "$aside" >"$source/.baoctl-selected"
+	unlock "$kind" "$source"
 	;;
 unlock)
 	cd "$path"
-	if [ "$setting" = always ]; then
-		echo "$aside" >"$source/.baoctl-unlocked"
-	elif [ -f "$checksum" ] && [ -f vault.db ] && [ ! -f "$work/raft/vault.db" ]; then
+	if [ -f "$checksum" ] && [ -f vault.db ] && [ ! -f "$work/raft/vault.db" ]; then
 		report locked
-		exit
 	else
 		rm -f "$checksum"
+		unlock "$kind" "$source"
 	fi
-	rm -f "$(lock_file "$kind" "$source")"
-	flush
 	;;
 migrate)
 	cd "$path"
@@ -192,7 +228,7 @@ check-source)
 	before=$(cat "$checksum")
 	for method in describe describe_all; do
 		[ "$(with_entries "$kind" "$source" $method || true)" = "$before" ] || continue
-		lock
+		lock_all_but .
 		report unchanged
 		break
 	done

@@ -24,10 +24,13 @@ pub(crate) struct Migration {
     pub(crate) stays_locked: bool,
 }
 
-/// The source of a migration, and the time that a server reports when it exits on the lock.
+/// A store, and what is needed to lock it or the others on its volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LockedStore {
+pub(crate) struct MountedStore {
     pub(crate) store: Store,
+    /// Where the server's container has the volume.
+    pub(crate) mount: String,
+    /// The time that a server reports when it exits on a lock.
     pub(crate) since: Timestamp,
 }
 
@@ -72,7 +75,7 @@ pub(crate) struct FoundStore {
     pub(crate) is_locked: bool,
     /// When a server last changed the files.
     pub(crate) written: Option<Timestamp>,
-    /// When baoctl last made this the current store, by a migration to it or by unlocking it.
+    /// When baoctl last made this the current store, by a migration to it or with `--use`.
     pub(crate) chosen: Option<Timestamp>,
 }
 

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
-    migration::{FoundStore, LockedStore, Migration, Mounts, Scan},
+    migration::{FoundStore, Migration, MountedStore, Mounts, Scan},
     report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
     step::{Restart, Stage, Step},
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
@@ -44,8 +44,8 @@ pub(crate) enum Goal {
     Start,
     /// Copy the data of a standalone server to Raft storage.
     Migrate,
-    /// Let a server start on the source of a migration again.
-    Unlock { store: Store },
+    /// Run a standalone server on this store, and lock the others on its volume.
+    Use { store: Store },
     /// End the recorded repair, and undo it as far as that is safe.
     Cancel,
 }
@@ -77,14 +77,14 @@ impl Goal {
             Self::Quorum { .. } => "quorum recovery",
             Self::Start => "start of missing servers",
             Self::Migrate => "migration",
-            Self::Unlock { .. } => "return to the old storage",
+            Self::Use { .. } => "change of storage",
             Self::Cancel => "cancellation",
         }
     }
 
     /// Whether the plan depends on the stores that the volume holds.
     pub(crate) const fn scans_volume(&self) -> bool {
-        matches!(self, Self::Migrate | Self::Unlock { .. })
+        matches!(self, Self::Migrate | Self::Use { .. })
     }
 
     /// The members that receive another server's data.
@@ -113,8 +113,8 @@ impl Goal {
             }
             Self::Start => Command::baoctl("repair start", cluster),
             Self::Migrate => Command::baoctl("migrate", cluster),
-            Self::Unlock { store } => {
-                Command::baoctl("migrate", cluster).flag("--unlock", store.argument())
+            Self::Use { store } => {
+                Command::baoctl("migrate", cluster).flag("--use", store.argument())
             }
             Self::Cancel => Command::baoctl("repair cancel", cluster),
         }
@@ -296,8 +296,10 @@ impl Repair {
 
     /// The oldest format that describes this record.
     pub(crate) fn format(&self) -> u32 {
-        let has_lock = matches!(self.cancelled, Some(Goal::Unlock { .. }))
-            || self.has_stage(Stage::Lock)
+        let has_lock = matches!(
+            self.cancelled.as_ref().unwrap_or(&self.goal),
+            Goal::Use { .. }
+        ) || self.has_stage(Stage::Lock)
             || self.has_stage(Stage::Unlock);
         if has_lock {
             Self::FORMAT_WITH_LOCK
@@ -481,7 +483,7 @@ impl Repair {
             && self.id.bytes().all(|byte| byte.is_ascii_alphanumeric())
             && self.done <= self.steps.len()
             && self.volumes.iter().all(is_safe)
-            && !matches!(&self.goal, Goal::Unlock { store } if !store.has_plain_path())
+            && !matches!(&self.goal, Goal::Use { store } if !store.has_plain_path())
             && self
                 .migration
                 .as_ref()

@@ -122,6 +122,8 @@ pub(crate) enum Stage {
     CheckSource,
     CheckServer,
     Unlock,
+    Select,
+    Serve,
     Clean,
     Return,
 }
@@ -166,6 +168,7 @@ impl Step {
                     | Stage::Copy
                     | Stage::CheckSource
                     | Stage::Unlock
+                    | Stage::Select
                     | Stage::Clean,
             }
             | Self::Withdraw { pod } => Some(pod),
@@ -237,8 +240,12 @@ impl fmt::Display for Step {
                 Stage::Search => write!(f, "Search the volume of {pod}, and change nothing"),
                 Stage::Lock => f.write_str("Lock the old storage, so that no server starts on it"),
                 Stage::Unlock => f.write_str("Unlock the old storage"),
+                Stage::Select => {
+                    f.write_str("Lock all other storage on the volume, and unlock this one")
+                }
                 Stage::Copy => f.write_str("Copy the data to Raft storage"),
                 Stage::Start => write!(f, "Start {pod} on Raft storage"),
+                Stage::Serve => write!(f, "Wait until {pod} has started on that storage"),
                 Stage::CheckServer => write!(f, "Check the cluster ID and the mounts of {pod}"),
                 Stage::CheckSource => write!(
                     f,

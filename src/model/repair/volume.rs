@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::LockedStore;
-use crate::model::{names::PodName, store::Store};
+use super::MountedStore;
+use crate::model::names::PodName;
 
 /// Where one server keeps its Raft files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,19 +52,19 @@ pub(crate) enum FileOperation {
     /// Like `Scan`, in the pod that `Migrate` gets. Fails if that pod lacks a tool.
     ScanAsCopier,
     /// Keeps servers from starting on a store.
-    Lock(LockedStore),
-    /// Removes the lock, and marks the store as the current one.
-    Unlock(Store),
+    Lock(MountedStore),
+    /// Locks every other store, unlocks this one, and marks it as the current one.
+    Select(MountedStore),
     /// Removes the lock, unless a server can have written to the copy. Then it reports `locked`.
-    UnlockIfCurrent(Store),
+    UnlockIfCurrent(MountedStore),
     /// Copies a store into the blocked Raft path, and removes the block.
     Migrate {
-        source: LockedStore,
+        source: MountedStore,
         node_id: Option<String>,
         cluster_address: String,
     },
     /// Reports `unchanged` if this store is as it was when `Migrate` copied it.
-    CheckSource(LockedStore),
+    CheckSource(MountedStore),
     /// Removes the temporary files of `Migrate`.
     Clean,
 }

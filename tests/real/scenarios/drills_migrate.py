@@ -137,7 +137,7 @@ def old_values(ctx: Context, source: str) -> Entry:
         cluster.helm_upgrade(standalone_config=own)
         remedy = case.restart_on_lock()
         check(printed(remedy)[0] in printed(remedy, "current"), f"the first step is {advice(remedy)[0]}")
-        suggested(remedy, "--unlock")
+        suggested(remedy, f"{source}:{case.source_path}")
         case.execute_all(printed(remedy, "current"))
         case.serves("raft", version, _LATER)
         check(lookup() == 403, "the revoked token works again")

@@ -103,12 +103,35 @@ def returned(ctx: Context) -> Entry:
     with KeyHolder(case.cluster):
         result = case.complete([["baoctl", *case.words("migrate")]])
         case.serves("raft", VERSION)
+        first = case.cluster.values.standalone_config
         case.write("only on Raft")
         case.execute_all(printed(result, "return"))
         case.cluster.wait(60)
         removal = ctx.stack.kubectl(*printed(result, "remove")[0][1:], check=False)
         check(removal.returncode and case.source_files(), "the printed command removed files that are in use")
-        return _migrate_again(case)
+        _migrate_again(case)
+        case.cluster.helm_upgrade(standalone_config=first)
+        case.execute_all(printed(case.restart_on_lock(), "current"))
+        return case.serves("raft", VERSION, _LATER)
+
+
+def return_abandoned(ctx: Context) -> Entry:
+    """The user begins a return to the old storage, goes back to Raft instead, and later applies the old values."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    with KeyHolder(cluster):
+        result = case.complete([["baoctl", *case.words("migrate")]])
+        raft = cluster.values.standalone_config
+        case.write(_LATER)
+        case.execute_all(printed(result, "return")[:-1])
+        case.kill(case.run_until("[2/", "migrate", "--use", "file:/openbao/data"))
+        cluster.helm_upgrade(standalone_config=raft)
+        case.run("repair cancel")
+        case.complete([["baoctl", *case.words("migrate"), "--use", "raft:/openbao/data/raft"]])
+        case.serves("raft", VERSION, _LATER)
+        cluster.helm_upgrade(standalone_config="")
+        case.execute_all(printed(case.restart_on_lock(), "current"))
+        return case.serves("raft", VERSION, _LATER)
 
 
 def reverted(ctx: Context) -> Entry:
@@ -124,7 +147,33 @@ def reverted(ctx: Context) -> Entry:
         refusal = case.run("migrate", expect=REFUSED)
         check("runs on outdated data" in refusal["error"]["message"], f"the refusal is {refusal['error']}")
         case.execute_all(printed(refusal)[:3])
+        case.serves("raft", VERSION, _LATER)
+        case.lock.unlink()
+        uid = case.cluster.node(0).uid
+        case.execute_all(printed(case.run("migrate", expect=REFUSED))[:1])
+        check(case.lock.exists(), "the first printed command did not lock the old files")
+        check(case.cluster.node(0).uid == uid, "locking the old files restarted the server")
         return case.serves("raft", VERSION, _LATER)
+
+
+def claim_saved(ctx: Context) -> Entry:
+    """The claim is deleted during the copy. The user saves it as printed, and continues."""
+    case = Migration(ctx)
+    case.apply_raft_values()
+    case.kill(case.run_until(_COPY_STEP, "migrate"))
+    claims = case.cluster.shape.path("persistentvolumeclaims")
+    old = case.cluster.api.get(claims)["items"][0]["metadata"]["uid"]
+    case.cluster.api.delete(claims)
+
+    def is_saved() -> bool:
+        case.execute_all([it for it in printed(case.status()) if {"patch", "delete"} & set(it)])
+        found = case.cluster.api.get(claims)["items"]
+        return any(it["metadata"]["uid"] != old and it["status"]["phase"] == "Bound" for it in found)
+
+    until(is_saved, 120, "a new claim has the volume", every=5)
+    with KeyHolder(case.cluster):
+        case.run("migrate")
+        return case.serves("raft", VERSION)
 
 
 def namespaces(ctx: Context) -> Entry:
@@ -217,6 +266,8 @@ SCENARIOS = [
     Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
     Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
+    Scenario("migrate-return-abandoned", GROUP, "a return to the old storage is abandoned", return_abandoned),
+    Scenario("migrate-claim-saved", GROUP, "the claim is deleted and saved during a migration", claim_saved),
     Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
     Scenario("migrate-quota", GROUP, "a ResourceQuota, and an audit log on the data volume", quota),
     Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),

@@ -58,6 +58,7 @@ class Migration(Case):
         )
         super().__init__(ctx, server)
         self.source = source
+        self.source_path = "/openbao/data" if source == "file" else f"/openbao/data/{source}"
         self.volume = Path(volume_path(server, 0))
         self.lock = self.volume / _LOCKS[source]
         self.cluster_id = server.node(0).health()["cluster_id"]
@@ -89,8 +90,8 @@ class Migration(Case):
     def execute_all(self, commands: list[Command]) -> None:
         """Run printed commands, except `status`."""
         for command in commands:
-            if "status" not in command:
-                self.execute(command)
+            result = None if "status" in command else self.execute(command)
+            check(not result or result["exitCode"] == 0, f"{command} ended with {result}")
 
     def complete(self, commands: list[Command], declining: str = NEW_VERSION) -> Document:
         """Run the commands in order. If baoctl refuses or halts, continue with the commands that it prints."""

@@ -11,16 +11,16 @@ use crate::{
     },
     model::{
         names::PodName,
-        repair::{FileOperation, Goal, LockedStore, Migration, Stage, Step},
-        store::StoreKind,
+        repair::{FileOperation, Goal, Migration, MountedStore, Stage, Step},
+        store::{Store, StoreKind},
         workload::{ContainerState, Pod},
     },
 };
 
 impl Pass<'_> {
     pub(super) fn migrate(self, pod: &PodName, stage: Stage) -> Decision {
-        if let Goal::Unlock { store } = &self.repair.goal {
-            return files(pod, FileOperation::Unlock(store.clone()));
+        if let Goal::Use { store } = &self.repair.goal {
+            return self.use_store(pod, store, stage);
         }
         let Some(migration) = &self.repair.migration else {
             return Decision::Fail(Refusal::new("the record does not name the old storage"));
@@ -28,11 +28,11 @@ impl Pass<'_> {
         match (stage, migration::running(pod, self.view)) {
             (Stage::Block, Running::Unknown) => self.wait_for(pod),
             (Stage::Block, _) => files(pod, FileOperation::SetAside),
-            (Stage::Lock, _) => files(pod, FileOperation::Lock(self.locked(migration))),
+            (Stage::Lock, _) => files(pod, FileOperation::Lock(self.mounted(&migration.source))),
             (Stage::Unlock, running) => self.unlock(pod, migration, running),
             (Stage::Return, _) if migration.stays_locked => Decision::Done,
             (Stage::Copy, running) => self.copy(pod, migration, running),
-            (Stage::Search, _)
+            (Stage::Search | Stage::Select | Stage::Serve, _)
             | (Stage::Start | Stage::Return, Running::On(_) | Running::Other) => Decision::Done,
             (Stage::Start, running) => self.end_backoff(pod, running),
             (Stage::CheckServer | Stage::CheckSource, Running::Empty) => {
@@ -42,9 +42,10 @@ impl Pass<'_> {
                 self.wait_for(pod)
             }
             (Stage::CheckServer, _) => self.compare_mounts(pod, migration),
-            (Stage::CheckSource, _) => {
-                files(pod, FileOperation::CheckSource(self.locked(migration)))
-            }
+            (Stage::CheckSource, _) => files(
+                pod,
+                FileOperation::CheckSource(self.mounted(&migration.source)),
+            ),
             (Stage::Clean, _) => files(pod, FileOperation::Clean),
             (Stage::Return, running) => {
                 match migration::may_cancel(self.repair, self.set, self.view) {
@@ -55,23 +56,37 @@ impl Pass<'_> {
         }
     }
 
-    fn locked(self, migration: &Migration) -> LockedStore {
-        LockedStore {
-            store: migration.source.clone(),
+    fn use_store(self, pod: &PodName, wanted: &Store, stage: Stage) -> Decision {
+        match (stage, migration::running(pod, self.view)) {
+            (Stage::Serve, Running::On(kind)) if kind == wanted.kind => Decision::Done,
+            (Stage::Serve, running) => self.end_backoff(pod, running),
+            (_, Running::On(kind)) if kind != wanted.kind => Decision::Fail(Refusal::new(format!(
+                "{pod} has started on {} storage again",
+                kind.name()
+            ))),
+            _ => files(pod, FileOperation::Select(self.mounted(wanted))),
+        }
+    }
+
+    fn mounted(self, store: &Store) -> MountedStore {
+        let root = migration::volume_to_scan(self.view);
+        MountedStore {
+            store: store.clone(),
+            mount: root.map_or_else(|| store.path.clone(), |it| it.path),
             since: self.repair.started_at,
         }
     }
 
     /// A cancellation gives up the writes to Raft only with consent, or if the server has left Raft.
     fn unlock(self, pod: &PodName, migration: &Migration, running: Running) -> Decision {
-        let source = migration.source.clone();
+        let source = self.mounted(&migration.source);
         let returns = match running {
-            Running::On(kind) => kind == source.kind,
+            Running::On(kind) => kind == source.store.kind,
             Running::Down | Running::Empty => self.memory.options.accepts_data_loss,
             Running::Other | Running::Unknown => false,
         };
         if returns {
-            files(pod, FileOperation::Unlock(source))
+            files(pod, FileOperation::Select(source))
         } else {
             files(pod, FileOperation::UnlockIfCurrent(source))
         }
@@ -101,7 +116,7 @@ impl Pass<'_> {
             _ => files(
                 name,
                 FileOperation::Migrate {
-                    source: self.locked(migration),
+                    source: self.mounted(&migration.source),
                     node_id: server.next.node_id.clone(),
                     cluster_address: server.next.cluster_address.clone().unwrap_or_default(),
                 },

@@ -19,7 +19,7 @@ use crate::{
         command::Command,
         image,
         next_step::NextStep,
-        repair::{FoundStore, Migration, Stage, Step, Volume},
+        repair::{FoundStore, Goal, Migration, Scan, Stage, Step, Volume},
         server_config::{Gap, Server},
         store::{Store, StoreKind},
         version::Version,
@@ -114,30 +114,28 @@ impl<'a> Draft<'a> {
         Ok(steps)
     }
 
-    pub(super) fn unlock(&mut self, store: &Store) -> Result<Vec<Step>, Refusal> {
+    pub(super) fn use_store(&mut self, store: &Store) -> Result<Vec<Step>, Refusal> {
         let (view, release) = (self.view, self.standalone()?);
         let Server { pod, next, .. } = release.server;
         let found = view.scan.as_ref().map(|it| it.find(store));
-        if store.kind == StoreKind::Raft || found == Some(None) {
-            return Err(Refusal::new(format!(
-                "the volume of {pod} has no {store} that a migration can have locked"
-            )));
+        if found == Some(None) {
+            return Err(
+                Refusal::new(format!("the volume of {pod} has no {store}")).run(
+                    "To see which storage it has",
+                    Goal::Migrate.command(&self.cluster.reference, ""),
+                ),
+            );
         }
-        // Otherwise the store would stay unlocked while Raft takes more writes.
-        let root =
-            migration::volume_to_scan(view).filter(|_| Store::of(next).as_ref() == Some(store));
-        let Some(root) = root else {
-            let tag = found
-                .flatten()
-                .and_then(|it| self.migration_from(release.server, it).tag);
+        let tag = found
+            .flatten()
+            .and_then(|it| self.migration_from(release.server, it).tag);
+        let changes = migration::revert("To use that storage", store, tag.as_deref(), view);
+        let (Some(root), []) = (migration::volume_to_scan(view), &changes[..]) else {
             return Err(Refusal::new(format!(
-                "the configuration of {pod} does not have the {store}"
+                "the Helm values would not start {pod} on the {store} with the version that last used it"
             ))
-            .steps(release.configure("To return to that storage", store, tag.as_deref()))
-            .run(
-                "Then unlock it",
-                self.request.command(&self.cluster.reference),
-            ));
+            .steps(changes)
+            .run("Then", self.request.command(&self.cluster.reference)));
         };
         self.volumes.push(Volume {
             directory: next
@@ -147,11 +145,16 @@ impl<'a> Draft<'a> {
             path: store.path.clone(),
             ..root
         });
-        self.warnings.push(format!(
-            "The {store} lacks every write since its migration, so tokens that were revoked since then work again"
-        ));
-        let (pod, stage) = (pod.clone(), Stage::Unlock);
-        Ok(vec![Step::Migrate { pod, stage }])
+        let current = view.scan.as_ref().and_then(Scan::current);
+        if current.is_none_or(|it| it.store != *store) {
+            self.warnings.push(format!(
+                "The {store} lacks what was written to any other storage, so tokens that were revoked there work again"
+            ));
+        }
+        if !migration::runs_on(store, release.server, view) {
+            self.check(checks::gets_template(pod, self.set));
+        }
+        Ok(migration::steps_to_use(store, release.server, view))
     }
 
     fn standalone(&self) -> Result<Release<'a>, Refusal> {

@@ -104,9 +104,15 @@ impl<'a> Draft<'a> {
         };
         let is_raft = |it: &FoundStore| it.store.kind == StoreKind::Raft;
         let mut choices: Vec<&FoundStore> = scan.stores.iter().collect();
-        choices.retain(|it| {
-            it.store.has_plain_path() && !(is_raft(it) && is_up && may_be_in_use(&it.store))
-        });
+        // baoctl 0.3.0 left the source of a migration unlocked.
+        let is_settled = |it: &FoundStore| {
+            let is_only_one = scan
+                .stores
+                .iter()
+                .all(|other| other.is_locked != (other == it));
+            is_raft(it) && is_up && may_be_in_use(&it.store) && is_only_one
+        };
+        choices.retain(|it| it.store.has_plain_path() && !is_settled(it));
         choices.sort_by_key(|it| (Some(*it) != current, it.is_locked, is_raft(it)));
         let steps = choices
             .into_iter()
@@ -131,7 +137,7 @@ impl<'a> Draft<'a> {
         if found.is_locked {
             self.to_start_on(&format!("{to} return to {store}"), server, found)
         } else if found.store.kind == StoreKind::Raft {
-            self.to_start_on(&format!("{to} use {store} instead"), server, found)
+            self.to_start_on(&format!("{to} use {store}"), server, found)
         } else {
             let command = self.request.command(&self.cluster.reference);
             let command = command.flag("--from", found.store.argument());
@@ -145,13 +151,9 @@ impl<'a> Draft<'a> {
 }
 
 fn is_current(current: &FoundStore) -> String {
-    let action = match current.store.kind {
-        StoreKind::Raft => "migrated the data to it",
-        _ => "unlocked it",
-    };
     let time = current.chosen.map(|it| format!(" at {it}"));
     format!(
-        "the {} is current, because baoctl {action}{}",
+        "the {} is current, because baoctl migrated to it or selected it{}",
         current.store,
         time.unwrap_or_default()
     )

@@ -80,7 +80,7 @@ pub(crate) fn kept_cluster(
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
         }
         Goal::Migrate => whole.original_id.clone(),
-        Goal::Restore { .. } | Goal::Start | Goal::Unlock { .. } | Goal::Cancel => None,
+        Goal::Restore { .. } | Goal::Start | Goal::Use { .. } | Goal::Cancel => None,
     }
 }
 
@@ -228,7 +228,7 @@ impl Draft<'_> {
             Goal::Quorum { survivor, lost } => self.quorum(survivor, lost),
             Goal::Start => self.start(),
             Goal::Migrate => self.migrate(),
-            Goal::Unlock { store } => self.unlock(store),
+            Goal::Use { store } => self.use_store(store),
             Goal::Cancel => Err(Refusal::new(
                 "this cluster has no unfinished repair or restore",
             )),

@@ -6,7 +6,7 @@ use crate::{
     model::{
         chart::{Chart, TemplateOwner},
         next_step::{self, NextStep},
-        repair::{FileOperation, Stage},
+        repair::{FileOperation, MountedStore, Stage},
         store::Store,
         workload::UpdateStrategy,
     },
@@ -28,6 +28,14 @@ fn standalone() -> Case {
 fn set_store(config: &mut ServerConfig, store: &str) {
     let store: Store = store.parse().expect("a store");
     (config.storage, config.path) = (Some(store.kind.name().to_owned()), Some(store.path));
+}
+
+fn mounted(store: &str, repair: &Repair) -> MountedStore {
+    MountedStore {
+        store: store.parse().expect("a store"),
+        mount: "/data".to_owned(),
+        since: repair.started_at,
+    }
 }
 
 fn commands(steps: &[NextStep]) -> String {
@@ -173,7 +181,7 @@ fn the_suggested_directory_avoids_the_data_of_an_earlier_migration() {
     case.find("file . 100 2.6.2;raft ./raft 0 ");
     let choices = commands(&case.plan(None).expect_err("two stores").next_steps);
     assert!(
-        choices.contains("--from file:/data") && choices.contains("delete pod"),
+        choices.contains("--from file:/data") && choices.contains("--use raft:/data/raft"),
         "{choices}"
     );
     case.request.options.source = "file:/data".parse().ok();
@@ -398,6 +406,7 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
     for line in [
         "ERROR! Storage migration in progress (started: 2026-12-29T09:00:00Z). Server",
         r#"error initializing storage of type pebbledb: failed to open database: invalid marker filename: "locked-by-baoctl""#,
+        "error initializing storage of type raft: snapshot path not accessible: mkdir /data/raft/raft/snapshots: not a directory",
     ] {
         let mut case = standalone();
         case.configure("file:/data");
@@ -444,7 +453,7 @@ fn the_store_that_baoctl_chose_last_is_recommended_whichever_was_written_last() 
             let steps = case.plan(None).expect_err("several stores").next_steps;
             assert!(commands(&steps[..1]).ends_with(first), "{steps:?}");
             assert_eq!(
-                commands(&steps).contains("--unlock"),
+                commands(&steps).contains("--use file:"),
                 stores.contains("locked")
             );
         }
@@ -483,13 +492,13 @@ fn a_migration_does_not_continue_with_another_source() {
 fn a_cancellation_gives_up_the_writes_to_raft_only_with_consent() {
     let mut case = standalone();
     let repair = case.at_stage(Stage::CheckSource);
-    let source = repair.migration.clone().expect("a migration").source;
+    let source = mounted("file:/data", &repair);
     case.stop();
     case.configure("file:/data");
     let cancellation = case.cancelled(&repair).expect("a plan");
     for (consent, operation) in [
         (false, FileOperation::UnlockIfCurrent(source.clone())),
-        (true, FileOperation::Unlock(source)),
+        (true, FileOperation::Select(source)),
     ] {
         let mut memory = Memory::default();
         memory.options.accepts_data_loss = consent;
@@ -500,24 +509,69 @@ fn a_cancellation_gives_up_the_writes_to_raft_only_with_consent() {
     }
 }
 
-#[test]
-fn a_store_is_unlocked_only_if_the_server_would_start_on_it() {
+/// A server on Raft, and a request to return to `file` storage.
+fn returning() -> Case {
     let mut case = standalone();
-    let store: Store = "file:/data".parse().expect("a store");
-    case.request.goal = Goal::Unlock {
-        store: store.clone(),
-    };
+    let store = "file:/data".parse().expect("a store");
+    case.request.goal = Goal::Use { store };
     case.run_on("raft:/data/raft");
-    assert!(case.plan(None).is_err());
     case.configure("file:/data");
-    // The rollback also restores the image, while the newer server still leads.
-    let set = case.world.voters_mut();
-    (set.image, set.update_revision) = (Some(image("2.6.1")), "new".to_owned());
-    let repair = case.plan(None).expect("a plan");
+    case
+}
+
+#[test]
+fn a_store_is_used_only_if_the_values_name_it_and_its_version() {
+    assert_refusals(
+        returning,
+        &[
+            ("would not start", |it| it.configure("raft:/data/raft")),
+            ("would not start", |it| {
+                it.world.voters_mut().image = Some(image("2.7.2"))
+            }),
+            ("has no file storage", |it| {
+                it.find("file ./backup 100 2.6.2")
+            }),
+        ],
+    );
+}
+
+#[test]
+fn a_store_is_unlocked_only_after_the_server_has_left_the_other_one() {
+    let mut case = returning();
+    let repair = case.at_stage(Stage::Select);
+    assert_eq!(repair.steps[0], Step::replace(&pod(0)));
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Fail(_)
+    ));
+    assert_eq!(case.plan(Some(&repair)).map(|it| it.done), Ok(0));
+    case.stop();
+    let select = FileOperation::Select(mounted("file:/data", &repair));
     assert_eq!(
         case.next(&repair, &Memory::default()),
-        Decision::Finish(Act::Files(pod(0), FileOperation::Unlock(store)))
+        Decision::Finish(Act::Files(pod(0), select))
     );
-    case.find("file ./backup 100 2.6.2");
-    assert!(case.plan(None).is_err());
+    case.configure("raft:/data/raft");
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Fail(_)
+    ));
+}
+
+#[test]
+fn the_source_of_a_migration_without_a_lock_can_be_locked_without_a_restart() {
+    for (lock, is_suggested) in [("", true), (" locked", false)] {
+        let mut case = standalone();
+        case.run_on("raft:/data/raft");
+        case.find(&format!("file . 1 2.6.2{lock};raft ./raft 0  chosen=100"));
+        let steps = case.plan(None).expect_err("Raft is in use").next_steps;
+        assert_eq!(
+            commands(&steps[..1]).ends_with("--use raft:/data/raft"),
+            is_suggested
+        );
+        let store = "raft:/data/raft".parse().expect("a store");
+        case.request.goal = Goal::Use { store };
+        let steps = case.plan(None).expect("a plan").steps;
+        assert!(matches!(&steps[..], [it] if it.is_stage(Stage::Select)));
+    }
 }

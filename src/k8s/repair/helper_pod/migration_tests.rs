@@ -6,7 +6,7 @@ use super::{
     tests::{KILLER, Scratch},
     *,
 };
-use crate::model::repair::Scan;
+use crate::model::{repair::Scan, store::Store};
 
 /// A stub of `bao operator migrate`. It locks its source like the real command, and writes the list
 /// of source files as its database.
@@ -21,6 +21,8 @@ bao() {
     eval "$ENDING"
 }
 "#;
+/// More than the changes that a migration makes to the files.
+const CHANGES: u32 = 22;
 const SUCCESS: &str = "echo Success";
 const KEYS: &str = "./core/_keyring\n./core/versions/_2.10.0\n./core/versions/_2.6.2\n./logical/a b/_c\n./other/_key\n";
 
@@ -85,9 +87,10 @@ fn source() -> Store {
     "file:/data".parse().expect("a store")
 }
 
-fn locked(store: Store) -> LockedStore {
-    LockedStore {
+fn locked(store: Store) -> MountedStore {
+    MountedStore {
         store,
+        mount: "/data".to_owned(),
         since: Timestamp::UNIX_EPOCH,
     }
 }
@@ -118,10 +121,10 @@ fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
 
 #[test]
 fn a_migration_that_is_killed_at_any_change_finishes_when_repeated() {
-    for changes in 0..15 {
+    for changes in 0..CHANGES {
         let root = blocked("killed");
         let has_finished = migrate(&root, changes, SUCCESS);
-        assert!(has_finished || changes < 14);
+        assert!(has_finished || changes < CHANGES - 1);
         assert!(
             is_locked(&root) || root.0.join("raft/vault.db").is_dir(),
             "{changes}"
@@ -233,7 +236,7 @@ fn a_half_written_key_is_not_copied() {
 #[test]
 fn a_cancellation_unlocks_the_source_only_if_raft_cannot_have_served() {
     let mut outcomes = Vec::new();
-    for changes in 0..15 {
+    for changes in 0..CHANGES {
         let root = blocked("cancelled");
         run(&root, &FileOperation::Lock(locked(source())), 99, "").expect("a lock");
         migrate(&root, changes, SUCCESS);
@@ -241,8 +244,13 @@ fn a_cancellation_unlocks_the_source_only_if_raft_cannot_have_served() {
         if !root.0.join("raft/vault.db").exists() {
             write(&root, "raft/vault.db", "created by a starting server");
         }
-        let output =
-            run(&root, &FileOperation::UnlockIfCurrent(source()), 99, "").expect("a result");
+        let output = run(
+            &root,
+            &FileOperation::UnlockIfCurrent(locked(source())),
+            99,
+            "",
+        )
+        .expect("a result");
         assert_eq!(
             (is_locked(&root), output == "locked"),
             (has_copy, has_copy),
@@ -275,7 +283,57 @@ fn a_scan_shows_the_lock_and_the_store_that_was_chosen_last() {
             .set_modified(std::time::UNIX_EPOCH)
             .expect("a time");
         assert_eq!(state(), (true, Some("raft")));
-        run(&root, &FileOperation::Unlock(store.clone()), 99, "").expect("no lock");
+        run(&root, &FileOperation::Select(locked(store.clone())), 99, "").expect("no lock");
         assert_eq!(state(), (false, Some(store.kind.name())));
     }
+}
+
+fn unlocked(root: &Scratch) -> Vec<String> {
+    let stores = scan(root).stores.into_iter().filter(|it| !it.is_locked);
+    stores.map(|it| it.store.argument()).collect()
+}
+
+fn with_four_stores(name: &str) -> Scratch {
+    let root = blocked(name);
+    write(&root, "pebbledb/000002.log", "an entry");
+    write(&root, "raft-2/vault.db", "core/keyring");
+    write(&root, "raft-2/raft/snapshots/1/state.bin", "a snapshot");
+    assert_eq!(unlocked(&root).len(), 4);
+    root
+}
+
+#[test]
+fn a_migration_locks_every_other_store() {
+    let root = with_four_stores("others");
+    assert!(migrate(
+        &root,
+        99,
+        "echo core/keyring >>raft/vault.db; echo Success"
+    ));
+    assert_eq!(unlocked(&root), ["raft:/data/raft"]);
+    let check = FileOperation::CheckSource(locked(source()));
+    assert_eq!(run(&root, &check, 99, "").as_deref(), Some("unchanged"));
+}
+
+#[test]
+fn a_selection_that_is_killed_at_any_change_never_leaves_two_stores_unlocked() {
+    let stores = ["file:/data", "raft:/data/raft-2", "pebbledb:/data/pebbledb"];
+    let select = |store: &str| FileOperation::Select(locked(store.parse().expect("a store")));
+    let root = with_four_stores("select");
+    run(&root, &select(stores[2]), 99, "").expect("a selection");
+    for store in stores {
+        for changes in 0.. {
+            let is_done = run(&root, &select(store), changes, "").is_some();
+            assert!(unlocked(&root).len() <= 1, "{store} {changes}");
+            if is_done {
+                break;
+            }
+        }
+        assert_eq!(unlocked(&root), [store]);
+    }
+    assert!(
+        root.0
+            .join("raft-2/raft/snapshots-baoctl-1/1/state.bin")
+            .exists()
+    );
 }

@@ -9,8 +9,8 @@ use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
         names::PodName,
-        repair::{FileOperation, LockedStore, Volume},
-        store::Store,
+        repair::{FileOperation, MountedStore, Volume},
+        store::relative_path,
     },
     ports::repair::{HelperState, HelperTask},
 };
@@ -41,18 +41,13 @@ pub(super) fn command(
     directory: &str,
 ) -> Vec<String> {
     let files = |name| (SCRIPT, name, String::new());
-    let input = |store: &Store, lock: &str, setting: &str| {
-        let (kind, path) = (store.kind.name(), store.relative_to(&volume.path));
-        format!("{kind} {path} {lock} {setting}")
-    };
-    let locking = |source: &LockedStore, setting: &str| {
+    let on_store = |name, it: &MountedStore, setting: &str| {
+        let kind = it.store.kind.name();
+        let [path, root] = [&it.store.path, &it.mount].map(|it| relative_path(&volume.path, it));
         // The entry that `bao operator migrate` stores in `file` storage while it runs.
-        let value = STANDARD.encode(json!({ "start": source.since }).to_string());
-        input(
-            &source.store,
-            &json!({ "Value": value }).to_string(),
-            setting,
-        )
+        let lock = json!({ "Value": STANDARD.encode(json!({ "start": it.since }).to_string()) });
+        let input = format!("{kind} {path} {root} {lock} {setting}");
+        (MIGRATION_SCRIPT, name, input)
     };
     let (script, name, input) = match operation {
         FileOperation::ProbeNode => files("probe-node"),
@@ -69,12 +64,10 @@ pub(super) fn command(
         FileOperation::Scan => (MIGRATION_SCRIPT, "scan", String::new()),
         FileOperation::ScanAsCopier => (MIGRATION_SCRIPT, "scan", COPY_TOOLS.to_owned()),
         FileOperation::Clean => (MIGRATION_SCRIPT, "clean", String::new()),
-        FileOperation::Lock(source) => (MIGRATION_SCRIPT, "lock", locking(source, "")),
-        FileOperation::Unlock(store) => (MIGRATION_SCRIPT, "unlock", input(store, "", "always")),
-        FileOperation::UnlockIfCurrent(store) => (MIGRATION_SCRIPT, "unlock", input(store, "", "")),
-        FileOperation::CheckSource(source) => {
-            (MIGRATION_SCRIPT, "check-source", locking(source, ""))
-        }
+        FileOperation::Lock(source) => on_store("lock", source, ""),
+        FileOperation::Select(store) => on_store("select", store, ""),
+        FileOperation::UnlockIfCurrent(source) => on_store("unlock", source, ""),
+        FileOperation::CheckSource(source) => on_store("check-source", source, ""),
         FileOperation::Migrate {
             source,
             node_id,
@@ -92,11 +85,7 @@ pub(super) fn command(
                 } },
                 "cluster_addr": cluster_address,
             });
-            (
-                MIGRATION_SCRIPT,
-                "migrate",
-                locking(source, &config.to_string()),
-            )
+            on_store("migrate", source, &config.to_string())
         }
     };
     ["/bin/sh", "-c", script, "sh", name, path, directory, &input]
