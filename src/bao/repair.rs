@@ -34,12 +34,14 @@ use crate::{
 /// less than `MARKER_TTL`, so that an expired token is not mistaken for a completed restore.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
-/// The lowest key threshold that OpenBao accepts for several shares.
-const THRESHOLD: usize = 2;
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
+    pub(crate) async fn read_key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
+        Ok(self.seal(pod).await?.n)
+    }
+
     pub(crate) async fn look_up_marker(
         &self,
         pod: &Pod,
@@ -109,9 +111,9 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         }
         let is_shamir = self.seal(pod).await?.keys().is_some();
         let shares = if is_shamir {
-            json!({ "secret_shares": Repair::TEMPORARY_SHARES, "secret_threshold": THRESHOLD })
+            json!({ "secret_shares": Repair::TEMPORARY_SHARES, "secret_threshold": Repair::TEMPORARY_THRESHOLD })
         } else {
-            json!({ "recovery_shares": Repair::TEMPORARY_SHARES, "recovery_threshold": THRESHOLD })
+            json!({ "recovery_shares": Repair::TEMPORARY_SHARES, "recovery_threshold": Repair::TEMPORARY_THRESHOLD })
         };
         let call = Call::put("sys/init").with(&shares)?;
         let response = self.caller.send(pod, call, None).await?;
@@ -125,7 +127,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
             .keys
             .into_iter()
             .flatten()
-            .take(THRESHOLD)
+            .take(Repair::TEMPORARY_THRESHOLD as usize)
             .filter(|_| is_shamir)
         {
             let call = Call::put("sys/unseal").with(&json!({ "key": key }))?;
@@ -142,7 +144,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     }
 
     async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
-        Ok(self.seal(pod).await?.n)
+        self.read_key_shares(pod).await
     }
 
     async fn root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError> {

@@ -25,6 +25,7 @@ use crate::{
         seal_service::SealTest,
         server_config::Server,
         survey::Survey,
+        workload::Pod,
     },
     ports::{
         BaoNodes as _, Clock, Inspection, PortError, Probes as _, Workloads as _,
@@ -43,12 +44,20 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
 ) -> Evidence {
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     let repair = Box::pin(unfinished_repair(session, observed)).await;
+    let shares = async |pod: &Pod| session.nodes.read_key_shares(pod).await;
     Evidence {
         namespaces: Box::pin(namespace_seals(session, observed)).await,
         inventory: Box::pin(inventory(session, observed)).await,
         markers: Box::pin(markers(session, observed, repair.as_ref()))
             .await
             .unwrap_or_default(),
+        temporary: Box::pin(engine::temporary_servers(
+            observed,
+            repair.as_ref(),
+            &session.kubernetes.clock,
+            shares,
+        ))
+        .await,
         repair,
         servers,
         ..evidence

@@ -13,14 +13,16 @@ use crate::{
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence, node::NodeView, observation::Observation, seal_service, workload::Pod,
+        assessment::Evidence, names::PodName, node::NodeView, observation::Observation,
+        repair::Repair, seal_service, workload::Pod,
     },
-    ports::{BaoNodes, Clock, Workloads},
+    ports::{BaoNodes, Clock, PortError, Workloads, within},
 };
 
 /// How many times, and at what interval, to read the index of a standby that is behind. Under load,
 /// every standby is behind, but a healthy one's index keeps advancing.
 const READINGS: (u32, Duration) = (10, Duration::from_millis(300));
+const SHARES_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
@@ -67,6 +69,27 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence.logs = logs.into_iter().collect();
     evidence.member_lists = lists.into_iter().collect();
     evidence
+}
+
+/// Finds the servers that came back with the temporary cluster of a restore, while another one leads.
+pub(crate) async fn temporary_servers(
+    observed: &Observation,
+    repair: Option<&Repair>,
+    clock: &impl Clock,
+    key_shares: impl AsyncFn(&Pod) -> Result<u32, PortError>,
+) -> Vec<PodName> {
+    // During that restore, a server can report the temporary shares although it has the snapshot.
+    if !leadership::is_claimed(observed) || repair.is_some_and(Repair::reinitializes) {
+        return Vec::new();
+    }
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let lookups = pods.map(async |pod| {
+        let keys = observed.node(&pod.pod.name)?.health.known()?.keys;
+        keys.filter(|it| it.needed == Repair::TEMPORARY_THRESHOLD)?;
+        let shares = within(clock, SHARES_TIMEOUT, key_shares(pod)).await.ok()?;
+        (shares == Repair::TEMPORARY_SHARES).then(|| pod.pod.name.clone())
+    });
+    join_all(lookups).await.into_iter().flatten().collect()
 }
 
 async fn ready_nodes(kube: &impl Workloads, observed: &Observation) -> BTreeMap<String, bool> {

@@ -17,7 +17,7 @@ mod stop;
 mod upgrade;
 mod with_deadlines;
 
-pub(crate) use assessment::gather_evidence;
+pub(crate) use assessment::{gather_evidence, temporary_servers};
 pub use emit::Events;
 pub(crate) use inventory::gather_inventory;
 pub(crate) use leader_evidence::learn_from_logs;

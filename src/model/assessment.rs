@@ -329,6 +329,8 @@ pub(crate) struct Evidence {
     /// Whether each server has the marker of an unfinished restore. A server that may lack it only
     /// because it is behind is omitted.
     pub(crate) markers: BTreeMap<PodName, bool>,
+    /// The sealed servers that hold the temporary cluster of a cancelled `restore --reinitialize`.
+    pub(crate) temporary: Vec<PodName>,
     pub(crate) inventory: Inventory,
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,

@@ -141,6 +141,12 @@ impl<'a> Context<'a> {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
+            (Some(_), Some(_)) if self.evidence.temporary.contains(name) => Some(Problem::new(
+                ProblemId::Empty,
+                format!(
+                    "{name} holds the temporary cluster of a cancelled restore, for which no keys exist"
+                ),
+            )),
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
                 .cut_off(name)

@@ -228,6 +228,7 @@ impl View {
 
     /// The volume of a server that runs the current template and reports that it has no data.
     pub(crate) fn empty_volume(&self, name: &PodName) -> Option<Volume> {
+        self.health(name).filter(|it| !it.initialized)?;
         self.observed.pod(name).filter(|it| {
             self.condition(name) == Some(ProblemId::Empty) && !pins::is_outdated(it, self)
         })?;

@@ -10,7 +10,7 @@ use crate::{
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
-    engine::{Kube, gather_evidence, gather_inventory, observe},
+    engine::{Kube, gather_evidence, gather_inventory, observe, temporary_servers},
     model::{
         fact::Fact,
         inventory::Inventory,
@@ -20,7 +20,7 @@ use crate::{
         raft::Membership,
         repair::{Goal, Mounts, Repair, Step},
         template_revision::TemplateRevision,
-        workload::Workload,
+        workload::{Pod, Workload},
     },
     ports::{
         BaoNodes, Clock, Freshness, Inspection, Workloads as _,
@@ -64,6 +64,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
+        let shares = async |pod: &Pod| self.nodes.key_shares(pod).await;
+        evidence.temporary = Box::pin(temporary_servers(&all, repair, self.clock, shares)).await;
         let whole = assess(&all, &evidence);
         let id = match repair {
             Some(repair) => repair.cluster_id.clone(),

@@ -291,6 +291,8 @@ impl Repair {
     /// sealed server reports the number without a token. It therefore tells baoctl's temporary
     /// cluster from a restored one, and from one that another client initialized.
     pub(crate) const TEMPORARY_SHARES: u32 = 199;
+    /// The lowest key threshold that OpenBao accepts for several shares.
+    pub(crate) const TEMPORARY_THRESHOLD: u32 = 2;
     /// If the run annotation holds a repair record, `Cluster::run` is `Unknown` with this reason.
     pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
 
