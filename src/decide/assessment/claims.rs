@@ -50,7 +50,10 @@ pub(super) fn deleting(
     let has_leader = servers.iter().any(|it| it.role == Role::Leader);
     let holds_repair_up = (evidence.repair.iter()).any(|it| it.volume(first).is_some());
     let is_awaited = |server: &&Server| {
-        let needs_repair = |id| matches!(id, ProblemId::Blocked | ProblemId::Empty);
+        let needs_repair = |id| {
+            matches!(id, ProblemId::Blocked | ProblemId::Empty)
+                || observed.pod(&server.pod).is_none()
+        };
         has_leader
             && server.pod != *first
             && (server.condition).is_some_and(|id| !(holds_repair_up && needs_repair(id)))

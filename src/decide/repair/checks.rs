@@ -164,6 +164,7 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
             pod: pod.clone(),
             claim,
             claim_uid: None,
+            bound_to: None,
             directory: location.directory,
             path: location.path,
             node_id: (view.peer(pod).map(|peer| peer.id.clone()))
@@ -409,9 +410,15 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
 
 /// Refuses a repair while a claim is being deleted, unless the repair retains and replaces it. The
 /// restart of its pod would destroy the volume.
-pub(super) fn keeps_claims(repair: &Repair, view: &View) -> Result<(), Refusal> {
+pub(super) fn keeps_claims(
+    repair: &Repair,
+    view: &View,
+    is_affected: impl Fn(&PodName) -> bool,
+) -> Result<(), Refusal> {
     let is_endangered = |pod: &PodName| {
-        repair.volume(pod).is_some() && !repair.steps.iter().any(|it| it.renews(pod))
+        is_affected(pod)
+            && repair.volume(pod).is_some()
+            && !repair.steps.iter().any(|it| it.renews(pod))
     };
     let mut problems = view.whole.problems.iter();
     match problems.find(|it| it.id == ProblemId::ClaimDeleting && it.pods.iter().any(is_endangered))

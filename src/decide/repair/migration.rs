@@ -54,6 +54,7 @@ pub(crate) fn volume_to_scan(view: &View) -> Option<Volume> {
         pod: server.pod.clone(),
         claim: claim.clone(),
         claim_uid: None,
+        bound_to: None,
         directory: mount.sub_path.clone(),
         path: mount.path.clone(),
         node_id: None,

@@ -175,8 +175,9 @@ pub(super) fn members(repair: &Repair, set: &Workload, view: &View) -> Result<()
 
 pub(super) fn is_replaced(volume: &Volume, view: &View) -> bool {
     let now = view.claims.get(&volume.pod).and_then(Fact::known);
-    let pair = volume.claim_uid.as_ref().zip(now);
-    pair.is_some_and(|(uid, now)| now.as_ref().is_none_or(|it| it.uid != *uid))
+    volume.claim_uid.is_some()
+        && !view.reserved.contains(&volume.pod)
+        && now.is_some_and(|now| now.as_ref().is_none_or(|it| !volume.is_on(it)))
 }
 
 pub(super) const fn confirmed_image(repair: &Repair) -> Option<&String> {

@@ -50,6 +50,10 @@ pub(super) fn resumption(
         new_volume::check_planned(&stored, request, &cluster.reference)?;
         continuation(request, &stored, set, view)?
     };
+    checks::keeps_claims(&plan.repair, view, |pod| {
+        let mut steps = plan.repair.remaining();
+        view.lost_node(pod).is_none() && steps.any(|it| it.changes_files_of() == Some(pod))
+    })?;
     if let Some(why) = version_change(request, &stored, &plan.repair, set, view) {
         if !request.options.accepts_new_version {
             let command = plan.repair.command(&cluster.reference);

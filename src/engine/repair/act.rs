@@ -342,7 +342,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             }
             (FileOperation::SetAside | FileOperation::Discard, Some(finished)) => {
                 if let Some(it) = repair.volumes.iter_mut().find(|it| it.pod == volume.pod) {
-                    it.claim_uid = Some(finished.claim_uid);
+                    it.pin(finished.claim);
                 }
             }
             _ => {}

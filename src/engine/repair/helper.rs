@@ -8,7 +8,7 @@ use crate::{
     engine::{Kube, lease::Ownership},
     model::{
         names::PodName,
-        repair::{ClaimState, Event, FileOperation, Repair, Volume},
+        repair::{Claim, ClaimState, Event, FileOperation, Repair, Volume},
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
@@ -38,7 +38,7 @@ pub(super) struct Job<'a> {
 
 pub(super) struct Finished {
     pub(super) output: String,
-    pub(super) claim_uid: String,
+    pub(super) claim: Claim,
 }
 
 /// Returns the level in an SELinux label, such as `s0:c1,c2` in
@@ -127,11 +127,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .is_some_and(|it| it.state == ClaimState::Exclusive);
         let is_bound = check_claim(volume, job.repair, claim.as_ref().map(|it| it.state))
             .map_err(|it| PortError::Invalid(it.message))?;
-        let claim_uid = claim.filter(|_| is_bound).map(|it| it.uid);
-        if volume.claim_uid.is_some() && volume.claim_uid != claim_uid {
+        let claim = claim.filter(|_| is_bound);
+        if volume.claim_uid.is_some() && !claim.as_ref().is_some_and(|it| volume.is_on(it)) {
             return Err(outdated());
         }
-        let Some(claim_uid) = claim_uid else {
+        let Some(claim) = claim else {
             return Ok(None);
         };
         if is_exclusive || job.repair.recovers(server) && view.responds(server) {
@@ -147,7 +147,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let output = self
                 .guarded(lease, kube.run_in_server(volume, &directory, job.operation))
                 .await?;
-            return Ok(Some(Finished { output, claim_uid }));
+            return Ok(Some(Finished { output, claim }));
         }
         // A pod with another level would relabel the volume, and lock the running server out.
         let label = if view.responds(server) || view.is_unreached(server) {
@@ -173,7 +173,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             self.clock.sleep(POLL / 2).await;
             match self.api(kube.helper(server)).await? {
                 Some(HelperState::Succeeded(output)) => {
-                    break Ok(Some(Finished { output, claim_uid }));
+                    break Ok(Some(Finished { output, claim }));
                 }
                 Some(HelperState::Failed(why)) => return Err(failed(format!("failed: {why}"))),
                 Some(HelperState::Pending(_)) if is_outdated => break Err(outdated()),

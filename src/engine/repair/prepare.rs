@@ -117,9 +117,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .filter(|it| !planned.ignores_files_of(&it.pod))
             {
                 let claim = self.api(self.kube.claim(&volume.claim)).await?;
-                volume.claim_uid = claim
-                    .filter(|it| it.state != ClaimState::Pending)
-                    .map(|it| it.uid);
+                if let Some(claim) = claim.filter(|it| it.state != ClaimState::Pending) {
+                    volume.pin(claim);
+                }
             }
         }
         Ok((view, plan))

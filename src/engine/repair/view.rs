@@ -13,12 +13,12 @@ use crate::{
     engine::{Kube, gather_evidence, gather_inventory, observe, temporary_servers},
     model::{
         fact::Fact,
-        inventory::Inventory,
+        inventory::{Binding, Inventory},
         names::PodName,
         node::NodeView,
         observation::Observation,
         raft::Membership,
-        repair::{Goal, Mounts, Repair, Step},
+        repair::{Claim, ClaimState, Goal, Mounts, Repair, Step},
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },
@@ -42,6 +42,24 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     /// Reads the claims and volumes again after a repair that was planned with `before`.
     pub(crate) async fn inventory(&self, repair: &Repair, before: &View) -> Inventory {
         gather_inventory(self.kube, self.clock, &before.observed, Some(repair)).await
+    }
+
+    async fn reserved(
+        &self,
+        repair: Option<&Repair>,
+        claims: &[(PodName, Fact<Option<Claim>>)],
+    ) -> Vec<PodName> {
+        let volumes = repair.iter().flat_map(|it| &it.volumes).zip(claims);
+        let lookups = volumes.map(async |(volume, (pod, claim))| {
+            let claim = claim.known()?.as_ref();
+            let name = volume
+                .bound_to
+                .as_ref()
+                .filter(|_| claim.is_none_or(|it| it.state == ClaimState::Pending))?;
+            let found = self.api(self.kube.volume(name)).await.ok()??;
+            (found.binding == Binding::Reserved(volume.claim.clone())).then(|| pod.clone())
+        });
+        join_all(lookups).await.into_iter().flatten().collect()
     }
 
     /// Observes the cluster. Returns the view, and the ID of the OpenBao cluster whose data the
@@ -117,6 +135,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (markers, claims, shares) =
             futures::join!(join_all(lookups), join_all(claims), join_all(shares));
         let mut view = View {
+            reserved: Box::pin(self.reserved(repair, &claims)).await,
             markers: markers.into_iter().collect(),
             claims: claims.into_iter().collect(),
             shares: shares.into_iter().flatten().collect(),

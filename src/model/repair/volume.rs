@@ -14,6 +14,9 @@ pub(crate) struct Volume {
     /// The UID of the claim when the repair first used it. `None` if it was not bound, or if the
     /// repair replaces it.
     pub(crate) claim_uid: Option<String>,
+    /// The PersistentVolume of that claim.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) bound_to: Option<String>,
     /// The Raft path within the volume.
     pub(crate) directory: String,
     /// The Raft path within the server's container.
@@ -22,6 +25,19 @@ pub(crate) struct Volume {
     pub(crate) node_id: Option<String>,
     /// Whether the volume had a database when the repair began.
     pub(crate) has_data: bool,
+}
+
+impl Volume {
+    /// Whether this claim has the volume. After a deleted claim was saved, another one has it.
+    pub(crate) fn is_on(&self, claim: &Claim) -> bool {
+        let is_bound = claim.state != ClaimState::Pending;
+        self.claim_uid.as_ref() == Some(&claim.uid)
+            || is_bound && self.bound_to.is_some() && self.bound_to == claim.volume
+    }
+
+    pub(crate) fn pin(&mut self, claim: Claim) {
+        (self.claim_uid, self.bound_to) = (Some(claim.uid), claim.volume);
+    }
 }
 
 /// An operation on the Raft files of a volume. Each is safe to repeat.

@@ -66,7 +66,7 @@ def claims_deleted(ctx: Context) -> Entry:
     run = case.run_until("[3/", "restore", file)
     cluster.api.delete(claims)
     error = run.finish(expect=HALTED).result["error"]
-    check("Terminating" in error["message"], f"the halt does not name the cause: {error}")
+    check("being deleted" in error["message"], f"the halt does not name the cause: {error}")
     check(pod_uids(cluster) == before and not any(it.leaving for it in cluster.nodes()), "a pod was deleted")
     check(len(cluster.api.get(claims)["items"]) == 3, "a claim is gone")
     return entry(VERSION, VERSION, case.runs)

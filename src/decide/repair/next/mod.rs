@@ -17,7 +17,7 @@ mod undo;
 
 use std::time::Duration;
 
-use super::{View, advice, held_back, loss, migration, pins};
+use super::{View, advice, checks, held_back, loss, migration, pins};
 use crate::{
     decide::{
         facts::{cluster_ids, leadership, unseal, versions},
@@ -202,7 +202,7 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
         return pass.halt_if_lasting(loss.halt(repair, pass.cluster));
     }
     if repair.goal == Goal::Cancel {
-        return pass.cancelling(step);
+        return pass.unless_claim_is_deleted(pass.cancelling(step));
     }
     // A server that is blocked again cannot start, whatever the pod template is.
     let is_discarding = matches!(step, Step::Discard { .. }) || pass.follows_discard();
@@ -211,7 +211,7 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
     } else {
         migration::check_storage(repair, view).and_then(|()| pins::unchanged(repair, set, view))
     };
-    match (pinned, pass.divergence()) {
+    let decision = match (pinned, pass.divergence()) {
         (Err(refusal), _) => Decision::Fail(refusal),
         (_, Some(refusal)) => pass.halt_if_lasting(refusal),
         _ => match held_back::deadlock(repair, &view.observed) {
@@ -221,7 +221,8 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
                 .or_else(|| pass.mark_recovery())
                 .unwrap_or_else(|| pass.step(step)),
         },
-    }
+    };
+    pass.unless_claim_is_deleted(decision)
 }
 
 fn store(repair: Repair) -> Decision {
@@ -252,6 +253,14 @@ impl<'a> Pass<'a> {
             let why = format!("node {node} is not Ready, so baoctl cannot change the server there");
             return self
                 .halt_if_lasting(Refusal::new(why).steps([advice::abandon_node(self.cluster)]));
+        }
+        if let Some(pod) = step
+            .changes_files_of()
+            .filter(|it| self.view.reserved.contains(it))
+        {
+            return Decision::Wait(format!(
+                "the volume of {pod} is not bound to a new claim yet"
+            ));
         }
         match step {
             Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),
@@ -287,6 +296,25 @@ impl<'a> Pass<'a> {
             Step::Renew { pod, claims } => self.renew(pod, claims),
             Step::Compare => self.compare(),
             Step::Migrate { pod, stage } => self.migrate(pod, *stage),
+        }
+    }
+
+    /// Halts with the commands that save a volume, instead of an action that would fail or destroy it.
+    fn unless_claim_is_deleted(self, decision: Decision) -> Decision {
+        let is_affected = |pod: &PodName| match &decision {
+            Decision::Act(Act::Delete(pods)) => pods.iter().any(|it| it.name == *pod),
+            Decision::Finish(Act::Files(name, _)) => name == pod,
+            // Waiting does not bring a claim back.
+            Decision::Wait(_) => true,
+            _ => false,
+        };
+        match (
+            checks::keeps_claims(self.repair, self.view, is_affected),
+            decision,
+        ) {
+            (Err(refusal), Decision::Wait(_)) => self.halt_if_lasting(refusal),
+            (Err(refusal), _) => Decision::Fail(refusal),
+            (Ok(()), decision) => decision,
         }
     }
 

@@ -28,7 +28,9 @@ impl Pass<'_> {
             .changes_files_of()
             .and_then(|pod| self.repair.volume(pod));
         if let Some(volume) = volume.filter(|it| pins::is_replaced(it, self.view)) {
-            return skip(&format!("claim {} was deleted or replaced", volume.claim));
+            // While Kubernetes binds a reserved volume, it seems to belong to no claim.
+            let why = format!("claim {} was deleted or replaced", volume.claim);
+            return self.after(Grace::Confirmation, why.clone(), || skip(&why));
         }
         let is_lost = volume.is_some_and(|it| self.view.lost_node(&it.pod).is_some());
         let decision = match step {

@@ -84,6 +84,7 @@ impl Draft<'_> {
                     directory: own(&model.directory),
                     path: own(&model.path),
                     node_id: None,
+                    bound_to: None,
                     pod: pod.clone(),
                     ..model.clone()
                 });

@@ -175,7 +175,7 @@ pub(crate) fn propose(
     };
     let checked = [
         pins::node_ids(&repair, view),
-        checks::keeps_claims(&repair, view),
+        checks::keeps_claims(&repair, view, |_| true),
         checks::template_fits_config(&repair.goal, set, view),
     ];
     let failed = checked.into_iter().filter_map(Result::err);

@@ -479,3 +479,23 @@ fn a_removed_server_on_a_lost_node_gets_a_complete_command() {
         "{command}"
     );
 }
+
+#[test]
+fn a_repair_continues_with_a_new_claim_only_if_it_has_the_same_volume() {
+    let mut case = member();
+    let mut stored = case.at(|it| matches!(it, Step::SetAside { .. }));
+    stored.volumes[0].claim_uid = Some("old".to_owned());
+    stored.volumes[0].bound_to = Some("own".to_owned());
+    for volume in ["own", "other"] {
+        let mut view = case.view().0;
+        let claim = Claim {
+            name: "data-prod-2".to_owned(),
+            volume: Some(volume.to_owned()),
+            uid: "new".to_owned(),
+            state: ClaimState::Bound,
+        };
+        view.claims.insert(pod(2), Fact::Known(Some(claim)));
+        let proposal = propose(&case.request, Some(&stored), None, &view);
+        assert_eq!(proposal.is_ok(), volume == "own");
+    }
+}

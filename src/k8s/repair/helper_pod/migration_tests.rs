@@ -59,6 +59,7 @@ fn run(root: &Scratch, operation: &FileOperation, changes: u32, ending: &str) ->
         pod: PodName::of("prod", 0),
         claim: String::new(),
         claim_uid: None,
+        bound_to: None,
         directory: directory.to_owned(),
         path: format!("/data/{directory}"),
         node_id: None,

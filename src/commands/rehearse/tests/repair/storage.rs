@@ -73,3 +73,15 @@ fn a_saved_claim_of_the_survivor_does_not_wait_for_the_servers_that_need_the_rec
 fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
     exits("no-provisioner start", REFUSED);
 }
+
+#[test]
+fn a_node_that_returns_with_the_temporary_cluster_gets_a_repair_instead_of_a_request_for_keys() {
+    passes("reinitialize-shamir start:before:upload#1:dead-node-0 continue");
+}
+
+#[test]
+fn a_repair_keeps_track_of_a_volume_whose_claim_is_deleted_and_saved() {
+    passes("reinitialize start:lost:record#14:claim-deleted-0 continue");
+    passes("new-release start:lost:record#8:claim-deleted-0");
+    passes("new-release start:before:record#24:claim-deleted-0 cancel");
+}
