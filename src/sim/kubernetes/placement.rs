@@ -177,7 +177,7 @@ impl Kubernetes {
             if node.is_out_of_service && node.is_unreachable {
                 self.clear_node(&name);
             } else if (node.is_out_of_service || silence >= GRACE + TOLERATION)
-                && let Some(pod) = self.server_on(&name).filter(|it| !it.terminating())
+                && let Some(pod) = self.server_on(&name).filter(|it| !it.taint_evicted)
             {
                 self.taint_evicts(&pod.key.namespace, &pod.key.name, &pod.uid, now);
             }

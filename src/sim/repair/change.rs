@@ -47,10 +47,15 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    pub(super) fn is_failure(self) -> bool {
+    /// Whether this can leave a wanted server without the leader's data.
+    pub(super) fn disturbs(self) -> bool {
         matches!(
             self,
-            Self::Isolated(_) | Self::Minority(_) | Self::DeadNode(_) | Self::Corrupt(_)
+            Self::Back
+                | Self::Isolated(_)
+                | Self::Minority(_)
+                | Self::DeadNode(_)
+                | Self::Corrupt(_)
         )
     }
 }
@@ -67,9 +72,11 @@ impl World {
                         .pods_of("prod")
                         .any(|it| it.name == pod && !it.terminating)
                 };
+                // A server that was scaled away is started by the user, not by baoctl.
+                let is_absent = |pod| !self.wanted_pods().contains(&pod);
                 self.repair.starting_at_change = PODS
                     .into_iter()
-                    .filter(|pod| !stays(*pod) && !self.servers.is_blocked(pod))
+                    .filter(|pod| is_absent(*pod) || !stays(*pod) && !self.servers.is_blocked(pod))
                     .collect();
                 self.set_version(NEW_VERSION);
             }

@@ -103,7 +103,7 @@ impl World {
         }
         self.note(format!("interrupted: {moment:?}"));
         self.repair.is_change_late =
-            change.is_failure() && self.common_data(self.wanted_pods()).is_ok();
+            change.disturbs() && self.common_data(self.wanted_pods()).is_ok();
         self.begin_change(change);
     }
 
