@@ -109,19 +109,24 @@ pub(super) fn add_steps(
             // Without a leader, it is unknown which of the running servers are voters.
             problem.next_steps.push(NextStep::run("If no leader is elected, a running server may lack its vote. To see what each server has", Command::baoctl("repair quorum", cluster)));
         }
-        if !matches!(
-            id,
-            AheadOfLeader
-                | Blocked
-                | CorruptData
-                | Empty
-                | Removed
-                | SeveralClusters
-                | StaleAddress
-                | NodeLost
-                | VolumeFull
-                | VolumeUnavailable
-        ) {
+        // A removed server keeps naming its last leader, so the members are then unknown.
+        let may_be_removed =
+            id == ProblemId::NotReplicating && observed.membership.known().is_none();
+        if !may_be_removed
+            && !matches!(
+                id,
+                AheadOfLeader
+                    | Blocked
+                    | CorruptData
+                    | Empty
+                    | Removed
+                    | SeveralClusters
+                    | StaleAddress
+                    | NodeLost
+                    | VolumeFull
+                    | VolumeUnavailable
+            )
+        {
             continue;
         }
         let steps = problem
@@ -173,6 +178,9 @@ fn replacement(
         SeveralClusters => {
             format!("Save any data that clients wrote to the cluster on {pod}, then replace it")
         }
+        ProblemId::NotReplicating => {
+            format!("Only if {pod} was removed from Raft, replace its data with the leader's")
+        }
         Blocked | Empty => format!("To join {pod} to the cluster"),
         _ => format!("To set the data of {pod} aside, and replace it with the leader's"),
     };
@@ -193,7 +201,11 @@ fn replacement(
                 .args((!is_compared).then_some("--accept-data-loss"));
             Some(NextStep::run(description, command))
         }
-        None if needs_volume || matches!(id, SeveralClusters | Empty) => None,
+        None if needs_volume
+            || matches!(id, SeveralClusters | Empty | ProblemId::NotReplicating) =>
+        {
+            None
+        }
         None => Some(NextStep::note(
             "Do not delete its volume: it may hold data that no other server has. baoctl \
                      prints the repair once it can compare that data with the leader's, the other \
