@@ -34,11 +34,29 @@ impl Pass<'_> {
         }
         let is_lost = volume.is_some_and(|it| self.view.lost_node(&it.pod).is_some());
         let decision = match step {
-            Step::Unblock { pod } if !is_lost => files(pod, FileOperation::Unblock),
+            Step::Unblock { pod } if !is_lost && !self.view.reserved.contains(pod) => {
+                files(pod, FileOperation::Unblock)
+            }
             _ => self.step(step),
         };
         if !self.memory.options.skips_unreachable {
             return decision;
+        }
+        // The other servers must still stop, or they would run on files that were moved.
+        if let (Step::Replace { pods }, Decision::Fail(refusal)) = (step, &decision) {
+            let (lost, pods): (Vec<PodName>, _) = pods
+                .iter()
+                .cloned()
+                .partition(|it| self.view.lost_node(it).is_some());
+            if !lost.is_empty() && !pods.is_empty() {
+                let mut repair = self.repair.clone();
+                repair.steps[repair.done] = Step::Replace { pods };
+                let skipped = Step::Replace { pods: lost };
+                return Decision::Warn(
+                    format!("skipped the step \"{skipped}\": {}", refusal.message),
+                    Box::new(repair),
+                );
+            }
         }
         let has_failed = self.memory.last.as_ref().is_some_and(|it| {
             matches!(it.act, Act::Files(..) | Act::Terminate(_)) && !it.has_succeeded
