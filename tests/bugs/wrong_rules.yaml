@@ -579,6 +579,13 @@
   wrong: |
     Some(found) if found.terminating && !bugs::has(Bug::DeletesPodWithClaim) => Risk::Terminating,
 
+- file: src/decide/repair/next/mod.rs
+  rule: |
+    Decision::Act(Act::Delete(pods)) => pods.iter().any(|it| it.name == *pod),
+  wrong: |
+    Decision::Act(Act::Delete(_)) if bugs::has(Bug::DeletesPodWithClaim) => false,
+    Decision::Act(Act::Delete(pods)) => pods.iter().any(|it| it.name == *pod),
+
 - file: src/decide/repair/resume.rs
   rule: |
     if !request.options.accepts_data_loss {

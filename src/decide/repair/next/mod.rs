@@ -304,18 +304,11 @@ impl<'a> Pass<'a> {
         let is_affected = |pod: &PodName| match &decision {
             Decision::Act(Act::Delete(pods)) => pods.iter().any(|it| it.name == *pod),
             Decision::Finish(Act::Files(name, _)) => name == pod,
-            // Waiting does not bring a claim back.
-            Decision::Wait(_) => true,
-            _ => false,
+            // Every server must restart after a restore.
+            _ => self.repair.step() == Some(&Step::Upload),
         };
-        match (
-            checks::keeps_claims(self.repair, self.view, is_affected),
-            decision,
-        ) {
-            (Err(refusal), Decision::Wait(_)) => self.halt_if_lasting(refusal),
-            (Err(refusal), _) => Decision::Fail(refusal),
-            (Ok(()), decision) => decision,
-        }
+        checks::keeps_claims(self.repair, self.view, is_affected)
+            .map_or_else(Decision::Fail, |()| decision)
     }
 
     /// Waits for the reason `why` until the grace period is over, and then decides with `then`.
@@ -420,8 +413,10 @@ impl<'a> Pass<'a> {
         let version = |pod: &PodName| view.health(pod)?.version.as_ref();
         let pair = version(pod).zip(view.leader().and_then(|it| version(&it.pod.name)));
         let awaits_upgrade = pair.is_some_and(|(own, leader)| versions::is_one_way(own, leader));
-        let is_expected =
-            |id| id == ProblemId::NonVoter || id == ProblemId::CannotLead && awaits_upgrade;
+        let is_expected = |id| {
+            matches!(id, ProblemId::NonVoter | ProblemId::ClaimDeleting)
+                || id == ProblemId::CannotLead && awaits_upgrade
+        };
         let has_problem = view
             .assessment
             .problems

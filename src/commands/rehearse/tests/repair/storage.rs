@@ -85,3 +85,27 @@ fn a_repair_keeps_track_of_a_volume_whose_claim_is_deleted_and_saved() {
     passes("new-release start:lost:record#8:claim-deleted-0");
     passes("new-release start:before:record#24:claim-deleted-0 cancel");
 }
+
+#[test]
+fn a_deleted_claim_of_another_server_does_not_hold_up_a_member_repair() {
+    passes("member-no-login start:after:patch-prod#1:claim-deleted-0 cancel");
+}
+
+#[test]
+fn a_restore_is_not_uploaded_while_a_claim_is_being_deleted() {
+    let terminal = exits(
+        "restore start:before:wrap#1:claim-deleted-1 continue",
+        HALTED,
+    );
+    assert_eq!(kubectl_verbs(&terminal), ["patch", "delete"]);
+}
+
+#[test]
+fn a_cancellation_that_skips_a_lost_node_still_stops_the_other_servers() {
+    passes("new-release start:before:delete-baoctl-prod-0#4:dead-node-0 continue");
+}
+
+#[test]
+fn a_removed_server_that_names_the_previous_leader_gets_a_repair() {
+    passes("old-directory-member start:after:record#3:dead-node-0 cancel");
+}
