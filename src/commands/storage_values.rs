@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{connect::session::KubeSession, output::carried_flags::CarriedFlags, shown};
 use crate::{
@@ -21,8 +21,6 @@ use crate::{
         document::{Document, UpgradeResult},
     },
 };
-
-const HEADER: &str = "# baoctl can replace this file. Copy the setting to your own values.\n";
 
 pub(super) async fn write(
     target: &TargetArgs,
@@ -92,26 +90,39 @@ fn create(file: &Path, values: &str) -> io::Result<()> {
         ));
     }
     let is_small_file = file
-        .symlink_metadata()
+        .metadata()
         .is_ok_and(|it| it.is_file() && it.len() < 4 << 20);
-    if is_small_file && fs::read_to_string(file).is_ok_and(|it| is_generated(&it)) {
-        fs::remove_file(file)?;
+    let old = is_small_file
+        .then(|| fs::read_to_string(file))
+        .transpose()?;
+    if let Some(old) = old {
+        let parsed = |text| yaml::read::<Value>(text).ok();
+        if parsed(&old).is_some_and(|it| Some(it) == parsed(values)) {
+            return Ok(());
+        }
+        if old
+            .split_once('\n')
+            .is_some_and(|(_, rest)| old == with_checksum(rest))
+        {
+            fs::remove_file(file)?;
+        }
     }
     fs::File::options()
         .write(true)
         .create_new(true)
         .mode(0o600)
         .open(file)?
-        .write_all([HEADER, values].concat().as_bytes())
+        .write_all(with_checksum(values).as_bytes())
 }
 
-/// Whether baoctl wrote this file, and it still has only that setting. 0.3.0 wrote JSON.
-fn is_generated(text: &str) -> bool {
-    let only = |config: &Value| json!({ "server": { "standalone": { "config": config } } });
-    yaml::read::<Value>(text).is_ok_and(|values| {
-        let expected = only(&values["server"]["standalone"]["config"]);
-        values == expected && text.starts_with(HEADER) || text == format!("{expected:#}\n")
-    })
+/// The first line shows whether anyone has edited the file since baoctl wrote it.
+fn with_checksum(values: &str) -> String {
+    let mut checksum = flate2::Crc::new();
+    checksum.update(values.as_bytes());
+    format!(
+        "# Written by baoctl (checksum {:08x})\n{values}",
+        checksum.sum()
+    )
 }
 
 #[cfg(test)]
@@ -119,18 +130,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_file_that_baoctl_wrote_is_replaced() {
+    fn only_an_unedited_file_of_baoctl_is_replaced() {
         let file = std::env::temp_dir().join(format!("baoctl-values-{}", std::process::id()));
-        let own = "server:\n  standalone:\n    config: old\n";
-        let released = json!({ "server": { "standalone": { "config": "old" } } });
-        for (old, is_replaced) in [
-            (format!("{HEADER}{own}"), true),
-            (format!("{released:#}\n"), true),
-            (own.to_owned(), false),
-            (format!("{HEADER}{own}ui: true\n"), false),
+        for (old, is_accepted, is_replaced) in [
+            (with_checksum("config: old\n"), true, true),
+            (
+                with_checksum("config: old\n").replace("old", "edited"),
+                false,
+                false,
+            ),
+            ("config: old\n".to_owned(), false, false),
+            (r#"{"config": "new"}"#.to_owned(), true, false),
         ] {
             fs::write(&file, &old).expect("a file");
-            assert_eq!(create(&file, "new").is_ok(), is_replaced, "{old}");
+            assert_eq!(create(&file, "config: new\n").is_ok(), is_accepted, "{old}");
             let now = fs::read_to_string(&file).expect("a file");
             assert_eq!(now != old, is_replaced, "{old}");
         }
