@@ -90,7 +90,15 @@ pub(super) fn deleting(
     } else {
         let description =
             format!("The volumes are safe. To restart {first} with a new claim on its own volume");
-        vec![NextStep::run(description, restart)]
+        let lower = observed.set_of(first).and_then(|it| it.held_up_by(first));
+        let note = lower.map(|it| NextStep::note(format!(
+            "The StatefulSet creates that pod and claim only once {} is Ready. If you need the data of {first} \
+             earlier, create a claim with the same name and spec, and run baoctl repair start", it.pod.name
+        )));
+        [NextStep::run(description, restart)]
+            .into_iter()
+            .chain(note)
+            .collect()
     };
     let message = format!(
         "these claims are being deleted, and disappear when their pods stop: {}",

@@ -1,7 +1,7 @@
 //! Checks that a new claim is empty. A provisioner can give it the old directory, and Kubernetes starts
 //! the server as soon as the claim is bound, so the server's own report is the proof.
 
-use super::{Decision, Grace, Pass};
+use super::{Decision, Grace, Pass, store};
 use crate::{
     decide::{
         facts::{held_back, pod_failure},
@@ -22,6 +22,26 @@ impl Pass<'_> {
     fn relies_on_empty_claim(self, pod: &PodName) -> bool {
         let joins = |it: &Step| matches!(it, Step::Join { pod: it, .. } if it == pod);
         self.repair.was_never_blocked(pod) && self.repair.remaining().any(joins)
+    }
+
+    /// Decides a step that needs a volume which is reserved for a claim that does not exist yet.
+    pub(super) fn without_claim(self, step: &Step, pod: &PodName) -> Decision {
+        let why = format!("the volume of {pod} is not bound to a new claim yet");
+        match self.set.held_up_by(pod) {
+            None => Decision::Wait(why),
+            // The claim appears only later, and is then checked like any new one.
+            Some(_) if matches!(step, Step::SetAside { .. }) => {
+                let mut repair = self.repair.clone();
+                for volume in repair.volumes.iter_mut().filter(|it| it.pod == *pod) {
+                    (volume.claim_uid, volume.bound_to, volume.has_data) = (None, None, false);
+                }
+                store(repair)
+            }
+            Some(lower) => Decision::Wait(format!(
+                "{why}, which the StatefulSet creates only once {} is Ready",
+                lower.pod.name
+            )),
+        }
     }
 
     fn has_unusable_files(self, pod: &PodName) -> bool {

@@ -258,9 +258,7 @@ impl<'a> Pass<'a> {
             .changes_files_of()
             .filter(|it| self.view.reserved.contains(it))
         {
-            return Decision::Wait(format!(
-                "the volume of {pod} is not bound to a new claim yet"
-            ));
+            return self.without_claim(step, pod);
         }
         match step {
             Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),

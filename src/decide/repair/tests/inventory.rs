@@ -1,7 +1,7 @@
 //! Tests of the rules for voters and volumes that the current StatefulSet does not show.
 
 use super::*;
-use crate::decide::facts::absent_servers;
+use crate::decide::{facts::absent_servers, repair::next::Grace};
 use crate::model::{
     inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
     next_step,
@@ -305,4 +305,35 @@ fn a_scale_up_is_not_suggested_while_the_only_server_is_sealed() {
     case.world.observed.membership = Fact::Unknown("no leader".to_owned());
     case.seal(0);
     assert_eq!(case.view().0.remedies(), []);
+}
+
+#[test]
+fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dead_ones() {
+    for reach in [Reach::OneNode, Reach::Network] {
+        let mut case = quorum();
+        case.loses_node(0);
+        case.loses_node(1);
+        case.request.options.accepts_data_loss = true;
+        let repair = case.at(|it| matches!(it, Step::Recover { .. }));
+        case.world.voters_mut().ordered_ready = false;
+        for ordinal in [0, 1] {
+            case.world.down(ordinal);
+            let pod = &mut case.world.voters_mut().pods[ordinal as usize];
+            (pod.node, pod.container_ready) = (None, false);
+            pod.unschedulable = Some("0/3 nodes are available".to_owned());
+        }
+        for volume in case.inventory.volumes.values_mut() {
+            volume.reach = reach;
+        }
+        let memory = Memory {
+            grace: Some((Grace::Reconnection, Duration::from_secs(30))),
+            ..Memory::default()
+        };
+        let decision = case.next(&repair, &memory);
+        assert_eq!(
+            matches!(decision, Decision::Finish(_)),
+            reach == Reach::OneNode,
+            "{decision:?}"
+        );
+    }
 }

@@ -158,7 +158,7 @@ fn reduce_record(terminal: &Terminal) {
     );
     remove(&mut repair["marker"], &["pod", "isApplied"]);
     for volume in repair["volumes"].as_array_mut().into_iter().flatten() {
-        remove(volume, &["claimUid"]);
+        remove(volume, &["claimUid", "boundTo"]);
     }
     // In baoctl 0.2.0, a restore into running servers recorded no volumes.
     if terminal

@@ -3,8 +3,9 @@
 //! `incidents::every_uninterrupted_repair_succeeds` covers the repairs that give such a volume up.
 
 use super::{
-    incidents::{HALTED, REFUSED, exits, passes, transcript},
-    terminal::Terminal,
+    case,
+    incidents::{HALTED, OK, REFUSED, exits, passes, transcript},
+    terminal::{Terminal, words},
     user::NEEDED_RETURN,
 };
 
@@ -108,4 +109,35 @@ fn a_cancellation_that_skips_a_lost_node_still_stops_the_other_servers() {
 #[test]
 fn a_removed_server_that_names_the_previous_leader_gets_a_repair() {
     passes("old-directory-member start:after:record#3:dead-node-0 cancel");
+}
+
+#[test]
+fn the_refusal_of_a_late_new_volume_prints_the_commands_that_use_one() {
+    let (mut terminal, _) = case::begin("member-operator start:after:delete-prod-2#1:none");
+    let mut run = |command: &str| {
+        assert_eq!(terminal.baoctl(&words(command)), Ok(()));
+        terminal.history.last().cloned().expect("a result")
+    };
+    let refusal = run("baoctl repair member prod -n vault prod-2 --new-volume");
+    assert!(refusal.error.contains("cannot change"), "{}", refusal.error);
+    for command in refusal
+        .steps
+        .iter()
+        .filter_map(|it| it.command.as_ref())
+        .take(2)
+    {
+        let result = run(&command.to_string());
+        assert_eq!(result.code.as_slice(), OK, "{command}: {}", result.error);
+    }
+    assert!(transcript(&terminal).contains("write delete-data-prod-2"));
+}
+
+#[test]
+fn a_recovery_continues_while_the_statefulset_withholds_a_saved_claim() {
+    let terminal = passes("quorum-shamir start:before:set-aside-prod-1#1:claim-deleted-1 continue");
+    let transcript = transcript(&terminal);
+    assert!(
+        !transcript.contains("$ baoctl repair cancel"),
+        "{transcript}"
+    );
 }
