@@ -63,7 +63,8 @@ pub(crate) fn pending_change(server: &Server, observed: &Observation) -> Option<
         // A file that baoctl cannot read may override the stanza that it can.
         Some((now, next))
             if now != next
-                && server.running.as_ref().and_then(|it| it.storage.as_deref()) != Some(next) =>
+                && (server.running.as_ref())
+                    .is_none_or(|it| it.gap.is_none() || it.storage.as_deref() != Some(next)) =>
         {
             (format!("{now} storage"), format!("{next} storage"))
         }

@@ -201,6 +201,12 @@ pub(crate) fn after_cancellation(
     view: &View,
 ) -> Vec<NextStep> {
     let mut steps = Vec::new();
+    if matches!(repair.cancelled, Some(Goal::Use { .. })) {
+        steps.push(NextStep::run(
+            "The cancellation changed no lock. To see which storage can start, and to choose one",
+            Goal::Migrate.command(cluster, ""),
+        ));
+    }
     // A server on a new claim may have joined through `retry_join`.
     let mut left_out: Vec<&PodName> = left_out(repair)
         .filter(|it| {
@@ -334,8 +340,6 @@ pub(crate) fn after_success(
         Goal::Start => format!("the missing pods of {cluster} were created"),
         Goal::Migrate => format!("{cluster} uses Raft storage"),
         Goal::Use { store } => {
-            let status = Command::baoctl("status", cluster);
-            steps.push(NextStep::run("To see whether it needs unseal keys", status));
             format!("{cluster} runs on the {store}. All other storage on its volume is locked")
         }
         Goal::Cancel => format!("the repair of {cluster} is cancelled"),

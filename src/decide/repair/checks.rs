@@ -40,6 +40,10 @@ const KNOWN_SEALS: [&str; 9] = [
 ];
 
 pub(super) fn uses_raft(view: &View) -> Result<(), Refusal> {
+    let mut problems = view.whole.problems.iter();
+    if let Some(locked) = problems.find(|it| storage_advice::is_locked(it)) {
+        return Err(Refusal::new(&locked.message).steps(locked.next_steps.clone()));
+    }
     match storage_type::in_use(
         &view.observed,
         view.servers.known().map_or(&[], Vec::as_slice),

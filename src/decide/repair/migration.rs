@@ -19,8 +19,9 @@ use crate::{
     },
 };
 
-/// Removes its arguments, unless the user has returned to them: the server must be unsealed on Raft.
-const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && rm -rf "$@""#;
+/// Removes the files in its arguments, unless the user has returned to them: the server must be unsealed
+/// on Raft. The lock stays, because old values would otherwise start an empty server.
+const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && for d; do [ ! -e "$d" ] || find "$d" -type f ! -path "*/core/_migration" ! -name marker.locked-by-baoctl -delete; done"#;
 
 /// The data that a server runs on, according to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +84,7 @@ pub(super) fn steps_to_use(store: &Store, server: &Server, view: &View) -> Vec<S
         stage,
     };
     if runs_on(store, server, view) {
-        vec![step(Stage::Select)]
+        vec![step(Stage::Select), step(Stage::Serve)]
     } else {
         vec![Step::replace(pod), step(Stage::Select), step(Stage::Serve)]
     }

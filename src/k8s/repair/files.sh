@@ -15,6 +15,11 @@ block() {
 	keep node-id
 }
 
+# Moving the lock of a migration aside would let two stores on the volume start.
+case $operation in
+inspect | set-aside) [ ! -f "$path/raft/snapshots" ] || fail "a migration has locked its storage. Run baoctl migrate" ;;
+esac
+
 case $operation in
 probe-node)
 	report "$(cat /proc/self/attr/current 2>/dev/null | tr -d '\0' || true)"

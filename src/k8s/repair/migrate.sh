@@ -98,6 +98,10 @@ newest() {
 	sort -n | tail -n 1
 }
 
+highest_version() {
+	tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1
+}
+
 size() {
 	du -skc "$@" 2>/dev/null | tail -n 1 | cut -f1
 }
@@ -133,9 +137,12 @@ each_store() {
 print_store() {
 	version= used=0 written= features=
 	if [ "$1" = file ]; then
-		version=$(ls "$2/core/versions" 2>/dev/null | tr -cd '0-9a-z.\n-' | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)
+		version=$(ls "$2/core/versions" 2>/dev/null | highest_version)
 		! has_namespaces "$2" || features=" namespaces"
 		! ls "$2"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
+	elif [ "$1" = raft ]; then
+		# The keys of the database are not encrypted.
+		version=$(grep -aoE 'core/versions/[0-9]+[.][0-9]+[.][0-9]+' "$2/vault.db" | cut -d/ -f3 | highest_version)
 	fi
 	if [ "$1" != raft ]; then
 		used=$(with_entries "$@" size)

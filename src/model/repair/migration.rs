@@ -66,7 +66,7 @@ pub(crate) struct Scan {
 pub(crate) struct FoundStore {
     pub(crate) store: Store,
     pub(crate) used_kib: u64,
-    /// The newest version that has used the data. Only `file` storage reveals it.
+    /// The newest version that has used the data. `pebbledb` does not reveal it.
     pub(crate) version: Option<Version>,
     /// Whether `file` storage has OpenBao namespaces.
     pub(crate) has_namespaces: bool,
@@ -97,7 +97,7 @@ impl Scan {
         let free_kib = parts.next()?.parse().ok()?;
         let stores = parts.map(|part| {
             let mut words = part.split(' ');
-            // Only `file` storage has a version before these.
+            // A version can precede these.
             let features = || part.split(' ').skip(3);
             let time = |key| {
                 let seconds = features().find_map(|it| it.strip_prefix(key))?;

@@ -245,7 +245,7 @@ impl fmt::Display for Step {
                 }
                 Stage::Copy => f.write_str("Copy the data to Raft storage"),
                 Stage::Start => write!(f, "Start {pod} on Raft storage"),
-                Stage::Serve => write!(f, "Wait until {pod} has started on that storage"),
+                Stage::Serve => write!(f, "Wait until {pod} serves that storage"),
                 Stage::CheckServer => write!(f, "Check the cluster ID and the mounts of {pod}"),
                 Stage::CheckSource => write!(
                     f,

@@ -133,6 +133,7 @@ def old_values(ctx: Context, source: str) -> Entry:
         check(lookup() == 200, "the token was not migrated")
         cluster.admin("POST", "auth/token/revoke", {"token": token})
         case.write(_LATER)
+        raft = cluster.values.standalone_config
 
         cluster.helm_upgrade(standalone_config=own)
         remedy = case.restart_on_lock()
@@ -145,12 +146,25 @@ def old_values(ctx: Context, source: str) -> Entry:
         cluster.helm_upgrade(standalone_config=own)
         case.restart_into_crash()
         case.execute_all(printed(result, "return"))
+        case.serves(source, version)
+
+        cluster.helm_upgrade(standalone_config=raft)
+        case.execute_all(printed(case.restart_on_lock(), "stay"))
         return case.serves(source, version)
 
 
 def _remove_old_files(case: Migration, result: Document) -> None:
+    """Remove the old files, and check that old values still cannot start an empty server."""
+    raft = case.cluster.values.standalone_config
     case.execute_all(printed(result, "remove"))
     check(not case.source_files(), f"the printed commands left old files: {printed(result)}")
+    case.cluster.helm_upgrade(standalone_config=standalone_config(case.source))
+    # OpenBao 2.7 rejects file storage before it reads the lock.
+    if case.source == "file":
+        check(case.lock.exists(), "the printed commands removed the lock")
+    else:
+        case.restart_on_lock()
+    case.cluster.helm_upgrade(standalone_config=raft)
 
 
 SCENARIOS = [

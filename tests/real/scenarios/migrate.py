@@ -134,6 +134,24 @@ def return_abandoned(ctx: Context) -> Entry:
         return case.serves("raft", VERSION, _LATER)
 
 
+def back_to_newer(ctx: Context) -> Entry:
+    """The user upgrades on Raft, returns to the old storage and version, and then goes back to Raft."""
+    case = Migration(ctx)
+    with KeyHolder(case.cluster):
+        case.complete([["baoctl", *case.words("migrate")]])
+        case.cluster.helm_upgrade(image_of(NEWER))
+        case.restart()
+        case.serves("raft", NEWER)
+        case.write(_LATER)
+        for store, storage, version, text in (
+            ("file:/openbao/data", "file", VERSION, TEXT),
+            ("raft:/openbao/data/raft", "raft", NEWER, _LATER),
+        ):
+            case.complete([["baoctl", *case.words("migrate"), "--use", store]])
+            result = case.serves(storage, version, text)
+        return result
+
+
 def reverted(ctx: Context) -> Entry:
     """Old values start a server on files without a lock, as 0.3.0 left them. The first commands return to Raft."""
     case = Migration(ctx)
@@ -268,6 +286,7 @@ SCENARIOS = [
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
     Scenario("migrate-return-abandoned", GROUP, "a return to the old storage is abandoned", return_abandoned),
     Scenario("migrate-claim-saved", GROUP, "the claim is deleted and saved during a migration", claim_saved),
+    Scenario("migrate-back-to-newer", GROUP, "a return, and then Raft with a newer version", back_to_newer),
     Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
     Scenario("migrate-quota", GROUP, "a ResourceQuota, and an audit log on the data volume", quota),
     Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),

@@ -58,7 +58,16 @@ impl Pass<'_> {
 
     fn use_store(self, pod: &PodName, wanted: &Store, stage: Stage) -> Decision {
         match (stage, migration::running(pod, self.view)) {
-            (Stage::Serve, Running::On(kind)) if kind == wanted.kind => Decision::Done,
+            (Stage::Serve, Running::On(kind)) if kind == wanted.kind => {
+                let serves = self.view.is_unsealed(pod)
+                    && (kind != StoreKind::Raft
+                        || self.serves_from_raft(pod) && self.view.condition(pod).is_none());
+                if serves {
+                    Decision::Done
+                } else {
+                    self.wait_for(pod)
+                }
+            }
             (Stage::Serve, running) => self.end_backoff(pod, running),
             (_, Running::On(kind)) if kind != wanted.kind => Decision::Fail(Refusal::new(format!(
                 "{pod} has started on {} storage again",

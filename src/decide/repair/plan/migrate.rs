@@ -27,6 +27,8 @@ use crate::{
     },
 };
 
+pub(super) const IN_HA_MODE: &str =
+    "With server.ha.enabled, put that stanza in server.ha.raft.config instead";
 const THEN: &str = "Then migrate";
 
 impl<'a> Draft<'a> {
@@ -135,7 +137,8 @@ impl<'a> Draft<'a> {
                 "the Helm values would not start {pod} on the {store} with the version that last used it"
             ))
             .steps(changes)
-            .run("Then", self.request.command(&self.cluster.reference)));
+            .run("Then", self.request.command(&self.cluster.reference))
+            .hint(IN_HA_MODE));
         };
         self.volumes.push(Volume {
             directory: next
@@ -153,6 +156,12 @@ impl<'a> Draft<'a> {
         }
         if !migration::runs_on(store, release.server, view) {
             self.check(checks::gets_template(pod, self.set));
+            // This is no obstacle, because the seal may have changed since that store was last used.
+            if self.changes_seal(release.server, migration::running(pod, view)) {
+                self.warnings.push(format!(
+                    "{pod} restarts with other settings of its seal. It stays sealed unless those last opened the {store}"
+                ));
+            }
         }
         Ok(migration::steps_to_use(store, release.server, view))
     }
@@ -224,12 +233,17 @@ impl<'a> Draft<'a> {
 
     /// The version that last used a store.
     fn version_of(&self, server: &Server, source: &FoundStore) -> Option<Version> {
-        let health = self.view.health(&server.pod).filter(|_| {
-            migration::running(&server.pod, self.view) == Running::On(source.store.kind)
-        });
+        let health = self
+            .view
+            .health(&server.pod)
+            .filter(|_| match source.store.kind {
+                // A volume can hold several Raft stores.
+                StoreKind::Raft => migration::runs_on(&source.store, server, self.view),
+                kind => migration::running(&server.pod, self.view) == Running::On(kind),
+            });
         // A sealed server may have a version that has never opened the data.
         let reported = health
-            .filter(|it| !it.sealed || source.version.is_none())
+            .filter(|it| !it.sealed && !it.standby || source.version.is_none())
             .and_then(|it| it.version.clone());
         reported.or_else(|| source.version.clone())
     }
@@ -300,7 +314,7 @@ impl<'a> Draft<'a> {
             )
         });
         self.obstacles.push(Refusal::new(why).steps(restart).steps(steps.into_iter().flatten())
-.hint("With server.ha.enabled, put that stanza in server.ha.raft.config instead")
+.hint(IN_HA_MODE)
 .hint("If the server restarts before the migration, it is empty or does not start. Do not initialize it"));
         None
     }
@@ -370,6 +384,14 @@ impl<'a> Draft<'a> {
             ))
     }
 
+    fn changes_seal(&self, server: &Server, running: Running) -> bool {
+        matches!(running, Running::On(_))
+            && (checks::keeps_seal(&server.pod, self.view).is_err()
+                || server.running.as_ref().is_some_and(|it| {
+                    it.gap.is_none() && server.next.gap.is_none() && it.seal != server.next.seal
+                }))
+    }
+
     /// Checks that the next pod can start, unseal and lead.
     fn check_start(&mut self, server: &Server, running: Running) {
         let (view, pod) = (self.view, &server.pod);
@@ -381,11 +403,7 @@ impl<'a> Draft<'a> {
             .and_then(|(details, version)| {
                 startup::template_fault(&on_raft, details, &version, &view.observed)
             });
-        let changes_seal = matches!(running, Running::On(_))
-            && (checks::keeps_seal(pod, view).is_err()
-                || server.running.as_ref().is_some_and(|it| {
-                    it.gap.is_none() && server.next.gap.is_none() && it.seal != server.next.seal
-                }));
+        let changes_seal = self.changes_seal(server, running);
         let is_stable = |it: &str| !it.contains("POD_IP") && !it.contains(['$', '<', '{']);
         let has_identity = server
             .next

@@ -1,6 +1,6 @@
 //! Which of the stores on a volume `migrate` copies, and how to start the server on another.
 
-use super::Draft;
+use super::{Draft, migrate::IN_HA_MODE};
 use crate::{
     decide::{
         repair::migration::{self, Running},
@@ -24,7 +24,13 @@ impl<'a> Draft<'a> {
         scan: &'a Scan,
     ) -> Result<&'a FoundStore, Refusal> {
         let (pod, wanted) = (&server.pod, self.request.options.source.as_ref());
-        let configured = server.running.as_ref().and_then(Store::of);
+        // A container can start on a ConfigMap that Kubernetes has not refreshed yet.
+        let is_reported = |it: &Store| !matches!(running, Running::On(kind) if kind != it.kind);
+        let configured = server
+            .running
+            .as_ref()
+            .and_then(Store::of)
+            .filter(is_reported);
         let is_up = matches!(running, Running::On(_));
         let may_be_in_use = |it: &Store| match running {
             Running::On(kind) => it.kind == kind && configured.as_ref().is_none_or(|own| own == it),
@@ -117,7 +123,13 @@ impl<'a> Draft<'a> {
         let steps = choices
             .into_iter()
             .flat_map(|it| self.to_choose(server, it, current));
-        Err(Refusal::new(why).steps(steps))
+        // The chart's HA mode with the default Raft path is one way to lose sight of a migrated store.
+        let is_stray = Store::of(&server.next)
+            .is_some_and(|it| it.kind == StoreKind::Raft && scan.find(&it).is_none())
+            && current.is_some_and(is_raft);
+        Err(Refusal::new(why)
+            .steps(steps)
+            .steps(is_stray.then(|| NextStep::note(IN_HA_MODE))))
     }
 
     /// The steps that migrate a store, or that start the server on it if it cannot be migrated.
@@ -141,7 +153,16 @@ impl<'a> Draft<'a> {
         } else {
             let command = self.request.command(&self.cluster.reference);
             let command = command.flag("--from", found.store.argument());
-            vec![NextStep::run(format!("{to} migrate {store}"), command)]
+            let mut steps = vec![NextStep::run(format!("{to} migrate {store}"), command)];
+            // The user has returned to this store, and other values keep the server from it.
+            if current == Some(found) && Store::of(&server.next).as_ref() != Some(&found.store) {
+                steps.extend(self.to_start_on(
+                    &format!("Alternatively, to stay on {store}"),
+                    server,
+                    found,
+                ));
+            }
+            steps
         }
     }
 

@@ -419,6 +419,7 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
             .expect("the cause");
         assert!(commands(&problem.next_steps).starts_with("baoctl migrate"));
         let view = View {
+            whole: assessment.clone(),
             assessment,
             ..case.view().0
         };
@@ -426,6 +427,11 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
             .and_then(Proposal::accepted)
             .expect("a plan");
         assert!(matches!(&plan.repair.steps[..], [it] if it.is_stage(Stage::Search)));
+        case.request.goal = Goal::Start;
+        let refusal = propose(&case.request, None, None, &view)
+            .err()
+            .expect("a refusal");
+        assert!(refusal.message.contains("locked"), "{refusal:?}");
     }
 }
 
@@ -572,6 +578,40 @@ fn the_source_of_a_migration_without_a_lock_can_be_locked_without_a_restart() {
         let store = "raft:/data/raft".parse().expect("a store");
         case.request.goal = Goal::Use { store };
         let steps = case.plan(None).expect("a plan").steps;
-        assert!(matches!(&steps[..], [it] if it.is_stage(Stage::Select)));
+        assert!(steps[0].is_stage(Stage::Select));
     }
+}
+
+#[test]
+fn the_storage_that_a_server_reports_outranks_a_configuration_that_was_read_completely() {
+    let mut case = standalone();
+    set_store(
+        case.servers[0].running.as_mut().expect("a pod"),
+        "raft:/data/raft",
+    );
+    let ids: Vec<_> = case.assessed().problems.iter().map(|it| it.id).collect();
+    assert_eq!(ids, [ProblemId::StorageChange]);
+    assert!(case.plan(None).is_ok());
+}
+
+#[test]
+fn a_return_to_raft_needs_its_version_and_ends_only_when_the_server_serves() {
+    let mut case = standalone();
+    let store = "raft:/data/raft".parse().expect("a store");
+    case.request.goal = Goal::Use { store };
+    case.find("file . 1 2.6.2;raft ./raft 0 2.7.2 locked");
+    let steps = case.plan(None).expect_err("another version").next_steps;
+    assert!(
+        commands(&steps).contains("server.image.tag=2.7.2"),
+        "{steps:?}"
+    );
+    case.find("file . 1 2.6.2;raft ./raft 0 2.6.2 locked");
+    let repair = case.at_stage(Stage::Serve);
+    case.run_on("raft:/data/raft");
+    assert_eq!(case.next(&repair, &Memory::default()), Decision::Done);
+    case.health(0).standby = true;
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Wait(_)
+    ));
 }

@@ -195,11 +195,15 @@ fn a_scan_lists_only_initialized_stores() {
     write(&root, "raft-2/vault.db", "empty");
     write(&root, "namespaces/1/core/_keyring", "");
     assert_eq!(scan(), ["file:/data/backup", "file:/data 2.10.0"]);
-    write(&root, "raft-2/vault.db", "core/keyring");
+    write(
+        &root,
+        "raft-2/vault.db",
+        "core/keyring\0core/versions/2.10.1\0core/versions/2.7.2\0",
+    );
     write(&root, "pebbledb/000002.log", "an entry");
     assert_eq!(
         scan()[2..],
-        ["pebbledb:/data/pebbledb", "raft:/data/raft-2"]
+        ["pebbledb:/data/pebbledb", "raft:/data/raft-2 2.10.1"]
     );
 }
 
@@ -337,4 +341,17 @@ fn a_selection_that_is_killed_at_any_change_never_leaves_two_stores_unlocked() {
             .join("raft-2/raft/snapshots-baoctl-1/1/state.bin")
             .exists()
     );
+}
+
+#[test]
+fn a_repair_does_not_move_the_lock_of_a_raft_directory() {
+    let root = blocked("kept");
+    assert!(migrate(
+        &root,
+        99,
+        "echo core/keyring >>raft/vault.db; echo Success"
+    ));
+    run(&root, &FileOperation::Select(locked(source())), 99, "").expect("a selection");
+    assert_eq!(run(&root, &FileOperation::SetAside, 99, ""), None);
+    assert_eq!(unlocked(&root), ["file:/data"]);
 }
