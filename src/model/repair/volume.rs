@@ -75,7 +75,7 @@ pub(crate) enum FileOperation {
     UnlockIfCurrent(MountedStore),
     /// Copies a store into the blocked Raft path, and removes the block.
     Migrate {
-        source: MountedStore,
+        source: Box<MountedStore>,
         node_id: Option<String>,
         cluster_address: String,
     },

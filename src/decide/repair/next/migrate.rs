@@ -125,7 +125,7 @@ impl Pass<'_> {
             _ => files(
                 name,
                 FileOperation::Migrate {
-                    source: self.mounted(&migration.source),
+                    source: Box::new(self.mounted(&migration.source)),
                     node_id: server.next.node_id.clone(),
                     cluster_address: server.next.cluster_address.clone().unwrap_or_default(),
                 },

@@ -108,28 +108,36 @@ impl<'a> Draft<'a> {
                 )
             }
         };
+        let is_in_use = |it: &Store| is_up && may_be_in_use(it);
+        Err(Refusal::new(why).steps(self.choices(server, scan, is_in_use)))
+    }
+
+    /// The steps for each store on the volume, the current one first.
+    fn choices(
+        &self,
+        server: &Server,
+        scan: &Scan,
+        is_in_use: impl Fn(&Store) -> bool,
+    ) -> Vec<NextStep> {
+        let current = scan.current().filter(|_| scan.stores.len() > 1);
         let is_raft = |it: &FoundStore| it.store.kind == StoreKind::Raft;
-        let mut choices: Vec<&FoundStore> = scan.stores.iter().collect();
         // baoctl 0.3.0 left the source of a migration unlocked.
         let is_settled = |it: &FoundStore| {
-            let is_only_one = scan
-                .stores
-                .iter()
-                .all(|other| other.is_locked != (other == it));
-            is_raft(it) && is_up && may_be_in_use(&it.store) && is_only_one
+            let mut all = scan.stores.iter();
+            is_raft(it) && is_in_use(&it.store) && all.all(|other| other.is_locked != (other == it))
         };
+        let mut choices: Vec<&FoundStore> = scan.stores.iter().collect();
         choices.retain(|it| it.store.has_plain_path() && !is_settled(it));
         choices.sort_by_key(|it| (Some(*it) != current, it.is_locked, is_raft(it)));
-        let steps = choices
-            .into_iter()
-            .flat_map(|it| self.to_choose(server, it, current));
-        // The chart's HA mode with the default Raft path is one way to lose sight of a migrated store.
+        // Enabling the chart's HA mode replaces the migrated Raft path with the default one.
         let is_stray = Store::of(&server.next)
             .is_some_and(|it| it.kind == StoreKind::Raft && scan.find(&it).is_none())
             && current.is_some_and(is_raft);
-        Err(Refusal::new(why)
-            .steps(steps)
-            .steps(is_stray.then(|| NextStep::note(IN_HA_MODE))))
+        choices
+            .into_iter()
+            .flat_map(|it| self.to_choose(server, it, current))
+            .chain(is_stray.then(|| NextStep::note(IN_HA_MODE)))
+            .collect()
     }
 
     /// The steps that migrate a store, or that start the server on it if it cannot be migrated.

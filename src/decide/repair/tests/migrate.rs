@@ -532,10 +532,10 @@ fn a_store_is_used_only_if_the_values_name_it_and_its_version() {
         &[
             ("would not start", |it| it.configure("raft:/data/raft")),
             ("would not start", |it| {
-                it.world.voters_mut().image = Some(image("2.7.2"))
+                it.world.voters_mut().image = Some(image("2.7.2"));
             }),
             ("has no file storage", |it| {
-                it.find("file ./backup 100 2.6.2")
+                it.find("file ./backup 100 2.6.2");
             }),
         ],
     );

@@ -110,7 +110,7 @@ fn migrate(root: &Scratch, changes: u32, ending: &str) -> bool {
     run(
         root,
         &FileOperation::Migrate {
-            source: locked(source()),
+            source: Box::new(locked(source())),
             node_id: None,
             cluster_address: String::new(),
         },
