@@ -21,7 +21,7 @@ use crate::{
 
 /// Removes the files in its arguments, unless the user has returned to them: the server must be unsealed
 /// on Raft. The lock stays, because old values would otherwise start an empty server.
-const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && for d; do [ ! -e "$d" ] || find "$d" -type f ! -path "*/core/_migration" ! -name marker.locked-by-baoctl -delete; done"#;
+const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && for d; do [ ! -e "$d" ] || find "$d" -type f ! -path "*/core/_migration" ! -name marker.locked-by-baoctl -exec rm {} +; done"#;
 
 /// The data that a server runs on, according to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

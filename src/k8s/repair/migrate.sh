@@ -141,8 +141,8 @@ print_store() {
 		! has_namespaces "$2" || features=" namespaces"
 		! ls "$2"/logical/*/oidc_tokens/_config >/dev/null 2>&1 || features="$features issuer"
 	elif [ "$1" = raft ]; then
-		# The keys of the database are not encrypted.
-		version=$(grep -aoE 'core/versions/[0-9]+[.][0-9]+[.][0-9]+' "$2/vault.db" | cut -d/ -f3 | highest_version)
+		# The keys of the database are not encrypted. With -o, the grep of BusyBox can miss some.
+		version=$(grep -a core/versions/ "$2/vault.db" | tr -cs 'a-z0-9./' '\n' | sed -n 's|.*core/versions/||p' | highest_version)
 	fi
 	if [ "$1" != raft ]; then
 		used=$(with_entries "$@" size)
