@@ -85,7 +85,7 @@ const SUITE: &[(&str, &str, &str)] = &[
     (
         "DeletesPodWithClaim",
         "OldDataKept",
-        "restore start:after:upload#1:claim-deleted-1 continue",
+        "restore start:before:delete-prod-1#1:claim-deleted-0 continue",
     ),
 ];
 

@@ -60,7 +60,7 @@ fn a_restore_is_refused_while_claims_are_terminating_and_the_advice_saves_their_
 #[test]
 fn a_restore_halts_if_a_claim_is_deleted_before_the_restart_of_its_pod() {
     exits(
-        "restore start:after:upload#1:claim-deleted-1 continue",
+        "restore start:before:delete-prod-1#1:claim-deleted-0 continue",
         HALTED,
     );
 }
