@@ -1,11 +1,14 @@
-//! Collects the evidence that the cluster has no leader because the old version can no longer lead.
-//! `no_old_leader` acts on it.
+//! Collects the evidence of why the cluster has no leader. `no_old_leader` and `failed_servers` act
+//! on it.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
-    decide::facts::{leadership, server_log},
-    model::{node::NodeView, observation::Observation},
+    decide::facts::{
+        leadership, pod_failure,
+        server_log::{self, Cause},
+    },
+    model::{halt::HaltReason, node::NodeView, observation::Observation, workload::Pod},
 };
 
 /// What this process has observed of the current outage.
@@ -19,6 +22,16 @@ pub struct OutageWatch {
     pub(crate) logs_read_at: Option<Duration>,
     /// Whether a server logged that a newer version has been leader.
     pub(crate) confirmed: bool,
+    /// By pod UID, the servers whose log shows a failure that another configuration could end.
+    pub(crate) failing: BTreeMap<String, Failing>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Failing {
+    /// The server exits, or stays sealed.
+    ToStart,
+    /// The server is elected, and its setup fails.
+    AsLeader,
 }
 
 impl OutageWatch {
@@ -30,6 +43,21 @@ impl OutageWatch {
             let since = self.unsealed_since.unwrap_or(now);
             self.unsealed_since = are_all_unsealed(observed).then_some(since);
         }
+    }
+
+    /// Records the failure that a server's log shows, and returns its cause.
+    pub(crate) fn read_failure<'a>(&mut self, pod: &Pod, log: &'a [String]) -> Option<Cause<'a>> {
+        let cause = server_log::cause_of(HaltReason::NoLeader, log);
+        let failing = cause.and_then(|it| match it.what {
+            server_log::TOO_OLD_TO_LEAD => None,
+            _ if server_log::is_setup_failure(&it) => Some(Failing::AsLeader),
+            server_log::UNSEAL_FAILED | server_log::SEAL_KEY_MISSING => Some(Failing::ToStart),
+            _ => pod_failure::has_exited(pod).then_some(Failing::ToStart),
+        });
+        self.failing.remove(&pod.pod.uid);
+        self.failing
+            .extend(failing.map(|it| (pod.pod.uid.clone(), it)));
+        cause
     }
 
     /// Records the result of searching the logs for [`server_log::NEWER_HAS_LED`].

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::next_pod::{choose, replace_without_leader};
+use super::{
+    failed_servers,
+    next_pod::{choose, replace_without_leader},
+};
 use crate::{
     decide::{
         Decision,
@@ -164,7 +167,8 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
             old.push(pod);
         }
     }
-    if in_flight.is_empty() && old.is_empty() {
+    let in_outage = failed_servers::next(world, workload, kind, &old);
+    if in_flight.is_empty() && old.is_empty() && in_outage.is_none() {
         return match (kind, leadership::leader(world.observed)) {
             (Pool::Voters, Err(blocker)) => Next::Decided(Decision::wait(blocker)),
             (Pool::Voters, Ok(_)) if !is_completed(world) => {
@@ -183,17 +187,18 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
             _ => Next::Done,
         };
     }
-    let decision = if let Some(decision) = replace_without_leader(world, workload, kind, &old) {
-        decision
-    } else if in_flight.is_empty() {
-        choose(world, workload, kind, &old)
-    } else if let Some(hold) = against_a_rollout(world, workload, kind, &old) {
-        Decision::Act(hold)
-    } else {
-        Decision::Wait {
-            blockers: in_flight,
-        }
-    };
+    let decision =
+        if let Some(decision) = replace_without_leader(world, workload, kind, &old).or(in_outage) {
+            decision
+        } else if in_flight.is_empty() {
+            choose(world, workload, kind, &old)
+        } else if let Some(hold) = against_a_rollout(world, workload, kind, &old) {
+            Decision::Act(hold)
+        } else {
+            Decision::Wait {
+                blockers: in_flight,
+            }
+        };
     Next::Decided(held(world, workload, kind, &old, decision))
 }
 

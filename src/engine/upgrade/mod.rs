@@ -23,6 +23,7 @@ mod progress;
 mod reconcile;
 mod run_state;
 mod seal;
+mod server_errors;
 mod stopwatch;
 mod survey;
 mod unpaused;

@@ -178,6 +178,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             left,
         )
         .await;
+        Box::pin(self.read_server_errors(run_state, observed)).await;
         self.touch(run_state, ownership, blockers, observed).await;
         self.pause(recheck).await;
         let since = self

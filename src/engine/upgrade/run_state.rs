@@ -31,6 +31,7 @@ pub(super) struct RunState {
     pub(super) mounts: super::mounts::Compared,
     pub(super) inspected: super::leader_mounts::Inspected,
     pub(super) seal: super::seal::SealState,
+    pub(super) errors: super::server_errors::ServerErrors,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,
     pub(super) pods: Vec<(PodName, PodTimings)>,
