@@ -1,5 +1,5 @@
 # The least-privilege permissions for upgrading the cluster `prod` in the namespace `vault`,
-# as printed by `baoctl rbac`. For your own cluster, run:
+# as printed by `baoctl rbac --no-trial`. For your own cluster, run:
 #   baoctl rbac CLUSTER -n NAMESPACE --subject group:GROUP | kubectl apply -f -
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -115,10 +115,32 @@ impl Verifier {
     /// Creates a verifier that has no input yet.
     #[must_use]
     pub fn new() -> Self {
+        Self::scanning(StateScan::default())
+    }
+
+    /// A verifier that also keeps the entries of a skeleton.
+    pub(super) fn filtering() -> Self {
+        Self::scanning(StateScan::filtering())
+    }
+
+    fn scanning(scan: StateScan) -> Self {
         Self {
-            gzip: GzDecoder::new(Members::new()),
+            gzip: GzDecoder::new(Members::new(scan)),
             whole: Sha256::new(),
             bytes: 0,
+        }
+    }
+
+    /// Processes a whole file.
+    pub(super) fn read(mut self, mut file: impl Read) -> Result<Self, ArchiveError> {
+        let mut piece = vec![0; 64 << 10];
+        loop {
+            match file.read(&mut piece) {
+                Ok(0) => return Ok(self),
+                Ok(length) => self.push(&piece[..length])?,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(ArchiveError::File(error)),
+            }
         }
     }
 
@@ -147,14 +169,14 @@ impl Verifier {
     ///
     /// Fails if the snapshot is incomplete or corrupt.
     pub fn finish(self) -> Result<Verified, ArchiveError> {
-        self.finish_with_contents().map(|(verified, _)| verified)
+        self.finish_with_scan().map(|(verified, _)| verified)
     }
 
-    fn finish_with_contents(mut self) -> Result<(Verified, Contents), ArchiveError> {
+    pub(super) fn finish_with_scan(mut self) -> Result<(Verified, StateScan), ArchiveError> {
         if let Err(error) = self.gzip.try_finish() {
             return Err(self.failure(&error));
         }
-        let members = match self.gzip.finish() {
+        let (members, scan) = match self.gzip.finish() {
             Ok(members) => members.finish()?,
             Err(error) => return Err(ArchiveError::Gzip(clean(&error.to_string()))),
         };
@@ -183,7 +205,7 @@ impl Verifier {
             bytes: self.bytes,
             sha256: hex(&self.whole.finalize()),
         };
-        Ok((verified, state.contents.clone()))
+        Ok((verified, scan))
     }
 
     fn failure(&mut self, error: &io::Error) -> ArchiveError {
@@ -204,17 +226,9 @@ pub fn verify(file: impl Read) -> Result<Verified, ArchiveError> {
 }
 
 /// Like [`verify`], and also returns the OpenBao version and the seal type in the snapshot.
-pub(crate) fn inspect(mut file: impl Read) -> Result<(Verified, Contents), ArchiveError> {
-    let mut verifier = Verifier::new();
-    let mut piece = vec![0; 64 << 10];
-    loop {
-        match file.read(&mut piece) {
-            Ok(0) => return verifier.finish_with_contents(),
-            Ok(length) => verifier.push(&piece[..length])?,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(ArchiveError::File(error)),
-        }
-    }
+pub(crate) fn inspect(file: impl Read) -> Result<(Verified, Contents), ArchiveError> {
+    let (verified, scan) = Verifier::new().read(file)?.finish_with_scan()?;
+    Ok((verified, scan.finish()))
 }
 
 fn read_meta(meta: &Content) -> Result<Meta, ArchiveError> {
@@ -291,7 +305,6 @@ struct Content {
     digest: String,
     /// The member's bytes. Empty for `state.bin`.
     text: Vec<u8>,
-    contents: Contents,
 }
 
 /// An incremental tar parser that accepts chunks of any size.
@@ -301,6 +314,7 @@ struct Members {
     /// GiB.
     next_size: Option<u64>,
     done: BTreeMap<Member, Content>,
+    scan: StateScan,
     failure: Option<ArchiveError>,
 }
 
@@ -324,12 +338,12 @@ struct Entry {
     left: u64,
     digest: Sha256,
     text: Vec<u8>,
-    scan: StateScan,
 }
 
 impl Members {
-    const fn new() -> Self {
+    const fn new(scan: StateScan) -> Self {
         Self {
+            scan,
             state: State::Header(Vec::new()),
             next_size: None,
             done: BTreeMap::new(),
@@ -343,9 +357,9 @@ impl Members {
     }
 
     /// Returns the members, or an error if the tar had no end marker.
-    fn finish(self) -> Result<BTreeMap<Member, Content>, ArchiveError> {
+    fn finish(self) -> Result<(BTreeMap<Member, Content>, StateScan), ArchiveError> {
         match self.state {
-            State::Ended => Ok(self.done),
+            State::Ended => Ok((self.done, self.scan)),
             _ => Err(ArchiveError::NoEnd),
         }
     }
@@ -363,7 +377,7 @@ impl Members {
                     used
                 }
                 State::Content(entry) => {
-                    let used = entry.take(input);
+                    let used = entry.take(input, &mut self.scan);
                     if entry.left == 0 {
                         self.end()?;
                     }
@@ -437,7 +451,6 @@ impl Members {
             left: size,
             digest: Sha256::new(),
             text: Vec::new(),
-            scan: StateScan::default(),
         }));
         if size == 0 {
             self.end()?;
@@ -461,7 +474,6 @@ impl Members {
                     size: entry.size,
                     digest: hex(&entry.digest.finalize()),
                     text: entry.text,
-                    contents: entry.scan.finish(),
                 };
                 self.done.insert(member, content);
             }
@@ -473,12 +485,12 @@ impl Members {
 
 impl Entry {
     /// Consumes the input up to the end of this entry, and returns the number of bytes used.
-    fn take(&mut self, input: &[u8]) -> usize {
+    fn take(&mut self, input: &[u8], scan: &mut StateScan) -> usize {
         let used = usize::try_from(self.left).map_or(input.len(), |left| left.min(input.len()));
         let taken = &input[..used];
         self.digest.update(taken);
         if self.member == Some(Member::State) {
-            self.scan.push(taken);
+            scan.push(taken);
         } else {
             self.text.extend_from_slice(taken);
         }
@@ -539,7 +551,7 @@ fn pax_size(records: &[u8]) -> Result<u64, ArchiveError> {
 }
 
 /// Bytes as lower-case hex.
-fn hex(bytes: &[u8]) -> String {
+pub(super) fn hex(bytes: &[u8]) -> String {
     const DIGITS: [char; 16] = [
         '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f',
     ];

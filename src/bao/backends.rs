@@ -248,7 +248,11 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     }
 
     /// Sends a read with the token. If it is rate limited, waits and retries.
-    async fn read_patiently(&self, pod: &Pod, path: &str) -> Result<Response<Bytes>, PortError> {
+    pub(super) async fn read_patiently(
+        &self,
+        pod: &Pod,
+        path: &str,
+    ) -> Result<Response<Bytes>, PortError> {
         let clock = self.tokens.clock();
         let mut retries = 0;
         loop {
@@ -296,7 +300,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     }
 }
 
-fn encoded_path(path: &str) -> String {
+pub(super) fn encoded_path(path: &str) -> String {
     path.split('/').map(encoded).collect::<Vec<_>>().join("/")
 }
 

@@ -6,6 +6,7 @@ use std::{
     path::Path,
     rc::Rc,
     slice,
+    time::Duration,
 };
 
 use http::{Response, StatusCode};
@@ -60,6 +61,8 @@ pub struct BaoClient<T, J, C> {
     pub(super) backend_details: RefCell<BackendDetails>,
     /// The seal type that a server last reported.
     pub(super) seal_type: RefCell<Option<String>>,
+    /// When a trial or a test last showed that the seal works.
+    pub(super) seal_worked_at: Cell<Option<Duration>>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
@@ -74,6 +77,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             cleanup: Cell::new(None),
             backend_details: RefCell::default(),
             seal_type: RefCell::default(),
+            seal_worked_at: Cell::new(None),
         }
     }
 
@@ -228,6 +232,20 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(answer)
     }
 
+    /// Starts the download of a snapshot.
+    pub(super) async fn open_snapshot(&self, leader: &Pod) -> Result<Chunks, PortError> {
+        let clock = self.tokens.clock();
+        let opened = self.open(leader, Call::read(SNAPSHOT));
+        let (head, chunks) = within(clock, snapshot::FIRST_BYTE, opened)
+            .await?
+            .into_parts();
+        if head.status != StatusCode::OK {
+            let body = within(clock, snapshot::CHUNK, snapshot::short(chunks)).await?;
+            return Err(name_missing_rule(SNAPSHOT, refusal(head.status, &body)));
+        }
+        Ok(chunks)
+    }
+
     async fn configuration(&self, leader: &Pod, pods: &[PodName]) -> Result<Members, PortError> {
         let (answer, session) = self.send(leader, Call::read(CONFIGURATION)).await?;
         if answer.status() == StatusCode::FORBIDDEN {
@@ -376,21 +394,10 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         at_least: u64,
         progress: &dyn Fn(u64),
     ) -> Result<SnapshotRecord, PortError> {
-        self.check_seal_for_snapshot(leader).await?;
         let partial = snapshot::create(file, self.overwrites.get())?;
-        let clock = self.tokens.clock();
-        let opened = self.open(leader, Call::read(SNAPSHOT));
-        let answer = within(clock, snapshot::FIRST_BYTE, opened).await?;
-        let (head, chunks) = answer.into_parts();
-        if head.status != StatusCode::OK {
-            let body = within(clock, snapshot::CHUNK, snapshot::short(chunks)).await?;
-            return Err(name_missing_rule(SNAPSHOT, refusal(head.status, &body)));
-        }
-        let saved = snapshot::save(partial, chunks, at_least, progress, clock).await;
-        if saved.is_err() {
-            self.check_seal_for_snapshot(leader).await?;
-        }
-        saved
+        let chunks = self.open_snapshot(leader).await?;
+        let saved = snapshot::save(partial, chunks, at_least, progress, self.tokens.clock()).await;
+        saved.map_err(|error| self.with_seal_hint(error))
     }
 
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {

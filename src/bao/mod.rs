@@ -21,6 +21,8 @@ mod probes;
 mod repair;
 mod rights;
 mod security;
+mod settings;
+mod skeleton;
 mod snapshot;
 mod state;
 mod tls;
@@ -35,6 +37,7 @@ pub(crate) use auth::UnrevokedToken;
 pub use auth::{Jwt, TokenSource};
 pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};
+pub(crate) use skeleton::reduce;
 pub(crate) use snapshot::FIRST_BYTE;
 pub use tls::{ServerNames, TlsTransport};
 #[cfg(test)]

@@ -43,13 +43,20 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
             .filter(|it| seal_service::is_external(it))
     }
 
+    fn has_working_seal(&self) -> bool {
+        let age = |at| self.tokens.clock().monotonic().saturating_sub(at);
+        self.seal_worked_at
+            .get()
+            .is_some_and(|at| age(at) < seal_service::EVIDENCE_LASTS)
+    }
+
     fn test_seal<'a>(&'a self, leader: &'a Pod) -> LocalBoxFuture<'a, SealTest> {
         let test = async move {
             self.challenge(leader)
                 .await
                 .unwrap_or_else(|error| SealTest::Inconclusive(error.to_string()))
         };
-        within_or(self.tokens.clock(), SEAL_TIMEOUT, test, SealTest::Failed).boxed_local()
+        within_or(self.tokens.clock(), SEAL_TIMEOUT, test, |_| SealTest::Hung).boxed_local()
     }
 }
 
@@ -69,17 +76,23 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Fails if the seal is known to fail. A server encrypts the checksums at the end of a snapshot,
-    /// and can then only cut the download short.
-    pub(super) async fn check_seal_for_snapshot(&self, leader: &Pod) -> Result<(), PortError> {
-        if let Some(seal) = self.external_seal()
-            && let SealTest::Failed(why) = self.test_seal(leader).await
-        {
-            let failure = seal_service::failure(&seal, &leader.pod.name, &why);
-            return Err(PortError::Other(format!(
-                "a snapshot needs the seal, but {failure}"
-            )));
+    pub(crate) fn note_working_seal(&self) {
+        self.seal_worked_at
+            .set(Some(self.tokens.clock().monotonic()));
+    }
+
+    /// Names the seal as a possible cause of an incomplete snapshot. A server encrypts the checksums
+    /// at the end of a snapshot, and can then only cut the download short.
+    pub(super) fn with_seal_hint(&self, error: PortError) -> PortError {
+        let hint = |why, seal| {
+            format!("{why}; this also happens if the leader cannot encrypt with its {seal} seal")
+        };
+        match (error, self.external_seal()) {
+            (PortError::Other(why), Some(seal)) if why.contains("verification") => {
+                PortError::Other(hint(why, seal))
+            }
+            (PortError::NoAnswer(why), Some(seal)) => PortError::NoAnswer(hint(why, seal)),
+            (error, _) => error,
         }
-        Ok(())
     }
 }

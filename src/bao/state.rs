@@ -1,4 +1,5 @@
-//! Finds the version and the seal in a snapshot's `state.bin` (`docs/facts/openbao.md` O36).
+//! Finds the version, the seal and the entries of a skeleton in a snapshot's `state.bin`
+//! (`docs/facts/openbao.md` O36).
 //!
 //! The file is a sequence of length-prefixed protobuf messages, each with a key and a value. Keys
 //! are not encrypted.
@@ -12,6 +13,18 @@ use crate::model::{repair::Contents, version::Version};
 /// shorter than this.
 const HEAD: usize = 512;
 
+/// The beginnings of the keys that a skeleton has, also within a namespace. It has no tokens, leases
+/// or audit devices, and none of the data of any mount.
+#[rustfmt::skip]
+const SKELETON: &[&str] = &[
+    "core/keyring", "core/root-key", "core/master", "core/shamir-kek", "core/hsm/", "core/seal-config",
+    "core/recovery-config", "core/raft/tls", "core/index-header-hmac-key", "core/cluster/local/info",
+    "core/versions/", "core/namespaces/", "core/mounts", "core/local-mounts", "core/auth",
+    "core/local-auth", "core/plugin-catalog/", "sys/policy/",
+];
+/// The limit for a skeleton, which is held in memory.
+const MOST_KEPT: usize = 64 << 20;
+
 /// Scans `state.bin` in chunks of any size, and buffers only the start of the current entry.
 #[derive(Default)]
 pub(super) struct StateScan {
@@ -20,9 +33,38 @@ pub(super) struct StateScan {
     /// entry's length prefix.
     left: u64,
     contents: Contents,
+    /// The entries of the skeleton so far. `None` if none is wanted, or if it is too large.
+    kept: Option<Vec<u8>>,
+    /// Where the current entry starts in `kept`, unless it is known not to belong there.
+    start: Option<usize>,
 }
 
 impl StateScan {
+    pub(super) fn filtering() -> Self {
+        Self {
+            kept: Some(Vec::new()),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn kept(&self) -> Option<&[u8]> {
+        self.kept.as_deref()
+    }
+
+    /// Adds a piece of the current entry to the skeleton, and takes it back if the key is not allowed.
+    fn keep(&mut self, piece: &[u8]) {
+        let (Some(kept), Some(start)) = (&mut self.kept, self.start) else {
+            return;
+        };
+        kept.extend_from_slice(piece);
+        if (self.left == 0 || self.head.len() == HEAD) && !is_in_skeleton(&self.head) {
+            kept.truncate(start);
+            self.start = None;
+        } else if kept.len() > MOST_KEPT {
+            self.kept = None;
+        }
+    }
+
     pub(super) fn push(&mut self, mut input: &[u8]) {
         self.contents.bytes += input.len() as u64;
         while let Some((&byte, rest)) = input.split_first() {
@@ -31,6 +73,10 @@ impl StateScan {
                 self.head.push(byte);
                 if byte < 0x80 || self.head.len() == 10 {
                     self.left = varint(&self.head).map_or(u64::MAX, |(length, _)| length);
+                    if let Some(kept) = self.kept.as_mut().filter(|_| self.left > 0) {
+                        self.start = Some(kept.len());
+                        kept.extend_from_slice(&self.head);
+                    }
                     self.head.clear();
                 }
                 continue;
@@ -38,8 +84,9 @@ impl StateScan {
             let used = usize::try_from(self.left).map_or(input.len(), |it| it.min(input.len()));
             let kept = used.min(HEAD - self.head.len());
             self.head.extend_from_slice(&input[..kept]);
-            input = &input[used..];
             self.left -= used as u64;
+            self.keep(&input[..used]);
+            input = &input[used..];
             if self.left == 0 {
                 examine(&self.head, &mut self.contents);
                 self.head.clear();
@@ -50,6 +97,16 @@ impl StateScan {
     pub(super) fn finish(self) -> Contents {
         self.contents
     }
+}
+
+fn is_in_skeleton(entry: &[u8]) -> bool {
+    let key = field(entry, 1).and_then(|(key, _)| str::from_utf8(key).ok());
+    let key = key.unwrap_or_default();
+    let in_namespace = key
+        .strip_prefix("namespaces/")
+        .and_then(|it| it.split_once('/'));
+    let key = in_namespace.map_or(key, |(_, key)| key);
+    SKELETON.iter().any(|it| key.starts_with(it))
 }
 
 fn examine(entry: &[u8], contents: &mut Contents) -> Option<()> {
@@ -99,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_version_is_found_with_any_chunk_size() {
+    fn the_newest_version_and_the_skeleton_are_found_with_any_chunk_size() {
         let entry = |key: &str, value: &[u8]| {
             let length = u8::try_from(key.len()).expect("a short key");
             let body = [&[0x0a, length], key.as_bytes(), value].concat();
@@ -114,11 +171,18 @@ mod tests {
             entry("core/versions/2.10.0", &[0xff; 700]),
             entry("core/versions/2.9.1", b""),
             entry("logical/x", &entry("core/versions/3.0.0", b"")),
-            vec![0xff; 30],
+            entry("namespaces/a/core/mounts/b", &[1; 900]),
+            entry("namespaces/a/logical/b/core/mounts", &[1; 900]),
+            entry("sys/expire/id/database/creds/a", b""),
+            vec![0xff; 9],
         ];
         for size in [1, 7, 4096] {
-            let mut scan = StateScan::default();
+            let mut scan = StateScan::filtering();
             state.concat().chunks(size).for_each(|it| scan.push(it));
+            assert_eq!(
+                scan.kept(),
+                Some(&*[0, 1, 3].map(|it| &*state[it]).concat())
+            );
             assert_eq!(scan.finish().version, Some(Version::new(2, 10, 0)));
         }
     }

@@ -11,7 +11,7 @@ use crate::model::{
 };
 
 use super::{
-    access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs,
+    access::AccessArgs, duration, reports::ReportArgs, trial::TrialArgs, verify::VerifyArgs,
     version_data::VersionDataArgs,
 };
 
@@ -42,6 +42,8 @@ pub struct ChangeArgs {
 pub(crate) struct ChangeSupplement {
     #[command(flatten)]
     pub(crate) verify: VerifyArgs,
+    #[command(flatten)]
+    pub(crate) trial: TrialArgs,
     #[command(flatten)]
     pub(crate) version_data: VersionDataArgs,
 }

@@ -63,6 +63,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "timeout",
     "to",
     "token-file",
+    "trial",
     "until",
     "verbose",
     "verify",
@@ -223,7 +224,8 @@ Examples:
 pub(super) const SNAPSHOT_EXAMPLES: &str = "\
 Examples:
   baoctl snapshot save prod prod.snap -n vault
-  baoctl snapshot verify prod.snap";
+  baoctl snapshot verify prod.snap
+  baoctl snapshot verify prod prod.snap -n vault --trial";
 
 pub(super) const RESTORE_EXAMPLES: &str = "\
 Examples:

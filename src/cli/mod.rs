@@ -22,6 +22,7 @@ pub mod resume;
 pub mod status;
 pub mod support_bundle;
 pub mod target;
+pub(crate) mod trial;
 pub mod upgrade;
 pub(crate) mod verify;
 pub(crate) mod version_data;
@@ -52,6 +53,7 @@ use self::{
     status::{StatusArgs, StatusSupplement},
     support_bundle::SupportBundleArgs,
     target::TargetArgs,
+    trial::TrialArgs,
     upgrade::UpgradeCommand,
     version_data::VersionDataArgs,
 };
@@ -97,6 +99,8 @@ pub struct Cli {
 pub(crate) struct CliSupplement {
     pub(crate) status: StatusSupplement,
     pub(crate) version_data: VersionDataArgs,
+    /// The trial's flags of `preflight` and `rbac`.
+    pub(crate) trial: TrialArgs,
     /// The value of `preflight --filename`.
     pub(crate) manifests: Option<PathBuf>,
     /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
@@ -157,7 +161,7 @@ impl Cli {
             RecoveryCli::of(&matches).map_err(|error| error.format(&mut command))?
         {
             cli.target.plugin = plugin;
-            let written = cli.command.connection_mut().and_then(|(it, _)| it.as_mut());
+            let written = cli.command.connection_mut().0.as_mut();
             let settled = cli.target.settle_cluster(written, typed);
             settled.map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
             return Ok(Parsed::Recovery(cli));
@@ -165,6 +169,7 @@ impl Cli {
         let supplement = CliSupplement {
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
+            trial: TrialArgs::of(&matches),
             manifests: preflight::manifests(&matches),
             recovery_purpose: rbac::recovery_purpose(&matches),
             self_init: rbac::is_self_init(&matches),
@@ -249,6 +254,7 @@ pub enum Command {
         after_help = help::PREFLIGHT_EXAMPLES,
         after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES),
         arg = preflight::manifests_flag(),
+        args = TrialArgs::flags(),
         arg = VersionDataArgs::flag()
     )]
     Preflight(Box<PreflightArgs>),
@@ -294,7 +300,7 @@ pub enum Command {
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
-    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::rolling_update_flag(), arg = rbac::self_init_flag())]
+    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::rolling_update_flag(), arg = rbac::self_init_flag(), arg = TrialArgs::waiver("Omit the permission to create the pod of a throwaway server"))]
     Rbac(RbacArgs),
     /// Print a shell completion script
     #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]

@@ -72,12 +72,19 @@ pub(crate) enum SnapshotCommand {
     Save(Box<SaveArgs>),
     /// Check that a snapshot is complete, and print its index and size
     ///
-    /// This needs no cluster. The exit code is 3 if the file is damaged or is not a snapshot.
-    #[command(after_help = help::SNAPSHOT_EXAMPLES)]
-    Verify {
-        /// Snapshot to check, or - for standard input
-        file: PathBuf,
-    },
+    /// FILE can be - for standard input. Without --trial, this needs no cluster. The exit code is 3
+    /// if the file is damaged, is not a snapshot, or does not open in the trial.
+    #[command(override_usage = "baoctl snapshot verify [OPTIONS] [CLUSTER] <FILE>", after_help = help::SNAPSHOT_EXAMPLES)]
+    Verify(VerifyArgs),
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    pub(crate) operands: Operands,
+    /// Also open the snapshot with CLUSTER's seal, on a throwaway server in a temporary pod
+    #[arg(long)]
+    pub(crate) trial: bool,
 }
 
 #[derive(Debug, Clone, Subcommand)]
@@ -247,6 +254,9 @@ pub(crate) struct MigrateArgs {
     /// Storage for --write-values [default: raft, in the directory raft of the data volume]
     #[arg(long, value_name = "TYPE:PATH", requires = "write_values")]
     pub(crate) storage: Option<Store>,
+    /// Do not try the new configuration on a throwaway server first
+    #[arg(long)]
+    no_trial: bool,
     #[command(flatten)]
     pub(crate) arguments: RepairArgs,
 }
@@ -363,7 +373,7 @@ pub(crate) enum RequestedRepair<'a> {
 /// map to `Repair`.
 pub(crate) enum Task<'a> {
     Save(&'a SaveArgs),
-    Verify(&'a Path),
+    Verify(&'a VerifyArgs),
     WriteValues(&'a MigrateArgs, &'a Path),
     Repair {
         cluster: Option<&'a str>,
@@ -384,7 +394,7 @@ impl RecoveryCommand {
         let mut options = Options::default();
         let (cluster, requested, arguments) = match self {
             Self::Snapshot(SnapshotCommand::Save(arguments)) => return Task::Save(arguments),
-            Self::Snapshot(SnapshotCommand::Verify { file }) => return Task::Verify(file),
+            Self::Snapshot(SnapshotCommand::Verify(arguments)) => return Task::Verify(arguments),
             Self::Restore(it) => {
                 options.backup.clone_from(&it.backup.backup);
                 options.accepts_data_loss = it.accept_data_loss;
@@ -415,6 +425,7 @@ impl RecoveryCommand {
                     return Task::WriteValues(it, file);
                 }
                 options.source.clone_from(&it.from);
+                options.skips_trial = it.no_trial;
                 let goal = it.store.clone().map(|store| Goal::Use { store });
                 let requested = RequestedRepair::Goal(goal.unwrap_or(Goal::Migrate));
                 (&it.cluster, requested, &it.arguments)
@@ -481,11 +492,11 @@ impl RecoveryCommand {
         }
     }
 
-    /// The cluster's name and the access flags, if the command has a cluster.
-    pub(super) fn connection_mut(&mut self) -> Option<(&mut Option<String>, &mut AccessArgs)> {
-        Some(match self {
+    /// The cluster's name, and the access flags if the command connects to the servers.
+    pub(super) fn connection_mut(&mut self) -> (&mut Option<String>, Option<&mut AccessArgs>) {
+        let (cluster, access) = match self {
             Self::Snapshot(SnapshotCommand::Save(it)) => (it.operands.settle(), &mut it.access),
-            Self::Snapshot(SnapshotCommand::Verify { .. }) => return None,
+            Self::Snapshot(SnapshotCommand::Verify(it)) => return (it.operands.settle(), None),
             Self::Restore(it) => (it.operands.settle(), &mut it.arguments.access),
             Self::Migrate(it) => (&mut it.cluster, &mut it.arguments.access),
             Self::Repair(command) => match &mut **command {
@@ -502,7 +513,8 @@ impl RecoveryCommand {
                     cluster, arguments, ..
                 } => (cluster, &mut arguments.access),
             },
-        })
+        };
+        (cluster, Some(access))
     }
 }
 
@@ -516,7 +528,7 @@ impl RecoveryCli {
             return Ok(None);
         }
         let mut command = RecoveryCommand::from_arg_matches(matches)?;
-        if let Some((_, access)) = command.connection_mut() {
+        if let (_, Some(access)) = command.connection_mut() {
             access.given = Given::of(matches);
         }
         Ok(Some(Self {

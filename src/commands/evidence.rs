@@ -9,11 +9,12 @@ use crate::{
     bao::Transport,
     decide::{
         assessment::lagging,
-        facts::{cluster_ids, storage_type},
+        facts::{cluster_ids, server_log, storage_type},
     },
     engine,
     model::{
         assessment::Evidence,
+        audit_device::AuditDevice,
         backends::{Backends, NamespaceSeals},
         dead_servers::Cleanup,
         fact::Fact,
@@ -22,7 +23,6 @@ use crate::{
         node::NodeView,
         observation::Observation,
         repair::Repair,
-        seal_service::SealTest,
         server_config::Server,
         survey::Survey,
         workload::Pod,
@@ -184,21 +184,74 @@ pub(super) async fn plugin_mounts<T: Transport, C: Clock + 'static>(
         .iter()
         .flat_map(|it| it.running.iter().chain([&it.next]));
     configs.find(|it| it.plugins.directory.is_some())?;
-    survey.login.known().filter(|it| !it.is_root())?;
-    let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
+    let leader = leader_with_token(survey)?;
     Some(session.ports().nodes.backends(leader).await.into())
 }
 
-/// Tests an external seal on the leader. Returns the seal's type and the result.
-pub(super) async fn seal_test<T: Transport, C: Clock + 'static>(
+/// Returns the type of an external seal, and the lines about it in the leader's log.
+pub(super) async fn seal_log<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
-) -> Option<(String, SealTest)> {
-    let leader = cluster_ids::leader_for_token(observed).ok()?;
-    Some((
+) -> Option<(String, Vec<String>)> {
+    let (leader, kind) = (
+        cluster_ids::leader_for_token(observed).ok()?,
         session.nodes.external_seal()?,
-        session.nodes.test_seal(leader).await,
+    );
+    Some((
+        kind,
+        session
+            .ports()
+            .kube
+            .log_lines(leader, server_log::SEAL_HEALTH)
+            .await,
     ))
+}
+
+fn leader_with_token(survey: &Survey) -> Option<&Pod> {
+    survey.login.known().filter(|it| !it.is_root())?;
+    cluster_ids::leader_for_token(&survey.observed).ok()
+}
+
+/// Reads the audit devices if the leader has not started with every stanza of the new pods. If the
+/// token may not read them, the leader's log can show their paths.
+pub(super) async fn audit_table<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Vec<AuditDevice>> {
+    let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
+    let details = session.kubernetes.kube.server_details();
+    let details = details.iter().find(|it| it.pod == leader.pod.name)?;
+    let running = &details.running.as_ref()?.audit;
+    details.next.audit.iter().find(|it| !running.contains(it))?;
+    if leader_with_token(survey).is_some()
+        && let Ok(table) = session.nodes.audit_devices(leader).await
+    {
+        return Some(table);
+    }
+    let kube = session.ports().kube;
+    // The server logs this just before its devices, and only at the same level.
+    kube.log_lines(leader, server_log::SETUP).await.first()?;
+    Some(server_log::audit_devices(
+        &kube.log_lines(leader, server_log::AUDIT_BACKEND).await,
+    ))
+}
+
+/// Finds the Kubernetes auth methods of the root namespace that store a reviewer token.
+pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Fact<Vec<String>>> {
+    let (leader, nodes) = (leader_with_token(survey)?, &session.nodes);
+    let read = async {
+        let mut storing = Vec::new();
+        for mount in nodes.kubernetes_logins(leader).await? {
+            if nodes.stores_reviewer_token(leader, &mount).await? {
+                storing.push(mount);
+            }
+        }
+        Ok::<_, PortError>(storing)
+    };
+    Some(read.await.into())
 }
 
 /// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known

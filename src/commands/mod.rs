@@ -17,9 +17,11 @@ mod repair;
 mod request;
 mod snapshot;
 mod snapshot_format;
+mod snapshot_trial;
 mod status;
 mod storage_values;
 mod support_bundle;
+mod trial;
 mod upgrade;
 mod verify;
 pub mod version;
@@ -104,7 +106,7 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
         Task::WriteValues(arguments, file) => wait_for(Box::pin(storage_values::write(
             target, screen, arguments, file,
         ))),
-        Task::Verify(file) => snapshot::verify(screen, file),
+        Task::Verify(arguments) => snapshot::verify(target, screen, arguments),
         Task::Repair {
             cluster,
             requested,
@@ -171,13 +173,14 @@ fn dispatch(
             arguments,
             supplement.recovery_purpose,
             supplement.rolling_update,
+            supplement.trial,
         )),
         Command::Preflight(arguments) => wait_for(preflight::run(
             target,
             screen,
             cli.output.quiet,
             arguments,
-            supplement.manifests.as_deref(),
+            (supplement.manifests.as_deref(), supplement.trial),
             versions,
         )),
         Command::Status(arguments) => wait_for(status::run(

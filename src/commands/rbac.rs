@@ -7,7 +7,10 @@ use super::{
     shown,
 };
 use crate::{
-    cli::{access, change::OperatorAccount, kind::KindArg, rbac::RbacArgs, target::TargetArgs},
+    cli::{
+        access, change::OperatorAccount, kind::KindArg, rbac::RbacArgs, target::TargetArgs,
+        trial::TrialArgs,
+    },
     error::Error,
     model::{
         chart_hold::ChartHold,
@@ -32,6 +35,7 @@ pub(super) async fn run(
     arguments: &RbacArgs,
     recovery: Option<RecoveryPurpose>,
     rolling_update: bool,
+    trial: TrialArgs,
 ) -> Result<ExitCode, Error> {
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
@@ -100,6 +104,7 @@ pub(super) async fn run(
             logs_in_as: service_account(arguments)?,
             recovery,
             storage,
+            trial,
         };
         let grants = if let Some(live) = &live {
             if account.writes(purpose) {
@@ -226,6 +231,7 @@ pub(super) struct Account {
     pub(super) recovery: Option<RecoveryPurpose>,
     /// The storage that `--for new-volume` is limited to, if it could be read.
     pub(super) storage: Option<ReplaceableStorage>,
+    pub(super) trial: TrialArgs,
 }
 
 /// Builds the Roles for a cluster that was read from Kubernetes. Some operator versions also
@@ -291,6 +297,13 @@ impl Account {
         }
         if self.holds_rollout && self.writes(purpose) {
             grants.allow_hold(cluster.1);
+        }
+        let has_trial = match self.recovery {
+            Some(recovery) => recovery != RecoveryPurpose::Snapshot,
+            None => !matches!(purpose, Purpose::Status | Purpose::Pause),
+        };
+        if has_trial && self.trial != TrialArgs::Waived {
+            grants.allow_trial(cluster.1);
         }
         if self.maintenance && self.writes(purpose) {
             grants.allow_maintenance(cluster.1, groups);

@@ -11,8 +11,10 @@ use super::{
         session::{AccountJwt, KubeSession, Session},
     },
     output::carried_flags::CarriedFlags,
+    preflight::refusal::refusal,
     process::{run_id, signals},
     shown, snapshot,
+    trial::{LeaderAccess, Planned},
 };
 use crate::{
     bao::{BaoClient, RepairTransport},
@@ -37,11 +39,13 @@ use crate::{
         chart_hold::ChartHold,
         command::Command,
         exit_code::ExitCode,
+        finding::Verdict,
         halt::HaltReason,
         intent::StepDownVia,
         next_step::NextStep,
-        repair::{Event, Goal, Method, Options, Repair, Report, Request, Snapshot, Step},
+        repair::{Event, Goal, Method, Options, Repair, Report, Request, Snapshot, Step, StepRow},
         store::Store,
+        trial::{Assignment, Reason},
     },
     ports::{Clock, PortError},
     ui::{
@@ -318,7 +322,15 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let mut warnings = plan.warnings;
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
-        let planned = report(Some(&plan.repair), &view);
+        let mut planned = report(Some(&plan.repair), &view);
+        let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
+        planned.steps.splice(
+            0..0,
+            trial.iter().map(|it| StepRow {
+                description: it.step(),
+                done: false,
+            }),
+        );
         if self.arguments.dry_run {
             let mut result = UpgradeResult::new(ExitCode::Ok);
             result.message = Some("this dry run changed nothing".to_owned());
@@ -354,6 +366,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             self.request.user, plan.repair.id, self.process.nonce
         );
         let stop = (self.process.listen)()?;
+        if let Some(trial) = &trial {
+            warnings.extend(Box::pin(self.try_first(trial, &view, &stop)).await?);
+        }
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
@@ -374,6 +389,64 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             report: report(record.as_ref(), &view),
             shows_plan: false,
         })
+    }
+
+    /// Designs the trial of a migration whose server still serves its old storage.
+    async fn plan_trial(
+        &self,
+        repair: &Repair,
+        view: &View,
+    ) -> Result<Option<Planned<'_, C>>, Error> {
+        let is_due = repair.goal == Goal::Migrate
+            && repair
+                .remaining()
+                .any(|it| matches!(it, Step::Replace { .. }))
+            && view.leader().is_some();
+        if !is_due || self.request.options.skips_trial || self.session.is_simulated {
+            return Ok(None);
+        }
+        let (session, assignment) = (self.session, Assignment::new(Reason::FewVoters));
+        let planned = Planned::of_template(
+            &session.kubernetes,
+            &session.cluster,
+            Some(&assignment.new_devices),
+            assignment.clone(),
+        );
+        Ok(Some(planned.await?))
+    }
+
+    /// Runs the trial, and returns its warning, if any.
+    async fn try_first(
+        &self,
+        trial: &Planned<'_, C>,
+        view: &View,
+        stop: &Stop,
+    ) -> Result<Vec<String>, Error> {
+        let work = trial.announced(
+            self.process.screen,
+            self.session,
+            &view.observed,
+            LeaderAccess::None,
+        );
+        let findings = match select(Box::pin(work), pin!(stop.asked())).await {
+            Either::Left((findings, _)) => findings,
+            Either::Right((why, _)) => {
+                return Err(
+                    Error::new(why.exit_code(), why.text()).hint("This command changed nothing")
+                );
+            }
+        };
+        if let Some(error) = refusal(&findings) {
+            return Err(error);
+        }
+        let warnings = findings
+            .into_iter()
+            .filter(|it| it.verdict == Verdict::Warn);
+        let warnings: Vec<String> = warnings.map(|it| it.message).collect();
+        for warning in &warnings {
+            (self.process.on_event)(&Event::Warning(warning.clone()));
+        }
+        Ok(warnings)
     }
 
     /// If the restore has erased the user's token, suggests a command that undoes it without one.
@@ -432,6 +505,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let flags = [
             ("--accept-new-version", options.accepts_new_version),
             ("--allow-unread-config", options.allows_unread_config),
+            ("--no-trial", options.skips_trial),
             ("--new-volume", options.wants_new_volume),
             ("--allow-init-script", options.allows_init_script),
             ("--allow-slow-restore", options.allows_slow_restore),

@@ -12,18 +12,27 @@ use super::{
         lease_holder::driver,
         session::{KubeSession, Session},
     },
+    evidence,
     output::carried_flags::CarriedFlags,
     process::signals,
-    shown, snapshot_format, status,
+    shown, snapshot_format, snapshot_trial, status, wait_for,
 };
 use crate::{
-    bao::{self, ArchiveError, Transport},
-    cli::{recovery::SaveArgs, target::TargetArgs},
-    decide::facts::cluster_ids,
+    bao::{self, ArchiveError, Transport, Verified},
+    cli::{
+        recovery::{SaveArgs, VerifyArgs},
+        target::TargetArgs,
+    },
+    decide::facts::{cluster_ids, server_log},
     error::Error,
     model::{
-        command::Command, exit_code::ExitCode, fact::Fact, intent::StepDownVia, node::NodeView,
-        record::SnapshotRecord, repair::Snapshot,
+        command::Command,
+        exit_code::ExitCode,
+        fact::Fact,
+        intent::StepDownVia,
+        node::NodeView,
+        record::SnapshotRecord,
+        repair::{Contents, Snapshot},
     },
     ports::{BaoNodes as _, Clock, Leases as _},
     ui::{
@@ -150,8 +159,14 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
         );
     }
-    // The client tests the seal before the download, if it knows the type.
+    // The leader encrypts the end of a snapshot with its seal, and hangs if that does.
     drop(session.ports().nodes.seal_status(leader).await);
+    if let Some((seal, log)) = evidence::seal_log(session, &observed).await
+        && let Some(line) = server_log::failed_seal_test(&log, observed.at)
+    {
+        let why = format!("{name} cannot use its {seal} seal: {line}");
+        return Err(failed(ExitCode::Unexpected, why));
+    }
     let bar = Transfer::new(screen.is_live(), None);
     let progress = |bytes| bar.reached(bytes);
     let transfer = Box::pin(session.nodes.snapshot(leader, file, index, &progress));
@@ -176,7 +191,9 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
 ///
 /// A snapshot must not be downloaded while such a process runs. The download would delay its
 /// step-down, and every write is blocked during that delay (`docs/facts/openbao.md` O10).
-async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fact<Option<String>> {
+pub(super) async fn upgrader<T, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+) -> Fact<Option<String>> {
     let kube = session.kubernetes.with_deadlines();
     driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0
 }
@@ -191,16 +208,42 @@ async fn next_upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -
     }
 }
 
-pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
+pub(super) fn verify(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &VerifyArgs,
+) -> Result<ExitCode, Error> {
+    let (file, cluster) = (
+        arguments.operands.value(),
+        arguments.operands.cluster.as_deref(),
+    );
+    if cluster.is_some() && !arguments.trial {
+        let error = Error::new(ExitCode::Usage, "a cluster is used only with --trial");
+        return Err(error.hint("Pass one file, or add --trial"));
+    }
     let opened = if file.as_os_str() == "-" {
         io::stdin().as_fd().try_clone_to_owned().map(File::from)
     } else {
         File::open(file)
     };
-    let Snapshot { record, contents } = verified(opened, file)?.1;
+    let mut skeleton = None;
+    let inspect = |file: &File| {
+        if !arguments.trial {
+            return bao::inspect(file);
+        }
+        let (verified, contents, reduced) = bao::reduce(file)?;
+        skeleton = Some(reduced);
+        Ok((verified, contents))
+    };
+    let Snapshot { record, contents } = verified(opened, file, inspect)?.1;
     let mut result = result("verified", record);
     if let Some((message, version)) = result.message.as_mut().zip(contents.version.as_ref()) {
         *message = format!("{message}, written by OpenBao {version}");
+    }
+    if let Some(skeleton) = skeleton {
+        let trial =
+            snapshot_trial::run(target, screen, cluster, (&contents, skeleton), &mut result);
+        wait_for(Box::pin(trial))?;
     }
     result.from = contents.version;
     shown(
@@ -212,17 +255,21 @@ pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
 /// Opens and verifies a snapshot. The returned handle refers to the verified file even if the path
 /// is later replaced.
 pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
-    verified(File::open(file), file)
+    verified(File::open(file), file, |it| bao::inspect(it))
 }
 
-fn verified(opened: io::Result<File>, file: &Path) -> Result<(File, Snapshot), Error> {
+fn verified(
+    opened: io::Result<File>,
+    file: &Path,
+    inspect: impl FnOnce(&File) -> Result<(Verified, Contents), ArchiveError>,
+) -> Result<(File, Snapshot), Error> {
     let name = file.display();
     let unreadable = |error: io::Error| {
         Error::new(ExitCode::Usage, format!("cannot read {name}")).because(error)
     };
     let opened = opened.map_err(unreadable)?;
     let modified = opened.metadata().and_then(|it| it.modified()).ok();
-    let (verified, contents) = bao::inspect(&opened).map_err(|error| match error {
+    let (verified, contents) = inspect(&opened).map_err(|error| match error {
         ArchiveError::File(error) => unreadable(error),
         error => snapshot_format::explained(&opened, file).unwrap_or_else(|| {
             Error::new(

@@ -16,6 +16,7 @@ pub(crate) mod safety;
 pub(crate) mod steps;
 pub(crate) mod strategy;
 pub(crate) mod stuck_upgrade;
+pub(crate) mod trial;
 pub(crate) mod waiting;
 pub mod world;
 

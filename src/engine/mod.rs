@@ -14,6 +14,7 @@ mod lease_state;
 mod observe;
 pub(crate) mod repair;
 mod stop;
+pub(crate) mod trial;
 mod upgrade;
 mod with_deadlines;
 

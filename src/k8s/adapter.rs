@@ -90,6 +90,8 @@ pub struct Kube<C> {
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
+    /// The UID of the trial's pod, while it may exist.
+    pub(super) trial_uid: RefCell<Option<String>>,
     /// Whether `exec` avoids WebSockets, which the simulated API server does not support.
     #[cfg(test)]
     pub(crate) has_plain_exec: Cell<bool>,
@@ -130,6 +132,7 @@ impl<C: Clock + 'static> Kube<C> {
             server_details: RefCell::default(),
             config_copies: RefCell::default(),
             endpoints: OnceCell::new(),
+            trial_uid: RefCell::default(),
             #[cfg(test)]
             has_plain_exec: Cell::new(false),
         })

@@ -17,6 +17,7 @@ mod repair;
 mod run_record;
 mod server_config;
 mod support;
+mod trial;
 mod workload;
 
 pub use access::{serves_clusters, user};
@@ -41,3 +42,4 @@ pub use operator::schema::Schema;
 pub(crate) use run_record::rewritten;
 pub(crate) use server_config::{Manifests, Proposed, parse_config};
 pub(crate) use support::{Collection, Redactor};
+pub(crate) use trial::{Candidate, KubeTrial};

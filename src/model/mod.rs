@@ -4,6 +4,7 @@
 pub mod action;
 mod action_text;
 pub(crate) mod assessment;
+pub(crate) mod audit_device;
 pub mod backends;
 pub mod blocker;
 mod blocker_code;
@@ -73,6 +74,7 @@ pub mod storage;
 pub(crate) mod store;
 pub mod survey;
 pub(crate) mod template_revision;
+pub(crate) mod trial;
 pub mod upgrade_line;
 pub mod verification;
 pub mod version;

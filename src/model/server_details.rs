@@ -8,7 +8,7 @@ use std::{
 
 use sha2::{Digest as _, Sha256};
 
-use super::{names::PodName, plugin_settings::PluginSettings};
+use super::{audit_device::AuditDevice, names::PodName, plugin_settings::PluginSettings};
 
 /// The settings of one `Server` that its public type has no fields for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,6 +36,11 @@ pub(crate) struct ConfigDetails {
     /// A setting with which a server cannot use Raft as its storage.
     pub(crate) raft_conflict: Option<&'static str>,
     pub(crate) audit_formats: BTreeSet<String>,
+    pub(crate) audit: Vec<AuditDevice>,
+    /// The files that the seal and the listeners read.
+    pub(crate) files: Vec<String>,
+    /// The `file://` and `env://` references to the keys of a static seal.
+    pub(crate) key_references: Vec<String>,
     pub(crate) plugins: PluginSettings,
     /// Why OpenBao would reject one of the files.
     pub(crate) syntax_error: Option<String>,
@@ -106,6 +111,12 @@ pub(crate) enum SealSetting {
 /// A digest that is used only for comparison, so `Debug` omits its value.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Digest(pub(crate) [u8; 32]);
+
+impl Digest {
+    pub(crate) fn of(value: &str) -> Self {
+        Self(Sha256::digest(value).into())
+    }
+}
 
 impl std::fmt::Debug for Digest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{command::Command, names::ClusterRef, version::Version, waiver::Waiver};
+use super::{check_id, command::Command, names::ClusterRef, version::Version, waiver::Waiver};
 
 /// The arguments of the command. A field that is `None` is omitted, so its default applies.
 #[derive(Debug, Clone, Copy)]
@@ -69,7 +69,9 @@ impl UpgradeLine<'_> {
             .waivers
             .iter()
             .fold(command, |command, waiver| match waiver {
-                Waiver::IgnoreCheck(id) => command.flag("--ignore-check", id),
+                Waiver::IgnoreCheck(id) if id != check_id::TRIAL_SERVER => {
+                    command.flag("--ignore-check", id)
+                }
                 flag => command.arg(flag),
             });
         waived.optional("--snapshot", self.snapshot)

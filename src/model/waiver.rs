@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::check_id;
+
 /// A safety rule that the user has waived with a flag. `--yes` implies no waiver.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -29,6 +31,7 @@ pub enum Waiver {
 impl fmt::Display for Waiver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::IgnoreCheck(id) if id == check_id::TRIAL_SERVER => f.write_str("--no-trial"),
             Self::IgnoreCheck(id) => write!(f, "--ignore-check {id}"),
             Self::AllowDowntime => f.write_str("--allow-downtime"),
             Self::AllowNoSnapshot => f.write_str("--allow-no-snapshot"),

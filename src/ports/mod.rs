@@ -8,6 +8,7 @@ mod error;
 mod nodes;
 mod probes;
 pub(crate) mod repair;
+pub(crate) mod trial;
 mod verify;
 mod within;
 

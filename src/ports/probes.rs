@@ -26,6 +26,10 @@ pub(crate) trait Probes {
     /// The type of the seal, if a server has reported one that uses an external service.
     fn external_seal(&self) -> Option<String>;
 
-    /// The implementation applies its own timeout.
+    /// Whether a trial or a test has just used the seal.
+    fn has_working_seal(&self) -> bool;
+
+    /// The request can hang the leader's next step-down, so it is the last resort, and a read-only
+    /// command never sends it. The implementation applies its own timeout.
     fn test_seal<'a>(&'a self, leader: &'a Pod) -> LocalBoxFuture<'a, SealTest>;
 }

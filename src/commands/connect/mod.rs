@@ -211,7 +211,7 @@ impl KubeSession<SystemClock> {
             forward: route == Route::PortForward,
             ca_from_secret: ca.as_ref().is_some_and(CaSource::is_operator_secret)
                 || (no_trust.is_some() && Conventions::of(&cluster).ca == CaLookup::OperatorSecret),
-            keeps_files: true,
+            is_simulated: false,
             step_down,
         };
         let mut session = self.with_nodes(cluster, transport, credential.source, way);

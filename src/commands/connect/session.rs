@@ -92,6 +92,7 @@ pub(crate) struct Session<T, C> {
     pub(crate) kubernetes: KubeSession<C>,
     pub(crate) nodes: BaoClient<T, AccountJwt<C>, C>,
     pub(crate) access: Access,
+    pub(crate) is_simulated: bool,
     /// The cluster as it was read when the session was opened.
     pub(crate) cluster: Cluster,
     /// Where the CA certificates came from.
@@ -112,8 +113,8 @@ pub(crate) struct ConnectOptions {
     pub(crate) forward: bool,
     /// Whether the CA comes from the operator's Secret `CLUSTER-tls-ca`.
     pub(crate) ca_from_secret: bool,
-    /// Whether snapshot files are kept on this machine's disk. A rehearsal deletes them.
-    pub(crate) keeps_files: bool,
+    /// A simulated cluster has no trial, and its snapshot files are deleted.
+    pub(crate) is_simulated: bool,
     pub(crate) step_down: StepDownVia,
 }
 
@@ -263,10 +264,11 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
                 jwt,
                 ca_from_secret: way.ca_from_secret,
                 step_down_job: way.step_down == StepDownVia::Job,
-                keeps_files: way.keeps_files,
+                keeps_files: !way.is_simulated,
                 no_trust: None,
                 has_spare_token: false,
             },
+            is_simulated: way.is_simulated,
             cluster,
             kubernetes: self,
             ca_source: None,
@@ -323,9 +325,11 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
     }
 
     /// Runs `work`, then revokes the session's login tokens even if `work` failed. Read-only work
-    /// needs this too: an observation, a failed preflight and a dry run all log in.
+    /// needs this too: an observation, a failed preflight and a dry run all log in. Also removes the
+    /// pod of an interrupted trial.
     pub(crate) async fn leaving_no_token<A>(&self, work: impl Future<Output = A>) -> A {
         let ended = work.await;
+        Box::pin(self.kubernetes.kube.end_trial()).await;
         self.forget_token().await;
         ended
     }

@@ -21,6 +21,7 @@ use super::{
     with_current_context,
 };
 use crate::{
+    cli::trial::TrialArgs,
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::api_server::connection,
@@ -29,6 +30,7 @@ use crate::{
         rbac::{self, Account},
         shown, upgrade,
     },
+    decide::trial,
     error::Error,
     model::{
         chart_hold::ChartHold,
@@ -329,6 +331,11 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     let account = Account {
         recovery: None,
         storage: None,
+        trial: if request.change.waivers.waivers().contains(&trial::waiver()) {
+            TrialArgs::Waived
+        } else {
+            TrialArgs::IfNeeded
+        },
         holds_rollout: kubernetes.kube.chart_hold() != ChartHold::Unneeded,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: request.change.lock.maintenance_override,

@@ -8,16 +8,25 @@ use crate::{
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
         evidence,
+        trial::Planned,
     },
     decide::{
-        preflight::{Invoker, Preflight, Supplement, check_with},
+        preflight::{Invoker, Preflight, Supplement, check_with, trial},
         safety::services,
         steps::order_choice,
     },
     engine,
+    k8s::Candidate,
     model::{
-        fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
-        run_kind::RunKind, survey::Survey, version_data::VersionData,
+        fact::Fact,
+        finding::Finding,
+        intent::Intent,
+        observation::Observation,
+        record::RunRecord,
+        run_kind::RunKind,
+        survey::Survey,
+        trial::{Assignment, TrialMode},
+        version_data::VersionData,
     },
     ports::{Clock, Freshness, PortError, Probes as _},
 };
@@ -32,6 +41,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
     pub(crate) proposal: Option<&'a Proposal>,
+    pub(crate) is_trial_forced: bool,
 }
 
 /// The findings of the checks, and the survey of the cluster that they are based on.
@@ -40,9 +50,11 @@ pub(crate) struct Evaluation {
     pub(crate) findings: Vec<Finding>,
     /// Why this pod order was chosen.
     pub(crate) order_reason: String,
+    /// What the run's trial must show, if it has one.
+    pub(crate) trial: Option<Assignment>,
 }
 
-impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
+impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
     /// Evaluates the checks. For a new run, also fills in the record's pod order and the Services
     /// to track.
     ///
@@ -84,13 +96,14 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
                 record.services = services::to_track(all, &survey.observed);
             }
-            let findings = self.findings(record, &survey).await;
+            let (findings, trial) = self.findings(record, &survey).await;
             let has_login_failure = session.nodes.login_failure().is_some();
             if !retry.again(&findings, &survey, has_login_failure).await {
                 return Evaluation {
                     survey,
                     findings,
                     order_reason,
+                    trial,
                 };
             }
             observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
@@ -107,7 +120,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let mut retry = Retry::new(&self.session.kubernetes.clock, PATIENCE);
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
-            let findings = self.findings(record, survey).await;
+            let (findings, _) = self.findings(record, survey).await;
             let has_login_failure = self.session.nodes.login_failure().is_some();
             if !retry.again(&findings, survey, has_login_failure).await {
                 return findings;
@@ -115,7 +128,11 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         }
     }
 
-    async fn findings(&self, run: &RunRecord, survey: &Survey) -> Vec<Finding> {
+    async fn findings(
+        &self,
+        run: &RunRecord,
+        survey: &Survey,
+    ) -> (Vec<Finding>, Option<Assignment>) {
         let session = self.session;
         let preflight = Preflight {
             intent: self.intent,
@@ -139,7 +156,14 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             servers: session.kubernetes.kube.server_details(),
             backends: session.nodes.backend_details(),
             cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
-            seal_test: evidence::seal_test(session, &survey.observed).await,
+            seal_log: Box::pin(evidence::seal_log(session, &survey.observed)).await,
+            audit_table: Box::pin(evidence::audit_table(session, survey)).await,
+            reviewer_tokens: Box::pin(evidence::reviewer_tokens(session, survey)).await,
+            trial: match (session.is_simulated, self.is_trial_forced) {
+                (true, _) => TrialMode::Unavailable,
+                (false, true) => TrialMode::Forced,
+                (false, false) => TrialMode::IfNeeded,
+            },
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
             is_proposal: self.proposal.is_some(),
@@ -148,7 +172,39 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
-        check_with(&preflight, &supplement)
+        (
+            check_with(&preflight, &supplement),
+            trial::assignment(&preflight, &supplement).ok(),
+        )
+    }
+
+    /// Designs the trial of the checked run, without creating anything.
+    pub(crate) async fn plan_trial(
+        &self,
+        run: &RunRecord,
+        observed: &Observation,
+        assignment: Option<Assignment>,
+    ) -> Option<Planned<'a, C>>
+    where
+        C: Clone,
+    {
+        let assignment = assignment?;
+        let (cluster, workload) = observed.cluster.known().zip(observed.voters.known())?;
+        let candidate = Candidate {
+            cluster,
+            workload,
+            image: Some(run.target.image.as_str()).filter(|it| !it.is_empty()),
+            proposed: self.proposal.and_then(Proposal::objects),
+            new_devices: Some(&assignment.new_devices),
+        };
+        Some(
+            Box::pin(Planned::new(
+                &self.session.kubernetes,
+                candidate,
+                assignment.clone(),
+            ))
+            .await,
+        )
     }
 }
 

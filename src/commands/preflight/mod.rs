@@ -10,7 +10,7 @@ pub(super) mod refusal;
 mod retry;
 mod targets;
 
-use std::{path::Path, time::Duration};
+use std::{collections::BTreeSet, path::Path, time::Duration};
 
 use self::{
     evaluation::Checks,
@@ -28,13 +28,15 @@ use super::{
     },
     output::{carried_flags::CarriedFlags, reports},
     process::{run_id::nonce, signals},
-    shown,
+    shown, snapshot,
+    trial::{self, LeaderAccess, Planned},
 };
 use crate::{
     bao::Transport,
     cli::{
         preflight::{FailOn, PreflightArgs, StrategyArg},
         target::TargetArgs,
+        trial::TrialArgs,
     },
     decide::{
         facts::{limits::START_TIMEOUT, storage_type},
@@ -49,12 +51,14 @@ use crate::{
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
+        fact::Fact,
         finding::Finding,
         fleet::FleetStrategy,
         halt_cause::SharedCause,
         intent::{Intent, OrderChoice, StepDownVia},
         observation::Observation,
         run_kind::RunKind,
+        trial::{Assignment, Reason},
         version_data::VersionData,
         waiver::Waiver,
     },
@@ -74,7 +78,7 @@ pub(super) async fn run(
     screen: Screen,
     is_quiet: bool,
     arguments: &PreflightArgs,
-    manifests: Option<&Path>,
+    (manifests, trial): (Option<&Path>, TrialArgs),
     versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.list_checks {
@@ -98,10 +102,15 @@ pub(super) async fn run(
         .await?;
     session.announce_credentials(screen);
     let work = Box::pin(async {
-        let report = report(&session, arguments, manifests.as_ref(), versions, |it| {
+        let extras = Extras {
+            manifests: manifests.as_ref(),
+            trial,
+            screen: Some(screen),
+        };
+        let report = report(&session, arguments, extras, versions, |it| {
             goal(arguments, it.cluster)
-        })
-        .await?;
+        });
+        let report = Box::pin(report).await?;
         let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
             .with_version_data(versions.file());
         let document = flags.on(session.cluster.platform()).document(report);
@@ -116,17 +125,26 @@ pub(super) async fn run(
         .await
 }
 
+/// The inputs of `preflight` that the public `PreflightArgs` has no fields for.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Extras<'a> {
+    pub(super) manifests: Option<&'a Manifests>,
+    pub(super) trial: TrialArgs,
+    /// Shows the progress of a trial.
+    pub(super) screen: Option<Screen>,
+}
+
 /// Runs the checks and returns the report. `goal` chooses which upgrade to check, given the
 /// cluster's state.
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
-    manifests: Option<&Manifests>,
+    extras: Extras<'_>,
     versions: &VersionData,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
-    let mut proposal = Proposal::of(arguments, manifests, &first.observed)?;
+    let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
     let mut other_change = None;
     if let Some(proposal) = &proposal {
         other_change = proposal
@@ -135,7 +153,11 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }
-    if proposal.is_none() && Box::pin(has_storage_to_check(session, &first.observed)).await {
+    let trial_screen = extras.screen.filter(|_| extras.trial == TrialArgs::Forced);
+    let has_trial = trial_screen.is_some();
+    if proposal.is_none()
+        && Box::pin(has_change_to_check(session, &first.observed, has_trial)).await
+    {
         proposal = Proposal::of_restart(&first.observed);
         if let Some(restart) = &proposal {
             restart.apply(&mut first.observed);
@@ -161,8 +183,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         Document::PreflightReport(Box::new(report))
     };
     let RunChoice::Run { mut run, resumed } = choice else {
-        let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
-        let findings = outdated.iter().map(OutdatedConfig::finding).collect();
+        let findings = Box::pin(without_change(session, cluster, &observed, trial_screen)).await?;
         // The cluster already runs the target.
         let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
         return Ok(document(findings, version.clone(), version));
@@ -173,7 +194,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         version: run.target.version.clone(),
         image: arguments.image.clone(),
         order: OrderChoice::Auto,
-        waivers: arguments.waivers.waivers(),
+        waivers: trial::waivers(&arguments.waivers, extras.trial),
         snapshot: arguments.snapshot.clone(),
         step_down: StepDownVia::Direct,
         take_over: false,
@@ -187,14 +208,22 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         start_timeout: START_TIMEOUT,
         proposal: proposal.as_ref(),
         versions,
+        is_trial_forced: has_trial,
         invoker: Invoker {
             user: &first.user,
             asked: false,
         },
     };
-    let mut findings = Box::pin(checks.evaluate(observed, &mut run, PATIENCE))
-        .await
-        .findings;
+    let evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
+    let (mut findings, observed) = (evaluation.findings, &evaluation.survey.observed);
+    if let Some(screen) = trial_screen
+        && let Some(planned) = checks.plan_trial(&run, observed, evaluation.trial).await
+    {
+        trial::update(
+            &mut findings,
+            Box::pin(try_now(screen, session, observed, planned)).await,
+        );
+    }
     if let Some(change) = other_change
         && let Some(own) = findings
             .iter_mut()
@@ -207,10 +236,48 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
 
-/// Whether the checks must run although every pod matches the template.
-async fn has_storage_to_check<T: Transport, C: Clock + 'static>(
+/// The findings of a cluster that has nothing to upgrade. A trial then tries a plain restart.
+async fn without_change<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    cluster: &Cluster,
+    observed: &Observation,
+    trial_screen: Option<Screen>,
+) -> Result<Vec<Finding>, Error> {
+    let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, observed)).await;
+    let mut findings: Vec<Finding> = outdated.iter().map(OutdatedConfig::finding).collect();
+    if let Some(screen) = trial_screen {
+        let (assignment, new_devices) = (Assignment::new(Reason::Requested), BTreeSet::new());
+        let planned =
+            Planned::of_template(&session.kubernetes, cluster, Some(&new_devices), assignment);
+        let planned = Box::pin(planned).await?;
+        findings.extend(Box::pin(try_now(screen, session, observed, planned)).await);
+    }
+    Ok(findings)
+}
+
+async fn try_now<T: Transport, C: Clock + Clone + 'static>(
+    screen: Screen,
     session: &Session<T, C>,
     observed: &Observation,
+    planned: Planned<'_, C>,
+) -> Vec<Finding> {
+    let is_idle = Box::pin(snapshot::upgrader(session)).await == Fact::Known(None)
+        && session.cluster.operator_upgrade().is_none();
+    let access = if is_idle {
+        LeaderAccess::Snapshot
+    } else {
+        LeaderAccess::None
+    };
+    // There is no plan that could name the init containers and the audit sinks.
+    let _ = screen.note(&planned.step());
+    Box::pin(planned.announced(screen, session, observed, access)).await
+}
+
+/// Whether the checks must run although every pod matches the template.
+async fn has_change_to_check<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    has_trial: bool,
 ) -> bool {
     if observed
         .workloads()
@@ -222,9 +289,10 @@ async fn has_storage_to_check<T: Transport, C: Clock + 'static>(
         .await
         .unwrap_or_default();
     storage_type::in_use(observed, &servers).is_some()
-        || servers
-            .iter()
-            .any(|it| storage_type::pending_change(it, observed).is_some())
+        || servers.iter().any(|it| {
+            storage_type::pending_change(it, observed).is_some()
+                || has_trial && !it.changed_since_start.is_empty()
+        })
 }
 
 /// Returns the upgrade to check. `--strategy` selects rolling or blue/green. Without that flag, the

@@ -23,7 +23,7 @@ pub(crate) struct OutdatedConfig {
 }
 
 /// Reads the configuration of a chart cluster's servers, without running a command in a pod.
-async fn chart_servers<C: Clock + Clone + 'static>(
+pub(crate) async fn chart_servers<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
 ) -> Option<Vec<Server>> {

@@ -79,6 +79,10 @@ impl Proposal {
         })
     }
 
+    pub(super) fn objects(&self) -> Option<&Proposed> {
+        self.objects.as_deref()
+    }
+
     fn of_image(arguments: &PreflightArgs, observed: &Observation) -> Option<Self> {
         let set = observed.voters.known()?;
         let current = set.image.as_deref()?;

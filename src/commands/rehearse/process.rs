@@ -196,7 +196,7 @@ pub(super) async fn open_session(
     let way = ConnectOptions {
         forward: true,
         ca_from_secret: found.chart.is_none(),
-        keeps_files: false,
+        is_simulated: true,
         step_down: StepDownVia::Direct,
     };
     Ok(kubernetes.with_nodes(found, WorldTransport::to(world), source, way))

@@ -212,7 +212,14 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
             upgrade
         }
     };
-    let report = preflight::report(session, &checked, None, VersionData::built_in(), goal).await;
+    let report = preflight::report(
+        session,
+        &checked,
+        preflight::Extras::default(),
+        VersionData::built_in(),
+        goal,
+    );
+    let report = Box::pin(report).await;
     report.map_err(|error| error.body().message)
 }
 

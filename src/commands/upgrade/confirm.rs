@@ -11,8 +11,10 @@ use tokio::sync::oneshot;
 
 use crate::{
     bao::Transport,
+    cli::trial::TrialArgs,
     commands::{connect::session::Session, request::Request},
     decide::{
+        facts::versions::may_be_one_way,
         run_choice::{ColourGoal, Goal},
         safety::irreversible,
     },
@@ -53,7 +55,13 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
         &session.kubernetes.server.to_string(),
         record,
         resumed,
-        irreversible,
+        if irreversible {
+            ", which cannot be undone once a server of the new version becomes leader"
+        } else if may_be_one_way(&request.versions, &record.from, &record.target.version) {
+            ", which baoctl does not know and which may be irreversible"
+        } else {
+            ""
+        },
     );
     let word = word(record, irreversible);
     let (yes, look) = (request.change.run.yes, request.screen.err);
@@ -101,13 +109,13 @@ impl Drop for OpenLine {
     }
 }
 
-/// Builds the text of the confirmation prompt.
+/// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
 fn question(
     cluster: &ClusterRef,
     server: &str,
     run: &RunRecord,
     resumed: bool,
-    irreversible: bool,
+    way: &str,
 ) -> String {
     let verb = if resumed {
         "Continue"
@@ -117,11 +125,6 @@ fn question(
         "Start"
     };
     let to = &run.target.version;
-    let way = if irreversible {
-        ", which cannot be undone once a server of the new version becomes leader"
-    } else {
-        ""
-    };
     // The simulated API server has no address.
     let at = if server.is_empty() {
         String::new()
@@ -191,6 +194,9 @@ fn options(request: &Request) -> String {
     if request.driver_change.takes_over() {
         flags.push("--take-over".to_owned());
     }
+    if request.change.supplement.trial == TrialArgs::Forced {
+        flags.push("--trial".to_owned());
+    }
     if request.until_no_return == Some(true) {
         flags.push("--until-point-of-no-return".to_owned());
     }
@@ -254,6 +260,7 @@ mod tests {
                 "--until ready --soak 30s --delete-blue-volumes",
             ),
             ("rolling", "--until-point-of-no-return"),
+            ("rolling", "--trial"),
             ("rolling", ""),
         ] {
             let line = format!("baoctl upgrade {command} prod -n vault --to 2.7.2 {flags}");

@@ -2,6 +2,7 @@
 
 mod after_stop;
 mod confirm;
+mod last_checks;
 mod prepare;
 
 use std::{pin::pin, sync::Arc};

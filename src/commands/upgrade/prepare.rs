@@ -2,9 +2,15 @@
 
 use std::time::Duration;
 
-use super::confirm::{again, consent};
+use jiff::Timestamp;
+
+use super::{
+    confirm::{again, consent},
+    last_checks,
+};
 use crate::{
     bao::Transport,
+    cli::trial::TrialArgs,
     commands::{
         connect::{
             first_reads::PATIENCE,
@@ -15,23 +21,26 @@ use crate::{
             evaluation::{Checks, Evaluation},
             first_observation::FirstObservation,
             flags::with_flags,
-            outdated_config::OutdatedConfig,
+            outdated_config::{OutdatedConfig, chart_servers},
             refusal::{completed, refusal, refusal_with, without_trust},
         },
         request::Request,
+        trial::{self, Planned},
         verify,
     },
     decide::{
+        facts::versions::may_be_one_way,
         operator::hand_over,
         planning::outline::outline_with,
         preflight::Invoker,
         run_choice::{Beginning, RunChoice, choose_with},
-        safety::verification,
+        safety::{gates, verification},
     },
     engine::{Events, StopReason, learn_from_logs},
     error::Error,
     event::EventKind,
     model::{
+        check_id,
         cluster::Cluster,
         command::Command,
         exit_code::ExitCode,
@@ -39,8 +48,9 @@ use crate::{
         finding::{Finding, Verdict},
         intent::{DriverChange, Intent},
         next_step::NextStep,
+        observation::Observation,
         pause::PauseRequest,
-        plan::Plan,
+        plan::{Plan, PlanStep},
         record::RunRecord,
         survey::Survey,
     },
@@ -98,15 +108,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             report_no_change(show, why, outdated);
             return Ok(Prepared::Over(ExitCode::Ok));
         }
-        RunChoice::EndPause(_) if request.dry_run => {
-            let message = "nothing to upgrade; without --dry-run, this command ends the pause";
-            show.result.message = Some(message.to_owned());
-            return Ok(Prepared::Over(ExitCode::Ok));
-        }
-        RunChoice::EndPause(pause) if !request.ends_pause.allows(&pause) => {
-            return Ok(report_pause(show, &cluster, &pause));
-        }
-        RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
+        RunChoice::EndPause(pause) => return Ok(only_pause(request, show, &cluster, pause)),
     };
     if let Some(pause) = unapproved_pause(request, &cluster, &user) {
         return Ok(report_pause(show, &cluster, pause));
@@ -117,22 +119,15 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         &mut record,
     ))
     .await;
-    let verify = &request.change.supplement.verify;
-    verify::record(verify, &mut record, &cluster.reference)?;
-    let intent = intent(request, &cluster, &record);
-    let overwrites = request.change.run.force;
-    if overwrites {
-        session.nodes.allow_overwriting();
-    }
-    with_flags(
-        &mut record,
-        &intent,
-        (resumed, overwrites),
-        &observed,
+    let intent = apply_flags(
+        request,
+        session,
+        (&mut record, resumed),
+        (&cluster, &observed),
         first.now,
-    );
-    if let Some(stops) = request.until_no_return {
-        record.until_no_return = stops;
+    )?;
+    if resumed {
+        Box::pin(restart_outdated_config(session, &observed, &mut record)).await;
     }
     let checks = Checks {
         session,
@@ -141,14 +136,23 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         start_timeout: request.change.run.start_timeout,
         versions: &request.versions,
         proposal: None,
+        is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
         invoker: invoker(request, &user),
     };
     let Evaluation {
         mut survey,
-        findings,
+        mut findings,
         order_reason,
+        trial,
     } = Box::pin(checks.evaluate(observed, &mut record, patience(session))).await;
-    let plan = plan(request, session, &record, &survey, &order_reason);
+    // After a hand-over, the operator replaces the pods.
+    let trial = trial.filter(|_| {
+        request.driver_change != DriverChange::ToOperator
+            && !findings.iter().any(|it| it.verdict.stops())
+    });
+    let trial = checks.plan_trial(&record, &survey.observed, trial).await;
+    let mut plan = plan(request, session, &record, &survey, &order_reason);
+    add_first_steps(&mut plan, request, trial.as_ref());
     let refused = refused(request, session, &plan, &findings)?;
     if request.dry_run {
         return Ok(planned(request, plan, findings, refused));
@@ -166,15 +170,24 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         return Ok(Prepared::Over(ExitCode::Declined));
     }
     session.kubernetes.kube.allow_account_creation();
+    let mut later = Vec::new();
     if survey.login_deferred {
-        let after_login = Box::pin(checks.after_login(&record, &mut survey)).await;
-        if let Some(error) = refusal(&after_login) {
-            emit_findings(events, session, &after_login, &plan).await;
-            show.result.error = Some(error.body());
-            return Ok(Prepared::Over(ExitCode::PreflightFailed));
-        }
-        warn(events, session, show, new_warnings(&findings, after_login)).await;
+        later = Box::pin(checks.after_login(&record, &mut survey)).await;
     }
+    if refusal(&later).is_none() {
+        let (run, output) = ((&record, &survey.observed), (request.screen, &mut *show));
+        trial::update(
+            &mut later,
+            Box::pin(last_checks::run(session, trial.as_ref(), run, output)).await,
+        );
+    }
+    if let Some(error) = refusal(&later) {
+        trial::update(&mut findings, later);
+        emit_findings(events, session, &findings, &plan).await;
+        show.result.error = Some(error.body());
+        return Ok(Prepared::Over(ExitCode::PreflightFailed));
+    }
+    report_later(events, session, show, &findings, later).await;
     let answers = cluster.pause_requested;
     Ok(Prepared::Run(Box::new(Ready {
         run: record,
@@ -182,6 +195,48 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+/// Stores the command's flags in the run's record.
+fn apply_flags<T: Transport, C: Clock + 'static>(
+    request: &Request,
+    session: &Session<T, C>,
+    (record, resumed): (&mut RunRecord, bool),
+    (cluster, observed): (&Cluster, &Observation),
+    now: Timestamp,
+) -> Result<Intent, Error> {
+    verify::record(
+        &request.change.supplement.verify,
+        record,
+        &cluster.reference,
+    )?;
+    let intent = intent(request, cluster, record);
+    let overwrites = request.change.run.force;
+    if overwrites {
+        session.nodes.allow_overwriting();
+    }
+    with_flags(record, &intent, (resumed, overwrites), observed, now);
+    if let Some(stops) = request.until_no_return {
+        record.until_no_return = stops;
+    }
+    Ok(intent)
+}
+
+fn only_pause(
+    request: &Request,
+    show: &mut Show,
+    cluster: &Cluster,
+    pause: PauseRequest,
+) -> Prepared {
+    if request.dry_run {
+        let message = "nothing to upgrade; without --dry-run, this command ends the pause";
+        show.result.message = Some(message.to_owned());
+        Prepared::Over(ExitCode::Ok)
+    } else if request.ends_pause.allows(&pause) {
+        Prepared::EndPause(pause)
+    } else {
+        report_pause(show, cluster, &pause)
+    }
 }
 
 fn invoker<'a>(request: &Request, user: &'a str) -> Invoker<'a> {
@@ -211,25 +266,69 @@ fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) -> Pre
     Prepared::Over(ExitCode::Paused)
 }
 
-async fn warn<T, C: Clock>(
+/// Reports the warnings of the checks that ran after the confirmation, and what a trial has shown.
+async fn report_later<T, C: Clock>(
     events: &Events,
     session: &Session<T, C>,
     show: &mut Show,
-    findings: Vec<Finding>,
+    shown: &[Finding],
+    later: Vec<Finding>,
 ) {
-    for finding in findings {
-        let message = format!("{}: {}", finding.id, finding.message);
-        let now = session.kubernetes.clock.wall();
-        events.emit(now, EventKind::Warning { message }).await;
-        show.result.findings.push(finding);
+    let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
+    for finding in later {
+        if warns(&finding) && !shown.iter().any(|it| it.id == finding.id && warns(it)) {
+            let message = format!("{}: {}", finding.id, finding.message);
+            let now = session.kubernetes.clock.wall();
+            events.emit(now, EventKind::Warning { message }).await;
+            show.result.findings.push(finding);
+        } else if finding.id == check_id::TRIAL_SERVER && finding.verdict == Verdict::Pass {
+            show.result.findings.push(finding);
+        }
     }
 }
 
-/// Returns the warnings in `findings` for the checks that did not already warn in `shown`.
-fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
-    let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
-    findings.retain(|new| warns(new) && !shown.iter().any(|it| it.id == new.id && warns(it)));
-    findings
+/// Makes a resumed run replace its new pods again if their configuration has changed since they
+/// started. The chart's template does not change with it, so the pods appear up to date.
+async fn restart_outdated_config<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    run: &mut RunRecord,
+) {
+    let Some(set) = observed.voters.known() else {
+        return;
+    };
+    let servers = chart_servers(&session.kubernetes, observed)
+        .await
+        .unwrap_or_default();
+    for server in servers
+        .iter()
+        .filter(|it| !it.changed_since_start.is_empty())
+    {
+        let pod = observed
+            .pod(&server.pod)
+            .filter(|it| gates::is_new(it, set, run));
+        run.restarts.extend(pod.map(|it| it.pod.uid.clone()));
+    }
+}
+
+/// Adds what precedes the first change: a warning about an unknown version, and the trial.
+fn add_first_steps<C: Clock + Clone + 'static>(
+    plan: &mut Plan,
+    request: &Request,
+    trial: Option<&Planned<'_, C>>,
+) {
+    let unknown = may_be_one_way(&request.versions, &plan.from, &plan.to).then(|| {
+        PlanStep::says(format!(
+            "treat the upgrade as possibly irreversible, because baoctl knows nothing about {}",
+            plan.to
+        ))
+    });
+    let steps: Vec<PlanStep> = unknown
+        .into_iter()
+        .chain(trial.map(Planned::plan_step))
+        .collect();
+    plan.point_of_no_return = plan.point_of_no_return.map(|step| step + steps.len());
+    plan.steps.splice(0..0, steps);
 }
 
 /// Decides whether to start a run, resume one or do nothing.
@@ -323,7 +422,7 @@ fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
         version: record.target.version.clone(),
         image: None,
         order: request.order,
-        waivers: request.change.waivers.waivers(),
+        waivers: trial::waivers(&request.change.waivers, request.change.supplement.trial),
         snapshot: request.change.run.snapshot.clone(),
         step_down: request.change.run.step_down_via.into(),
         take_over: request.driver_change.takes_over(),

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{halt::HaltReason, halt_cause::HaltCause};
+use jiff::{SignedDuration, Timestamp};
+
+use crate::model::{audit_device::AuditDevice, halt::HaltReason, halt_cause::HaltCause};
 
 /// Why a server exited or cannot lead, with the log line that shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +31,9 @@ pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device
 pub(crate) const TOO_OLD_TO_LEAD: &str =
     "a newer version has been leader, so this version can no longer become leader";
 const AUDIT_SETUP_FAILED: &str = "an audit device cannot be initialized";
-const SEAL_NOT_BUILT_IN: &str = "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)";
+const AUDIT_CONFLICT: &str = "an audit stanza conflicts with the stored device";
+const SEAL_NOT_BUILT_IN: &str = "this version has no built-in seal of that type (since 2.7, the \
+                                 seals of cloud providers are plugins)";
 const PLUGIN_CHECKSUM: &str = "the sha256sum of its seal plugin is missing or does not match";
 const PLUGIN_UNUSABLE: &str = "its seal plugin cannot be started";
 /// The beginnings of the errors with which a server exits. Before 2.6, it prints the second one.
@@ -42,6 +46,67 @@ const CATALOG_ERROR: &str = "Error creating KMS plugin catalog";
 const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
+
+/// Parts of the errors with which a connection fails.
+pub(crate) const UNREACHABLE: [&str; 8] = [
+    "connection refused",
+    "connection reset",
+    "send request failed",
+    "no such host",
+    "i/o timeout",
+    "Client.Timeout",
+    "no route to host",
+    "context deadline exceeded",
+];
+/// Part of every line of the leader's periodic test of its seal.
+pub(crate) const SEAL_HEALTH: &str = " seal ";
+/// Part of the lines with which a server enables or disables an audit device.
+pub(crate) const AUDIT_BACKEND: &str = "abled audit backend";
+
+/// The line in which a leader's periodic test of its seal has just failed. The leader repeats a
+/// failed test every minute, but logs its recovery only at level INFO.
+pub(crate) fn failed_seal_test(log: &[String], now: Timestamp) -> Option<&String> {
+    const REPEATED_WITHIN: SignedDuration = SignedDuration::from_secs(150);
+    let is_result = |it: &&String| {
+        it.contains("seal health test value") || it.contains("seal backend is now healthy")
+    };
+    let line = log
+        .iter()
+        .rfind(is_result)
+        .filter(|it| can_be_a_failure(it))?;
+    let time = field(line, "@timestamp").or_else(|| line.split(' ').next());
+    let age = time?.parse::<Timestamp>().map(|at| now.duration_since(at));
+    age.ok()
+        .is_none_or(|it| it < REPEATED_WITHIN)
+        .then_some(line)
+}
+
+/// The audit devices that a log shows as enabled.
+pub(crate) fn audit_devices(log: &[String]) -> Vec<AuditDevice> {
+    let mut devices = BTreeMap::new();
+    for line in log.iter().filter(|it| level(it).is_some()) {
+        let device = AuditDevice::named(
+            field(line, "path").unwrap_or_default(),
+            field(line, "type").unwrap_or_default(),
+        );
+        if line.contains("enabled audit backend") {
+            devices.insert(device.path.clone(), device);
+        } else {
+            devices.remove(&device.path);
+        }
+    }
+    devices.into_values().collect()
+}
+
+/// The value of a field of a line, in the text or the JSON format.
+pub(crate) fn field<'a>(line: &'a str, name: &str) -> Option<&'a str> {
+    let json = line.split_once(&format!("\"{name}\":"));
+    let (_, rest) = json.or_else(|| line.split_once(&format!(" {name}=")))?;
+    match rest.strip_prefix('"') {
+        Some(quoted) => quoted.split('"').next(),
+        None => rest.split(' ').next(),
+    }
+}
 
 /// Whether this log line shows that the server cannot become active because a newer version has
 /// been leader.
@@ -119,7 +184,9 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
 fn has_ended(what: &str, line: &str, later: &[String]) -> bool {
     let success = match what {
         SEAL_KEY_MISSING | UNSEAL_FAILED => "vault is unsealed",
-        SETUP_FAILED | AUDIT_SETUP_FAILED if line.contains("read-only post-unseal") => {
+        SETUP_FAILED | AUDIT_SETUP_FAILED | AUDIT_CONFLICT
+            if line.contains("read-only post-unseal") =>
+        {
             "post-unseal setup complete"
         }
         _ => return false,
@@ -178,18 +245,7 @@ fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
     let begins = |text: &str| line.contains(text);
     let says = |text: &str| message(log).iter().any(|it| it.contains(text));
     let any = |texts: &[&str]| texts.iter().any(|text| says(text));
-    let unreachable = || {
-        any(&[
-            "connection refused",
-            "connection reset",
-            "send request failed",
-            "no such host",
-            "i/o timeout",
-            "Client.Timeout",
-            "no route to host",
-            "context deadline exceeded",
-        ])
-    };
+    let unreachable = || any(&UNREACHABLE);
     Some(if SEAL_ERRORS.into_iter().any(begins) {
         if says("unknown wrapper") {
             SEAL_NOT_BUILT_IN
@@ -320,6 +376,7 @@ pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
     [
         TOO_OLD_TO_LEAD,
         AUDIT_SETUP_FAILED,
+        AUDIT_CONFLICT,
         REGISTRATION_FAILED,
         SETUP_FAILED,
     ]
@@ -360,8 +417,12 @@ fn runtime_error(line: &str) -> Option<&'static str> {
         TOO_OLD_TO_LEAD
     } else if says("manual step-down operation already queued") {
         STEP_DOWN_QUEUED
-    } else if says("failed to setup audit table") {
+    } else if says("failed to setup audit table") || says("failed to create new audit device") {
         AUDIT_SETUP_FAILED
+    } else if says("modifications to audit devices are not allowed")
+        || says("was already created by API")
+    {
+        AUDIT_CONFLICT
     } else if says(REGISTRATION_ERROR) {
         REGISTRATION_FAILED
     } else if says("post-unseal setup failed") {
@@ -609,6 +670,40 @@ mod tests {
         let queued = ["T [WARN]  core: manual step-down operation already queued".to_owned()];
         assert_eq!(cause_of(HaltReason::PodNotReady, &queued), None);
         assert!(cause_of(HaltReason::StepDownIgnored, &queued).is_some());
+    }
+
+    #[test]
+    fn a_failed_test_of_the_seal_counts_only_while_it_is_recent_and_not_followed_by_a_recovery() {
+        let text = "2026-12-01T10:00:00.000Z [WARN]  core.autoseal: failed to encrypt seal health \
+                    test value, seal backend may be unreachable";
+        let json = r#"{"@level":"warn","@message":"failed to decrypt seal health test value, seal backend may be unreachable","@timestamp":"2026-12-01T11:00:00.000000+01:00"}"#;
+        let recovery =
+            "2026-12-01T10:01:00.000Z [INFO]  core.autoseal: seal backend is now healthy again";
+        let fails = |lines: &[&str], now: &str| {
+            let log: Vec<String> = lines
+                .iter()
+                .filter(|it| it.contains(SEAL_HEALTH))
+                .map(|it| (*it).to_owned())
+                .collect();
+            failed_seal_test(&log, format!("2026-12-01T{now}:00Z").parse().expect(now)).is_some()
+        };
+        for failure in [text, json] {
+            assert!(fails(&[failure], "10:02"), "{failure}");
+            assert!(!fails(&[failure], "10:03") && !fails(&[failure, recovery], "10:02"));
+        }
+    }
+
+    #[test]
+    fn the_audit_devices_in_a_log_are_those_that_are_still_enabled() {
+        let log = [
+            "T [INFO]  core: enabled audit backend: path=old/ type=file",
+            r#"{"@level":"info","@message":"enabled audit backend","path":"siem/","type":"socket"}"#,
+            "T [INFO]  core: disabled audit backend: path=old/",
+        ];
+        assert_eq!(
+            audit_devices(&log.map(str::to_owned)),
+            [AuditDevice::named("siem", "socket")]
+        );
     }
 
     #[test]

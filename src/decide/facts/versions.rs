@@ -22,6 +22,11 @@ pub fn is_one_way(from: &Version, to: &Version) -> bool {
     VersionData::built_in().is_irreversible(from, to)
 }
 
+/// Whether an upgrade enters a minor version that the data does not know. It may be irreversible.
+pub(crate) fn may_be_one_way(data: &VersionData, from: &Version, to: &Version) -> bool {
+    from.line() < to.line() && !data.knows_minor_version(to)
+}
+
 /// Whether the run has yet to pass a point of no return: the upgrade is irreversible, the record
 /// does not show that the new version has led, and the run does not stop before promoting green.
 #[must_use]

@@ -1,7 +1,19 @@
-//! Whether the target version can write the cluster's audit logs.
+//! Whether the new servers can set up the cluster's audit devices. One that cannot does not lead
+//! (`docs/facts/openbao.md` O50).
 
-use super::{Preflight, Supplement};
-use crate::model::{check_id, command::Command, finding::Finding, version_data::Feature};
+use std::collections::BTreeSet;
+
+use super::{Preflight, Supplement, config::unverified, is_before_point_of_no_return};
+use crate::{
+    decide::{
+        facts::{downtime, leadership, versions::may_be_one_way},
+        trial::report,
+    },
+    model::{
+        audit_device::AuditDevice, check_id, command::Command, finding::Finding,
+        version_data::Feature,
+    },
+};
 
 /// Checks for audit formats that the target removes. A server without a working audit device cannot
 /// become leader.
@@ -33,4 +45,149 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
         "Check the audit devices that were enabled through the API",
         Command::new("bao", "audit list -detailed"),
     )
+}
+
+/// How the audit stanzas of the new pods compare with the devices that the cluster has.
+#[derive(Default)]
+pub(super) struct Comparison {
+    /// The paths of the devices that the cluster is not known to have.
+    pub(super) new: BTreeSet<String>,
+    /// What OpenBao would reject, or why that is unknown.
+    obstacle: Option<Finding>,
+}
+
+/// Only a leader stores its stanzas, so only the leader's configuration shows what is stored.
+pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Option<Comparison> {
+    const ID: &str = check_id::CONFIG_AUDIT;
+    let leader = leadership::followed(&preflight.survey.observed)?;
+    let server = preflight
+        .survey
+        .servers
+        .known()?
+        .iter()
+        .find(|it| it.pod == leader)?;
+    let details = supplement.servers.iter().find(|it| it.pod == leader)?;
+    let gap = server
+        .running
+        .as_ref()?
+        .gap
+        .as_ref()
+        .filter(|_| !server.changed_since_start.is_empty());
+    let declared = details
+        .running
+        .as_ref()
+        .filter(|_| gap.is_none())
+        .map(|it| &it.audit);
+    let table = supplement.audit_table.as_ref();
+    let mut comparison = Comparison::default();
+    for device in &details.next.audit {
+        let path = &device.path;
+        let find =
+            |all: Option<&Vec<AuditDevice>>| all?.iter().find(|it| it.path == *path).cloned();
+        let obstacle = match (find(declared), find(table), gap) {
+            (Some(old), ..) | (None, Some(old), Some(_))
+                if !device.differences(&old).is_empty() =>
+            {
+                let settings = device.differences(&old).join(", ");
+                let message = format!(
+                    "audit device {path} changes its {settings}, which OpenBao rejects, so no new \
+                     server could lead"
+                );
+                Finding::fail(ID, message).remedy(
+                    "Restore that stanza. To change a device, declare it at another path instead",
+                )
+            }
+            (None, Some(_), None) => {
+                let message = format!(
+                    "audit device {path} was created through the API, so OpenBao rejects a stanza \
+                     at that path, and no new server could lead"
+                );
+                Finding::fail(ID, message).remedy(
+                    "Declare the device at another path, and disable the old one afterwards",
+                )
+            }
+            (None, stored, Some(gap))
+                if stored
+                    .as_ref()
+                    .map_or(table.is_none(), |it| it.settings.is_none()) =>
+            {
+                comparison
+                    .new
+                    .extend(stored.is_none().then(|| path.clone()));
+                unverified(
+                    preflight,
+                    ID,
+                    &format!("that audit device {path} stays the same"),
+                    gap,
+                )
+            }
+            (None, None, _) => {
+                comparison.new.insert(path.clone());
+                continue;
+            }
+            _ => continue,
+        };
+        if comparison
+            .obstacle
+            .as_ref()
+            .is_none_or(|it| !it.verdict.stops())
+        {
+            comparison.obstacle = Some(obstacle);
+        }
+    }
+    Some(comparison)
+}
+
+/// The new devices that a leader would first create when the old version may no longer lead.
+pub(super) fn must_be_tried(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    comparison: &Comparison,
+) -> BTreeSet<String> {
+    let run = preflight.run;
+    let is_irreversible = is_before_point_of_no_return(preflight)
+        || may_be_one_way(&supplement.versions, &run.from, &run.target.version);
+    comparison
+        .new
+        .iter()
+        .filter(|_| is_irreversible)
+        .cloned()
+        .collect()
+}
+
+pub(super) fn devices(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    has_trial: bool,
+) -> Finding {
+    const ID: &str = check_id::CONFIG_AUDIT;
+    let Some(comparison) = compare(preflight, supplement) else {
+        return Finding::skipped(ID, "there is no leader whose configuration is known");
+    };
+    let untried = must_be_tried(preflight, supplement, &comparison);
+    let new = comparison.new.into_iter().collect::<Vec<_>>().join(", ");
+    match comparison.obstacle {
+        Some(obstacle) if obstacle.verdict.stops() => obstacle,
+        _ if !untried.is_empty() && !has_trial => report::untried_devices(&untried),
+        Some(obstacle) => obstacle,
+        None if new.is_empty() => Finding::pass(ID, "no audit device is added or changed"),
+        None if supplement.audit_table.is_none() && downtime::is_unavoidable(preflight.run) => {
+            let message = format!(
+                "audit device {new} is new, and the server cannot lead if a device at that path \
+                 was created through the API"
+            );
+            Finding::warn(ID, message).run(
+                "Check the existing devices",
+                Command::new("bao", "audit list"),
+            )
+        }
+        None if has_trial => Finding::pass(
+            ID,
+            format!("audit device {new} is new, so the trial creates it first"),
+        ),
+        None => Finding::warn(
+            ID,
+            format!("audit device {new} is new, and only a leader shows whether it works"),
+        ),
+    }
 }

@@ -67,6 +67,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::CONFIG_CHANGES, All, "the new pods get the same settings as the running ones"),
     (check_id::CONFIG_SEAL, All, "the seal's type and key stay the same"),
     (check_id::CONFIG_PLUGINS, All, "the new and the old version can start with the plugin stanzas"),
+    (check_id::CONFIG_AUDIT, All, "no audit stanza conflicts with a device, and none is new and untried in an irreversible upgrade"),
     (check_id::SERVICE_SELECTORS, All, "the Services that reach the leader can select the new pods"),
     (check_id::SERVICE_NOT_READY_ADDRESSES, All, "no Service sends clients to sealed pods"),
     (check_id::BAO_UNSEALED, All, "every server responds and is unsealed"),
@@ -76,8 +77,9 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::BAO_ONE_CLUSTER_ID, All, "all servers belong to the same cluster"),
     (check_id::BAO_STANDBY_READS, All, "standbys serve reads, which shows that they can become leader"),
     (check_id::BAO_STANDBY_FORWARDS, All, "a write through each standby reaches the leader"),
-    (check_id::BAO_SEAL_SERVICE, All, "the leader can use the external service of its seal"),
+    (check_id::BAO_SEAL_SERVICE, All, "the leader has not failed to use the external service of its seal"),
     (check_id::BAO_NAMESPACE_SEALS, All, "no namespace with its own seal needs its key holders after the run"),
+    (check_id::BAO_REVIEWER_TOKEN, All, "no Kubernetes auth method stores a reviewer token that may expire with a pod"),
     (check_id::RAFT_ONE_LEADER, All, "exactly one server is the leader, and the others agree"),
     (check_id::RAFT_VOTERS_ARE_PODS, All, "every pod is a voter, or a permanent non-voter beside three voters"),
     (check_id::RAFT_NO_STRANGERS, All, "every Raft voter has a matching pod"),
@@ -92,6 +94,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::BACKUP_SNAPSHOT, All, "a snapshot will be taken if one is required"),
     (check_id::BACKUP_RECENT, Operator, "the operator's last backup is recent"),
     (check_id::BACKUP_SPACE, All, "there is enough disk space for the snapshot"),
+    (check_id::TRIAL_SERVER, All, "a throwaway server starts, leads and loads the mounts with the new template"),
 ];
 
 /// The ID and a one-line description of each check, in the order of the report.

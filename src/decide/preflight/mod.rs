@@ -25,11 +25,13 @@ mod quota;
 mod raft;
 mod refused_template;
 mod released;
+mod reviewer_token;
 mod seal;
 mod seal_key;
 pub(super) mod services;
 mod storage;
 mod token;
+pub(crate) mod trial;
 mod version;
 mod without_raft;
 mod workload;
@@ -44,6 +46,7 @@ use self::problems::Problems;
 use super::{assessment::assess, safety::irreversible, steps::chart_partition};
 use crate::model::{
     assessment::Evidence,
+    audit_device::AuditDevice,
     backends::BackendDetails,
     chart_hold::ChartHold,
     check_id,
@@ -57,9 +60,9 @@ use crate::model::{
     next_step::NextStep,
     record::RunRecord,
     record_supplement::RecordSupplement,
-    seal_service::SealTest,
     server_details::ServerDetails,
     survey::Survey,
+    trial::TrialMode,
     version_data::VersionData,
     waiver::Waiver,
 };
@@ -107,8 +110,13 @@ pub(crate) struct Supplement {
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
     /// may not read them.
     pub(crate) cleanup: Option<Fact<Cleanup>>,
-    /// The type of an external seal, and the result of its test on the leader.
-    pub(crate) seal_test: Option<(String, SealTest)>,
+    /// The type of an external seal, and the lines about it in the leader's log.
+    pub(crate) seal_log: Option<(String, Vec<String>)>,
+    /// The cluster's audit devices, if they are known and a stanza needs to be compared with them.
+    pub(crate) audit_table: Option<Vec<AuditDevice>>,
+    /// The Kubernetes auth methods that store a reviewer token. `None` if no server could be asked.
+    pub(crate) reviewer_tokens: Option<Fact<Vec<String>>>,
+    pub(crate) trial: TrialMode,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
     /// Whether the checked pod template has yet to be applied.
@@ -120,6 +128,7 @@ pub(crate) struct Supplement {
 pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
     let assessment = assess(&preflight.survey.observed, &supplement.evidence);
     let problems = Problems::new(preflight, assessment.clone());
+    let trial = trial::assignment(preflight, supplement);
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
     token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
@@ -132,15 +141,22 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings.push(config::differences(preflight));
     findings.push(seal::unchanged(preflight, &supplement.servers));
     findings.push(plugin_stanzas::check(preflight, supplement));
+    findings.push(audit::devices(preflight, supplement, trial.is_ok()));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &problems, &mut findings);
-    findings.push(seal::service(preflight, supplement.seal_test.as_ref()));
+    findings.push(seal::service(
+        preflight,
+        supplement.seal_log.as_ref(),
+        trial.is_ok(),
+    ));
     findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
+    findings.push(reviewer_token::check(supplement.reviewer_tokens.as_ref()));
     raft::check(preflight, &problems, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight));
     autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, &supplement.record, &mut findings);
+    findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
     without_raft::adapt(preflight, &assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);

@@ -8,15 +8,14 @@ use super::{
 use crate::{
     decide::{
         assessment::sealed_namespaces,
-        facts::{downtime, startup},
+        facts::{downtime, server_log, startup},
+        safety::seal,
     },
     model::{
         backends::{NamespaceSeal, NamespaceSeals},
         check_id,
         finding::Finding,
-        halt_cause::HaltCause,
         node::NodeView,
-        seal_service::SealTest,
         server_config::{Gap, Plugin, SHAMIR, Server},
         server_details::ServerDetails,
         version_data::Feature,
@@ -60,18 +59,31 @@ pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Fin
     })
 }
 
-pub(super) fn service(preflight: &Preflight<'_>, test: Option<&(String, SealTest)>) -> Finding {
+/// Judges the seal by the leader's own periodic test. A request that makes the leader use its seal
+/// can hang its next step-down, so preflight sends none (`docs/facts/openbao.md` O46).
+pub(super) fn service(
+    preflight: &Preflight<'_>,
+    log: Option<&(String, Vec<String>)>,
+    has_trial: bool,
+) -> Finding {
     const ID: &str = check_id::BAO_SEAL_SERVICE;
-    match test {
-        None => Finding::skipped(ID, "no leader reports a seal with an external service"),
-        Some((seal, SealTest::Passed)) if downtime::is_unavoidable(preflight.run) => {
-            Finding::warn(ID, format!("the {seal} seal can encrypt, but only a restart shows that it can decrypt, and no server is spare")).remedy("Check that the new pod may decrypt with the seal's key")
+    let Some((kind, log)) = log else {
+        return Finding::skipped(ID, "no leader reports a seal with an external service");
+    };
+    match server_log::failed_seal_test(log, preflight.survey.observed.at) {
+        Some(line) => seal::refusal(format!("the leader cannot use its {kind} seal: {line}")),
+        None if downtime::is_unavoidable(preflight.run) && !has_trial => {
+            let message = format!(
+                "only a trial or a restart shows that the {kind} seal can decrypt, and no server \
+                 is spare"
+            );
+            Finding::warn(ID, message)
+                .remedy("Check that the new pod may decrypt with the seal's key")
         }
-        Some((seal, SealTest::Passed)) => Finding::pass(ID, format!("the {seal} seal can encrypt")),
-        Some((seal, SealTest::Inconclusive(why))) => Finding::warn(ID, format!("the {seal} seal cannot be tested, so the leader moves only just after a server has unsealed: {why}")),
-        Some((seal, SealTest::Failed(why))) => Finding::fail(ID, format!("the leader cannot encrypt with its {seal} seal: {why}"))
-            .steps(HaltCause::Seal.remedy())
-            .remedy(format!("If the new pods get working credentials, pass --ignore-check {ID}")),
+        None => Finding::pass(
+            ID,
+            format!("the leader has logged no failure of its {kind} seal"),
+        ),
     }
 }
 

@@ -8,7 +8,9 @@ use crate::{
         diagnosis::{another_target, restore_path},
         facts::{
             downtime, image_version,
-            versions::{NAMED_ADVISORIES, is_one_way, missing_fixes, stops_before_the_door},
+            versions::{
+                NAMED_ADVISORIES, is_one_way, may_be_one_way, missing_fixes, stops_before_the_door,
+            },
         },
         operator::rendering,
         safety::irreversible,
@@ -292,8 +294,11 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     if !is_one_way(from, to) {
         let left = preflight.run.leaves();
         if let Some(newer) = Some(left.max(to)).filter(|it| left != to && !data.covers(it)) {
-            let message =
-                format!("baoctl knows nothing about {newer}, so a rollback from it is untested");
+            let message = if may_be_one_way(data, from, to) {
+                format!("baoctl knows nothing about {newer}, so the upgrade may be irreversible")
+            } else {
+                format!("baoctl knows nothing about {newer}, so a rollback from it is untested")
+            };
             return Finding::warn(ID, message).remedy(format!(
                 "Read the release notes of {newer}, and pass --snapshot FILE"
             ));

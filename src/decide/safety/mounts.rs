@@ -118,7 +118,7 @@ pub(crate) fn errors(log: &[String]) -> Vec<String> {
     lines.map(|line| log_evidence(None, line)).collect()
 }
 
-fn failed_mount(line: &str) -> Option<String> {
+pub(crate) fn failed_mount(line: &str) -> Option<String> {
     let prefix = if line.contains("failed to create credential entry") {
         "auth/"
     } else if line.contains("failed to create mount entry") {
@@ -126,14 +126,7 @@ fn failed_mount(line: &str) -> Option<String> {
     } else {
         return None;
     };
-    let (_, rest) = line
-        .split_once("\"path\":")
-        .or_else(|| line.split_once("path="))?;
-    let path = match rest.strip_prefix('"') {
-        Some(quoted) => quoted.split('"').next(),
-        None => rest.split(' ').next(),
-    };
-    Some(format!("{prefix}{}", path?))
+    Some(format!("{prefix}{}", server_log::field(line, "path")?))
 }
 
 /// What the upgrade did to a mount.

@@ -1,31 +1,52 @@
 //! When a run needs evidence that an external seal works. Without its seal, a restarted server
 //! cannot unseal, and a new leader serves no requests until its calls to the seal have failed.
 
-use jiff::SignedDuration;
+use std::time::Duration;
 
-use super::verification;
+use super::{irreversible, verification};
 use crate::{
-    decide::{Decision, facts::leadership, world::World},
+    decide::{
+        Decision,
+        facts::{downtime, leadership},
+        world::World,
+    },
     model::{
         action::Action,
         check_id,
+        finding::Finding,
+        halt_cause::HaltCause,
         node::NodeView,
+        observation::Observation,
         record::RunRecord,
         waiver::Waiver,
         workload::{ContainerState, Pod},
     },
 };
 
-/// How long the start of an unsealed server counts as evidence.
-const RECENT: SignedDuration = SignedDuration::from_secs(120);
+/// How long the start of an unsealed server counts as evidence if the leader cannot test the seal.
+pub(crate) const WITHOUT_TEST: Duration = Duration::from_secs(120);
 
-/// Returns the leader if the seal must work for this decision. The steps that end an outage or
-/// replace a broken pod need no evidence.
+/// Returns the leader if the seal must work for this decision: it moves the leader, or stops a
+/// server that is not spare. A standby tests the seal itself when it restarts. The steps that end
+/// an outage or replace a broken pod need no evidence.
 pub(crate) fn to_test<'a>(decision: &Decision, world: &World<'a>) -> Option<&'a Pod> {
-    let needs_seal = matches!(decision, Decision::Act(Action::TakeSnapshot { .. }))
-        || verification::advances(decision, world);
-    let leader = leadership::leader(world.observed).ok()?;
-    (needs_seal && !is_waived(world.run)).then_some(leader.pod)
+    let leader = leadership::leader(world.observed).ok()?.pod;
+    let needs_seal = match decision {
+        Decision::Act(Action::Release { pod, .. }) => {
+            *pod == leader.pod || world.run.target.replicas <= 2
+        }
+        Decision::Act(Action::StepDown { .. } | Action::ChangeMember { .. }) => true,
+        // The record of an irreversible step already rules out a rollback.
+        Decision::Act(action) => irreversible::opens(action, world.run, world.observed),
+        _ => false,
+    };
+    (needs_seal && verification::advances(decision, world) && !is_waived(world.run))
+        .then_some(leader)
+}
+
+/// Whether the seal must be known to work before the run changes anything.
+pub(crate) fn is_tested_first(run: &RunRecord, observed: &Observation) -> bool {
+    downtime::is_unavoidable(run) && observed.recorded_run().is_none() && !is_waived(run)
 }
 
 fn is_waived(run: &RunRecord) -> bool {
@@ -33,26 +54,22 @@ fn is_waived(run: &RunRecord) -> bool {
         .contains(&Waiver::IgnoreCheck(check_id::BAO_SEAL_SERVICE.to_owned()))
 }
 
-/// Whether a decision is safe although the leader could not test the seal: a server has just
-/// unsealed, or the decision affects neither the leader nor the quorum.
-pub(crate) fn is_safe_untested(decision: &Decision, leader: &Pod, world: &World<'_>) -> bool {
-    let observed = world.observed;
-    let has_just_unsealed = |pod: &Pod| {
-        matches!(pod.container, ContainerState::Running { since: Some(at) } if observed.at.duration_since(at) < RECENT)
-            && observed
-                .node(&pod.pod.name)
-                .is_some_and(NodeView::is_unsealed)
-    };
-    let is_harmless = match decision {
-        Decision::Act(Action::Release { pod, .. }) => {
-            *pod != leader.pod && world.run.target.replicas > 2
-        }
-        Decision::Act(Action::TakeSnapshot { .. } | Action::Hold { .. }) | Decision::Reached(_) => {
-            true
-        }
-        _ => false,
-    };
-    is_harmless || observed.candidates_for_leader().any(has_just_unsealed)
+/// Refuses a run because the leader cannot use its seal.
+pub(crate) fn refusal(message: String) -> Finding {
+    const ID: &str = check_id::BAO_SEAL_SERVICE;
+    Finding::fail(ID, message)
+        .steps(HaltCause::Seal.remedy())
+        .remedy(format!(
+            "If the new pods get working credentials, pass --ignore-check {ID}"
+        ))
+}
+
+/// Whether a server that started less than `age` ago is unsealed.
+pub(crate) fn has_just_unsealed(observed: &Observation, age: Duration) -> bool {
+    observed.candidates_for_leader().any(|pod| {
+        matches!(pod.container, ContainerState::Running { since: Some(at) } if observed.at.duration_since(at).unsigned_abs() < age)
+            && observed.node(&pod.pod.name).is_some_and(NodeView::is_unsealed)
+    })
 }
 
 /// The server that was elected after this run's step-down, if it does not respond.

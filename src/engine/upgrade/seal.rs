@@ -1,4 +1,5 @@
-//! Delays the next step of an upgrade until an external seal is known to work.
+//! Delays the next step of an upgrade until an external seal is known to work. The leader is asked
+//! only if neither a trial nor a server that has just unsealed shows that.
 
 use std::time::Duration;
 
@@ -20,8 +21,7 @@ use crate::{
 const SERVICE: &str = "a working seal";
 /// How long the result of a test is used.
 const VALID: Duration = Duration::from_secs(3);
-/// How long the tests may fail before the run halts. It is short, because a test can stay in
-/// progress on the leader for as long as the service hangs.
+/// How long the tests may fail before the run halts.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Default)]
@@ -51,28 +51,29 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let (began, leader) = (world.now, seal::to_test(&decision, &world).cloned());
         run_state.seal.stalled_since = None;
-        let Some(leader) = leader else {
+        let has_evidence = probes.has_working_seal()
+            || seal::has_just_unsealed(observed, seal_service::EVIDENCE_LASTS);
+        let Some(leader) = leader.filter(|_| !has_evidence) else {
             return decision;
         };
-        let why = match self.seal_test(probes, &mut run_state.seal, &leader).await {
-            None => return Decision::unseen(SERVICE, "the test was interrupted"),
-            Some(SealTest::Failed(why)) => seal_service::failure(&kind, &leader.pod.name, &why),
-            Some(SealTest::Inconclusive(why))
-                if !seal::is_safe_untested(
-                    &decision,
-                    &leader,
-                    &self.world(run_state, observed),
-                ) =>
+        let Some(test) = self.seal_test(probes, &mut run_state.seal, &leader).await else {
+            return Decision::unseen(SERVICE, "the test was interrupted");
+        };
+        let why = match (test.failure(&kind, &leader.pod.name), &test) {
+            (Some(why), _) => why,
+            (None, SealTest::Inconclusive(why))
+                if !seal::has_just_unsealed(observed, seal::WITHOUT_TEST) =>
             {
                 format!("the {kind} seal cannot be tested, and no server has just unsealed: {why}")
             }
-            Some(_) => {
+            (None, _) => {
                 run_state.seal.failing_since = None;
                 return decision;
             }
         };
         let since = *run_state.seal.failing_since.get_or_insert(began);
-        if self.ports.clock.monotonic().saturating_sub(since) < PATIENCE {
+        // After a test that hangs, a later one may pass, but the step-down would still wait for the first.
+        if test != SealTest::Hung && self.ports.clock.monotonic().saturating_sub(since) < PATIENCE {
             return Decision::unseen(SERVICE, &why);
         }
         run_state.cause = Some(HaltCause::Seal);

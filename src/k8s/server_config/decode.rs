@@ -68,7 +68,11 @@ pub(super) fn decode(items: Items) -> Body {
 }
 
 /// Visits each block with its labels.
-fn for_each_block(node: Node, labels: &mut Vec<String>, visit: &mut impl FnMut(&[String], Items)) {
+pub(super) fn for_each_block(
+    node: Node,
+    labels: &mut Vec<String>,
+    visit: &mut impl FnMut(&[String], Items),
+) {
     match node {
         Node::Scalar(_) => {}
         Node::Object(items) => visit(labels, items),

@@ -1,19 +1,23 @@
 //! Reads further details from a server's configuration: the API listeners, the Raft join settings,
-//! the audit formats, and the settings that identify the seal's key.
+//! the audit devices, and the settings that identify the seal's key.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use k8s_openapi::api::core::v1::{Container, Volume};
-use sha2::{Digest as _, Sha256};
+use serde_json::Value;
 
 use super::{
     environment::Environment,
+    sources::Source,
     syntax::{Body, bodies, is_true, labelled, text_of},
     volumes,
 };
 use crate::{
     k8s::client::errors::clean,
-    model::server_details::{ApiListener, ConfigDetails, Digest, Interface, SealSetting},
+    model::{
+        audit_device::AuditDevice,
+        server_details::{ApiListener, ConfigDetails, Digest, Interface, SealSetting},
+    },
 };
 
 /// The kind of value that a seal setting holds.
@@ -80,6 +84,7 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
 pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
     for (_, body) in listeners {
+        details.files.extend(files(body));
         if let Some(listener) = api_listener(body) {
             details.listeners.push(listener);
             details.read_timeout = details.read_timeout.max(Some(read_timeout(body)));
@@ -91,12 +96,23 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         .flat_map(bodies)
         .filter_map(|it| text_of(it, "leader_ca_cert_file"));
     details.authorities.extend(authorities);
+    details
+        .files
+        .extend(joins().flat_map(bodies).flat_map(files));
+    details.audit.extend(audit_devices(file));
     let seals = ["hsm", "seal", "kms"]
         .into_iter()
         .flat_map(|block| labelled(file, block));
     for (_, body) in seals.filter(|(_, body)| !is_true(body, "disabled")) {
         let value = |(name, _): &(&'static str, _)| Some((*name, text_of(body, name)?));
         seal.0 = SEAL_SETTINGS.iter().filter_map(value).collect();
+        details.files.extend(files(body));
+        let keys = ["current_key", "previous_key"]
+            .into_iter()
+            .filter_map(|it| text_of(body, it));
+        details.key_references = keys
+            .filter(|it| it.starts_with("file:///") || it.starts_with("env://"))
+            .collect();
     }
     let ha_storage = ["ha_storage", "ha_backend"]
         .into_iter()
@@ -112,6 +128,63 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
     details
         .audit_formats
         .extend(options.filter_map(|it| Some(clean(&text_of(it, "format")?))));
+}
+
+/// The files that the settings of a block name. A key in Base64 can start with a slash too.
+fn files(body: &Body) -> impl Iterator<Item = String> {
+    body.iter().filter_map(|(key, value)| {
+        let value = value.as_str()?;
+        let is_secret = ["current_key", "previous_key", "token", "pin"].contains(&key.as_str());
+        let path = value
+            .strip_prefix("file://")
+            .or(Some(value).filter(|_| !is_secret))?;
+        path.starts_with('/').then(|| path.to_owned())
+    })
+}
+
+pub(super) fn audit_devices(file: &Body) -> Vec<AuditDevice> {
+    let mut devices = Vec::new();
+    for (kind, paths) in labelled(file, "audit") {
+        for (path, body) in paths
+            .iter()
+            .flat_map(|(path, it)| bodies(it).map(move |it| (path, it)))
+        {
+            let options = body.get("options").into_iter().flat_map(bodies).flatten();
+            let options = options.map(|(name, value)| match value {
+                Value::String(text) => (clean(name), text.clone()),
+                other => (clean(name), other.to_string()),
+            });
+            let description = text_of(body, "description").unwrap_or_default();
+            let device = AuditDevice::named(&clean(path), &clean(kind));
+            devices.push(device.with_settings(
+                &description,
+                is_true(body, "local"),
+                &options.collect(),
+            ));
+        }
+    }
+    devices
+}
+
+/// The Secrets and ConfigMaps from which a container gets the keys of a static seal.
+pub(in crate::k8s) fn key_sources(
+    details: &ConfigDetails,
+    container: &Container,
+    volumes: &[Volume],
+) -> Vec<Source> {
+    let references = &details.key_references;
+    let files = references
+        .iter()
+        .filter_map(|it| volumes::projected(it.strip_prefix("file://")?, container, volumes));
+    let is_key = |name: &str| {
+        name.ends_with("STATIC_SEAL_CURRENT_KEY") || references.contains(&format!("env://{name}"))
+    };
+    let variables = container.env.iter().flatten().filter(|it| is_key(&it.name));
+    let secrets = variables.filter_map(|it| it.value_from.as_ref()?.secret_key_ref.as_ref());
+    let of_files = files.flat_map(|(all, _)| all).map(|it| it.source);
+    of_files
+        .chain(secrets.map(|it| Source::Secret(it.name.clone())))
+        .collect()
 }
 
 /// The seal's settings from the configuration files, before environment variables override them.
@@ -212,7 +285,7 @@ impl Origins<'_> {
 }
 
 fn digest(value: &str) -> Digest {
-    Digest(Sha256::digest(value.trim()).into())
+    Digest::of(value.trim())
 }
 
 /// A listener's `http_read_timeout`, which is a duration or a number of seconds or days.
@@ -250,7 +323,7 @@ fn api_listener(body: &Body) -> Option<ApiListener> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, from_value, json};
+    use serde_json::{from_value, json};
 
     use super::{super::syntax::parse, *};
 

@@ -26,7 +26,7 @@ pub(super) const CHART_KEY: &str = "extraconfig-from-values.hcl";
 pub(super) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
 /// The words that the chart's start script replaces in the copied configuration, each with the
 /// environment variable of the same name.
-const CHART_PLACEHOLDERS: [&str; 6] = [
+pub(in crate::k8s) const CHART_PLACEHOLDERS: [&str; 6] = [
     "HOST_IP",
     "POD_IP",
     "HOSTNAME",
@@ -124,12 +124,11 @@ impl Launch<'_> {
         match self.generated {
             Generated::Operator => {
                 let projection = Projection::whole(Source::ConfigMap(name.to_owned()));
-                let render =
-                    |text: &str| text.replace("$${", "${").replace("${HOSTNAME}", self.name);
+                let render = |text: &str| rendered_by_operator(text, self.name);
                 self.merge(&[projection], CONFIG, sources, &mut found, render);
             }
             Generated::Chart => {
-                for path in self.config_paths(&env) {
+                for path in config_paths(self.container, &env) {
                     if path == CHART_COPY {
                         self.merge_copy(name, &env, sources, &mut found);
                     } else if let Some((all, within)) = self.projected(&path) {
@@ -182,32 +181,6 @@ impl Launch<'_> {
 
     fn projected(&self, path: &str) -> Option<(Vec<Projection>, String)> {
         volumes::projected(path, self.container, self.volumes)
-    }
-
-    /// Returns the value of each `-config` flag, or the chart's default file if there is none. The
-    /// chart passes the flags inside a shell script.
-    fn config_paths(&self, env: &Environment) -> Vec<String> {
-        let words = self.container.command.iter().chain(&self.container.args);
-        let script: Vec<String> = words.flatten().map(|word| env.expand(word)).collect();
-        let script = script.join(" ").replace(['"', '\''], "");
-        let mut words = script
-            .split(|c: char| c.is_whitespace() || ";&|\\".contains(c))
-            .filter(|word| !word.is_empty());
-        let mut paths = Vec::new();
-        while let Some(word) = words.next() {
-            match word
-                .strip_prefix("--config")
-                .or(word.strip_prefix("-config"))
-            {
-                Some("") => paths.extend(words.next()),
-                Some(rest) => paths.extend(rest.strip_prefix('=')),
-                None => {}
-            }
-        }
-        if paths.is_empty() {
-            paths.push(CHART_COPY);
-        }
-        paths.into_iter().map(str::to_owned).collect()
     }
 
     /// Returns the data of a ConfigMap or Secret as the server read it. If that is unknown, returns
@@ -310,10 +283,40 @@ impl Launch<'_> {
     }
 }
 
+/// Returns the value of each `-config` flag, or the chart's default file if there is none. The
+/// chart passes the flags inside a shell script.
+pub(super) fn config_paths(container: &Container, env: &Environment) -> Vec<String> {
+    let words = container.command.iter().chain(&container.args);
+    let script: Vec<String> = words.flatten().map(|word| env.expand(word)).collect();
+    let script = script.join(" ").replace(['"', '\''], "");
+    let mut words = script
+        .split(|c: char| c.is_whitespace() || ";&|\\".contains(c))
+        .filter(|word| !word.is_empty());
+    let mut paths = Vec::new();
+    while let Some(word) = words.next() {
+        match word
+            .strip_prefix("--config")
+            .or(word.strip_prefix("-config"))
+        {
+            Some("") => paths.extend(words.next()),
+            Some(rest) => paths.extend(rest.strip_prefix('=')),
+            None => {}
+        }
+    }
+    if paths.is_empty() {
+        paths.push(CHART_COPY);
+    }
+    paths.into_iter().map(str::to_owned).collect()
+}
+
+pub(in crate::k8s) fn rendered_by_operator(text: &str, pod: &str) -> String {
+    text.replace("$${", "${").replace("${HOSTNAME}", pod)
+}
+
 /// Returns true if the server loads `file` when `-config` points to `within`. It does if `file` is
 /// `within` itself, or is a `.hcl` or `.json` file directly in the directory `within`. Both paths
 /// are relative to a volume.
-fn is_loaded(file: &str, within: &str) -> bool {
+pub(super) fn is_loaded(file: &str, within: &str) -> bool {
     let (directory, name) = file.rsplit_once('/').unwrap_or(("", file));
     let extension = name.rsplit_once('.').map(|(_, extension)| extension);
     file == within || directory == within && matches!(extension, Some("hcl" | "json"))

@@ -25,8 +25,8 @@ pub(crate) struct Manifests(Vec<Value>);
 
 /// The objects that would replace those of one cluster.
 pub(crate) struct Proposed {
-    pub(super) set: StatefulSet,
-    pub(super) sources: BTreeMap<Source, BTreeMap<String, String>>,
+    pub(in crate::k8s) set: StatefulSet,
+    pub(in crate::k8s) sources: BTreeMap<Source, BTreeMap<String, String>>,
     pub(crate) workload: Workload,
 }
 

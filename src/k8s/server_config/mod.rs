@@ -13,6 +13,7 @@ mod plugins;
 mod scripts;
 mod sources;
 mod syntax;
+mod trial;
 mod values;
 mod volumes;
 
@@ -27,7 +28,12 @@ use k8s_openapi::api::{
 };
 use kube::ResourceExt;
 
-pub(super) use self::launch::Generated;
+pub(super) use self::{
+    details::key_sources,
+    launch::{CHART_PLACEHOLDERS, Generated, rendered_by_operator},
+    sources::Source,
+    trial::{ConfigInput, RealConfig, chart_inputs},
+};
 use self::{
     launch::{CHART_COPY, Launch},
     sources::{Contents, Sources},
@@ -227,7 +233,7 @@ fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'
 /// Returns when a server read its configuration, or `None` if it is not running. After a container
 /// restart, this is the container's start time. Otherwise it is the pod's creation time, which
 /// comes from the same clock as the ConfigMap timestamps that it is compared with.
-fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
+pub(super) fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
     let pod = workload.pods.iter().find(|pod| pod.pod.name == *name)?;
     match pod.container {
         ContainerState::Running { since } if pod.restarts > 0 => since,
@@ -239,7 +245,7 @@ fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
 /// Returns the volumes that the StatefulSet controller gives a pod. A claim template overrides a
 /// volume of the same name. The claims are therefore listed first, so that a search by name finds
 /// the claim.
-fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
+pub(super) fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
     let Some(spec) = &set.spec else {
         return Vec::new();
     };

@@ -20,7 +20,7 @@ use crate::{
 
 /// A ConfigMap or Secret in the cluster's namespace, by name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Source {
+pub(in crate::k8s) enum Source {
     ConfigMap(String),
     Secret(String),
 }
@@ -36,17 +36,20 @@ impl fmt::Display for Source {
 
 /// An object's data. Not `Debug`, because it can hold credentials.
 #[derive(Clone)]
-pub(super) struct Contents {
-    pub(super) data: BTreeMap<String, String>,
+pub(in crate::k8s) struct Contents {
+    pub(in crate::k8s) data: BTreeMap<String, String>,
     /// When the data was last written, as far as the API server records it.
-    pub(super) changed: Option<Timestamp>,
+    pub(in crate::k8s) changed: Option<Timestamp>,
 }
 
 /// The result of reading each source: `None` if it does not exist.
 pub(super) type Sources = BTreeMap<Source, Result<Option<Contents>, Gap>>;
 
 impl<C: Clock + 'static> Kube<C> {
-    pub(super) async fn read_source(&self, source: &Source) -> Result<Option<Contents>, Gap> {
+    pub(in crate::k8s) async fn read_source(
+        &self,
+        source: &Source,
+    ) -> Result<Option<Contents>, Gap> {
         let what = source.to_string();
         let (Source::ConfigMap(name) | Source::Secret(name)) = source;
         // Validate the name, because it becomes part of a URL.

@@ -37,6 +37,11 @@ pub(crate) fn parse(
     if PodName::of(set, ordinal).as_str() != name {
         return None;
     }
+    parse_as(pod, ordinal)
+}
+
+/// Parses a pod regardless of its owner.
+pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
     let text = |text: &String| sanitized(text, LONGEST);
     let status = pod.status.as_ref();
     let ready = condition(status, "Ready");
@@ -85,7 +90,7 @@ pub(crate) fn parse(
         ip: status.and_then(|status| status.pod_ip.as_ref()).map(text),
         pod: PodRef {
             uid: pod.uid().as_ref().map(text)?,
-            name: PodName(name),
+            name: PodName(pod.name_any()),
         },
     })
 }

@@ -153,6 +153,8 @@ pub(crate) struct Options {
     pub(crate) allows_init_script: bool,
     pub(crate) allows_slow_restore: bool,
     pub(crate) wants_new_volume: bool,
+    /// Whether `migrate --no-trial` was given.
+    pub(crate) skips_trial: bool,
     /// The value of `migrate --from`.
     pub(crate) source: Option<Store>,
     /// The nodes that the user states to be powered off.

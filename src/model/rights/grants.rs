@@ -1,6 +1,6 @@
 //! The Roles that one account needs.
 
-use crate::model::{names::ClusterRef, platform::ApiGroup};
+use crate::model::{names::ClusterRef, platform::ApiGroup, trial};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
@@ -134,6 +134,34 @@ impl Grants {
             verbs: vec!["patch"],
             why: vec![HOLDS_ROLLOUT],
         });
+    }
+
+    /// Adds the permissions for a trial, except those that the Role has.
+    pub(crate) fn allow_trial(&mut self, cluster: &ClusterRef) {
+        const WHY: &str = "to try a change on a throwaway server; omit with --no-trial";
+        let pod = trial::pod_name(cluster);
+        for (group, resource, object, verbs) in [
+            ("", "pods", None, &["create"][..]),
+            ("", "pods", Some(&pod), &["delete"]),
+            ("", "pods/exec", Some(&pod), &["get", "create"]),
+            ("networking.k8s.io", "networkpolicies", None, &["list"]),
+        ] {
+            let rules = &mut self.roles[0].rules;
+            let name = object.map_or("", String::as_str);
+            if !verbs.iter().all(|verb| {
+                rules
+                    .iter()
+                    .any(|it| it.allows(group, resource, verb, name))
+            }) {
+                rules.push(Rule {
+                    group,
+                    resource,
+                    objects: Vec::from_iter(object.cloned()),
+                    verbs: verbs.to_vec(),
+                    why: vec![WHY],
+                });
+            }
+        }
     }
 
     /// Adds the permission for `--service-account`.

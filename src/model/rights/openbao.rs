@@ -59,6 +59,8 @@ pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
     need(AUTOPILOT_CONFIGURATION, &["read"], UPGRADES, "to read when autopilot removes a server that restarts"),
     need("sys/auth", &["read"], UPGRADES, "to find auth methods that the new version lacks"),
     need("sys/mounts", &["read"], UPGRADES, "to find secrets engines that the new version lacks"),
+    need("sys/audit", &["read", "sudo"], UPGRADES, "to compare new audit stanzas with the existing devices"),
+    need("auth/+/config", &["read"], UPGRADES, "to find Kubernetes auth methods that store a reviewer token"),
     need("sys/plugins/catalog", &["read"], UPGRADES, "to find plugins that replace them"),
     need("sys/namespaces", &["list"], OBSERVE, "to check each namespace"),
     need("+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace at depth 1"),

@@ -114,6 +114,13 @@ impl VersionData {
         own.or(releases.first()).is_some_and(|it| version <= *it)
     }
 
+    /// Returns true if a release of `version`'s minor version, or of a later one, is listed.
+    pub(crate) fn knows_minor_version(&self, version: &Version) -> bool {
+        self.releases()
+            .last()
+            .is_some_and(|it| version.line() <= it.line())
+    }
+
     pub(crate) fn is_irreversible(&self, from: &Version, to: &Version) -> bool {
         let mut steps = self.facts.irreversible.iter();
         steps.any(|step| crosses(from, to, &step.since))

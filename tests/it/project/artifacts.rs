@@ -95,7 +95,7 @@ fn the_tested_version_constants_match_the_pinned_test_dependencies() {
 fn rbac_example() -> Vec<u8> {
     const HEAD: &str = "\
 # The least-privilege permissions for upgrading the cluster `prod` in the namespace `vault`,
-# as printed by `baoctl rbac`. For your own cluster, run:
+# as printed by `baoctl rbac --no-trial`. For your own cluster, run:
 #   baoctl rbac CLUSTER -n NAMESPACE --subject group:GROUP | kubectl apply -f -
 ";
     const BLUE_GREEN: &str = "\

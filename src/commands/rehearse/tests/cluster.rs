@@ -231,7 +231,10 @@ impl Cluster {
             Box::pin(preflight::report(
                 &session,
                 &arguments,
-                manifests.as_ref(),
+                preflight::Extras {
+                    manifests: manifests.as_ref(),
+                    ..preflight::Extras::default()
+                },
                 &request.versions,
                 |it| preflight::goal(&arguments, it.cluster),
             ))

@@ -320,3 +320,17 @@ fn rendered_manifests_are_checked_without_being_applied() {
     }
     assert_eq!((object(&cluster), cluster.uids()), (before, pods));
 }
+
+#[test]
+fn the_plan_treats_an_unknown_minor_version_as_possibly_irreversible() {
+    for (to, is_unknown) in [("2.7.99", false), ("2.99.0", true)] {
+        let mut cluster = Cluster::new("name: x\nto: 2.7.3\ncluster: { version: 2.7.2 }");
+        let plan = cluster.plan(&format!("baoctl upgrade rolling prod -n vault --to {to}"));
+        let first = format!("{:?}", plan.steps[0]);
+        assert_eq!(
+            first.contains("possibly irreversible"),
+            is_unknown,
+            "{first}"
+        );
+    }
+}

@@ -63,12 +63,16 @@ fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
 #[test]
 fn a_rollback_early_in_the_outage_halts_and_suggests_finishing_the_upgrade() {
     on_a_thread(|| {
-        let mut cluster = Cluster::new(&format!("name: early\n{OUTAGE}"));
-        let line = format!("{UPGRADE} --allow-no-snapshot");
-        assert_eq!(cluster.paste(&line), KILLED);
-        cluster.wait(Duration::from_secs(50));
-        cluster.paste(ROLLBACK);
-        let halt = cluster.result().halt.expect("a halt");
+        // Preflight refuses the rollback, except for a few seconds that depend on the elections.
+        let halted = (36..=50).rev().step_by(2).find_map(|seconds| {
+            let mut cluster = Cluster::new(&format!("name: early\n{OUTAGE}"));
+            let line = format!("{UPGRADE} --allow-no-snapshot");
+            assert_eq!(cluster.paste(&line), KILLED);
+            cluster.wait(Duration::from_secs(seconds));
+            cluster.paste(ROLLBACK);
+            Some((cluster.result().halt?, cluster))
+        });
+        let (halt, mut cluster) = halted.expect("a halt");
         assert_eq!(halt.reason, HaltReason::BeyondTheDoor, "{halt:?}");
         let forward = halt.next_steps.iter().find_map(|it| it.command.as_ref());
         assert_upgrades(&mut cluster, &forward.expect("a command").to_string());

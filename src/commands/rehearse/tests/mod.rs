@@ -1,6 +1,7 @@
 //! Tests that run whole commands against the simulated cluster.
 
 mod api_outage;
+mod audit_stanzas;
 mod blue_green;
 mod cluster;
 mod compatibility;

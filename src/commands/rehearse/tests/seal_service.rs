@@ -1,7 +1,10 @@
 //! Upgrades of clusters whose seal service fails.
 
 use super::cluster::{Cluster, DONE, REFUSED};
-use crate::sim::servers::{Release, scripted::Scripted};
+use crate::{
+    model::seal_service::EVIDENCE_LASTS,
+    sim::servers::{Release, scripted::Scripted},
+};
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot";
 /// The ways in which the seal service fails: it denies the request, or hangs (`None`).
@@ -41,6 +44,8 @@ fn the_leader_does_not_step_down_while_the_seal_fails() {
     for error in FAILURES {
         let mut cluster = with_transit(3);
         cluster.paste(&format!("{UPGRADE} --until-point-of-no-return"));
+        // Until then, the standby that has just unsealed shows that the seal works.
+        cluster.wait(EVIDENCE_LASTS);
         fail(&cluster, error);
         cluster.resume("--accept-one-way");
         let result = cluster.result();

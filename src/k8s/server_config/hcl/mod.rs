@@ -6,9 +6,12 @@
 mod json;
 mod literal;
 mod native;
+mod write;
 
 use serde_json::Value;
 use winnow::error::ContextError;
+
+pub(super) use self::write::write;
 
 /// The maximum nesting depth, which limits the parser's recursion. Each label counts as a level.
 /// Real files have fewer than ten levels.

@@ -1,0 +1,71 @@
+//! Reads the settings of a cluster that a restart can break: its audit devices, and the reviewer
+//! tokens of Kubernetes auth.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use super::{
+    auth::Jwt, backends::encoded_path, call::data, client::BaoClient, transport::Transport,
+    wire::clean,
+};
+use crate::{
+    model::{audit_device::AuditDevice, workload::Pod},
+    ports::{Clock, PortError},
+};
+
+#[derive(Deserialize)]
+struct Entry {
+    #[serde(rename = "type")]
+    kind: String,
+    #[serde(default)]
+    description: String,
+    #[serde(default)]
+    local: bool,
+    #[serde(default)]
+    options: Option<BTreeMap<String, String>>,
+}
+
+impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
+    pub(crate) async fn audit_devices(&self, leader: &Pod) -> Result<Vec<AuditDevice>, PortError> {
+        let table: BTreeMap<String, Entry> =
+            data(&self.read_patiently(leader, "sys/audit").await?)?;
+        let devices = table.into_iter().map(|(path, it)| {
+            AuditDevice::named(&clean(&path), &clean(&it.kind)).with_settings(
+                &it.description,
+                it.local,
+                &it.options.unwrap_or_default(),
+            )
+        });
+        Ok(devices.collect())
+    }
+
+    /// The paths of the Kubernetes auth methods in the root namespace.
+    pub(crate) async fn kubernetes_logins(&self, leader: &Pod) -> Result<Vec<String>, PortError> {
+        let table: BTreeMap<String, Entry> = data(&self.read_patiently(leader, "sys/auth").await?)?;
+        let mounts = table.into_iter().filter(|(_, it)| it.kind == "kubernetes");
+        Ok(mounts
+            .map(|(path, _)| clean(&format!("auth/{path}")))
+            .collect())
+    }
+
+    pub(crate) async fn stores_reviewer_token(
+        &self,
+        leader: &Pod,
+        mount: &str,
+    ) -> Result<bool, PortError> {
+        #[derive(Deserialize)]
+        struct Config {
+            #[serde(default)]
+            token_reviewer_jwt_set: bool,
+        }
+        let response = self
+            .read_patiently(leader, &format!("{}config", encoded_path(mount)))
+            .await?;
+        match data::<Config>(&response) {
+            // The method is not configured yet.
+            Err(PortError::NotFound(_)) => Ok(false),
+            config => Ok(config?.token_reviewer_jwt_set),
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! Connects a trial to a real cluster. `preflight`, `upgrade`, `migrate` and `snapshot verify` use it.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use super::connect::session::{AccountJwt, KubeSession, Session};
+use crate::{
+    bao::{BaoClient, Security, ServerNames, TlsTransport, TokenSource, Transport},
+    cli::{change::WaiverArgs, trial::TrialArgs},
+    decide::{
+        facts::{cluster_ids, storage_type},
+        trial::{report, waiver},
+    },
+    engine::trial::Trial,
+    k8s::{Candidate, KubeTrial, PortForward},
+    model::{
+        backends::MountState,
+        cluster::Cluster,
+        finding::{Finding, Verdict},
+        names::Pool,
+        observation::Observation,
+        plan::PlanStep,
+        seal_service::SealTest,
+        trial::{self, Assignment, Design, LeaderSeal, Outcome, Skeleton},
+        waiver::Waiver,
+        workload::Pod,
+    },
+    ports::{
+        Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _, of_requests,
+        trial::{TrialPod as _, TrialSource},
+        within,
+    },
+    ui::Screen,
+};
+
+/// The download must end well before the trial's pod does.
+const DOWNLOAD: Duration = Duration::from_secs(10 * 60);
+
+/// The waivers of a command line. `--no-trial` is stored like an ignored check.
+pub(super) fn waivers(flags: &WaiverArgs, trial: TrialArgs) -> Vec<Waiver> {
+    let mut waivers = flags.waivers();
+    waivers.extend((trial == TrialArgs::Waived).then(waiver));
+    waivers
+}
+
+/// A trial that is designed, and has not created anything yet.
+pub(crate) struct Planned<'a, C> {
+    kubernetes: &'a KubeSession<C>,
+    /// `None` if the design has an obstacle.
+    pod: Option<KubeTrial<'a, C>>,
+    design: Design,
+    assignment: Assignment,
+}
+
+impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
+    pub(super) async fn new(
+        kubernetes: &'a KubeSession<C>,
+        candidate: Candidate<'_>,
+        assignment: Assignment,
+    ) -> Self {
+        let limit = of_requests(kubernetes.request_timeout);
+        let pod = within(
+            &kubernetes.clock,
+            limit,
+            kubernetes.kube.design_trial(candidate),
+        )
+        .await;
+        let design = match &pod {
+            Ok(pod) => pod.design().clone(),
+            Err(error) => Design {
+                pod: trial::pod_name(kubernetes.kube.reference()),
+                obstacle: Some(Outcome::NotRun(error.to_string())),
+                ..Design::default()
+            },
+        };
+        Self {
+            kubernetes,
+            pod: pod.ok(),
+            design,
+            assignment,
+        }
+    }
+
+    /// Designs a trial of the cluster's current template.
+    pub(super) async fn of_template(
+        kubernetes: &'a KubeSession<C>,
+        cluster: &Cluster,
+        new_devices: Option<&BTreeSet<String>>,
+        assignment: Assignment,
+    ) -> Result<Self, PortError> {
+        let kube = kubernetes.with_deadlines();
+        let workload = kube
+            .workload(cluster, Pool::Voters, Freshness::Fresh)
+            .await?;
+        let workload = &workload.ok_or_else(|| {
+            PortError::NotFound(format!("the StatefulSet of {}", cluster.reference))
+        })?;
+        kube.servers(cluster, workload, Inspection::Containers)
+            .await?;
+        let candidate = Candidate {
+            cluster,
+            workload,
+            image: None,
+            proposed: None,
+            new_devices,
+        };
+        Ok(Self::new(kubernetes, candidate, assignment).await)
+    }
+
+    /// Says what the trial does, where, and whom it affects.
+    pub(super) fn description(&self, purpose: &str) -> String {
+        report::description(purpose, &self.design, &self.assignment.reason)
+    }
+
+    /// The text of the trial's step in a plan.
+    pub(super) fn step(&self) -> String {
+        self.description("try the change")
+    }
+
+    /// The step of an upgrade's plan.
+    pub(super) fn plan_step(&self) -> PlanStep {
+        PlanStep::writing(
+            &self.step(),
+            format!("pod/{} creation and deletion", self.design.pod),
+        )
+    }
+
+    /// Runs the trial and removes its pod. If this is cancelled, call `Kube::end_trial`.
+    pub(super) async fn outcome(&self, source: &impl TrialSource) -> Outcome {
+        let KubeSession {
+            kube, clock, own, ..
+        } = self.kubernetes;
+        let namespace = &kube.reference().namespace;
+        let names = ServerNames {
+            headless_service: self.design.pod.clone(),
+            namespace: namespace.clone(),
+        };
+        // The server listens only on loopback, so even `--connect direct` needs a port-forward.
+        let forward = PortForward::new(own.clone(), namespace);
+        let transport = TlsTransport::new(forward, clock.clone(), names, Security::Plain);
+        let (pod, transport) = match (&self.pod, transport) {
+            (Some(pod), Ok(transport)) => (pod, transport),
+            (_, transport) => {
+                let why = transport.err().map(|it| it.to_string()).unwrap_or_default();
+                return self.design.obstacle.clone().unwrap_or(Outcome::NotRun(why));
+            }
+        };
+        let trial = Trial {
+            pod,
+            server: &BaoClient::new(transport, clock.clone(), TokenSource::<AccountJwt<C>>::None),
+            source,
+            clock,
+            assignment: &self.assignment,
+        };
+        let outcome = Box::pin(trial.run()).await;
+        Box::pin(kube.end_trial()).await;
+        outcome
+    }
+
+    /// Like `findings`, but also prints that the trial begins and, if it passes, what it has shown.
+    pub(super) async fn announced<T: Transport>(
+        &self,
+        screen: Screen,
+        session: &Session<T, C>,
+        observed: &Observation,
+        access: LeaderAccess,
+    ) -> Vec<Finding> {
+        // A failed write to stderr cannot be reported.
+        let _ = screen.note(&format!("trial: starting pod {}", self.design.pod));
+        let findings = self.findings(session, observed, access).await;
+        for finding in findings.iter().filter(|it| it.verdict == Verdict::Pass) {
+            let _ = screen.note(&format!("trial: {}", finding.message));
+        }
+        findings
+    }
+
+    /// Runs the trial with the cluster's own keys and mounts. The first finding is the trial's.
+    async fn findings<T: Transport>(
+        &self,
+        session: &Session<T, C>,
+        observed: &Observation,
+        access: LeaderAccess,
+    ) -> Vec<Finding> {
+        let leader = match storage_type::other_than_raft(observed) {
+            Some(storage) => Err(format!("{storage} storage has no snapshots")),
+            None => cluster_ids::leader_for_token(observed),
+        };
+        let outcome = self
+            .outcome(&RunningCluster {
+                session,
+                leader,
+                access,
+            })
+            .await;
+        if let Outcome::Passed(_) = outcome {
+            session.nodes.note_working_seal();
+        }
+        report::findings(
+            &outcome,
+            &self.design,
+            &self.assignment,
+            &session.cluster.reference,
+        )
+    }
+}
+
+/// Which requests a trial may send to the cluster's leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LeaderAccess {
+    /// Another process may move the leader, and a download would block its step-down.
+    None,
+    Snapshot,
+    /// Also the test of the seal, which can hang. Only a command that changes the cluster may send it.
+    SnapshotAndSealTest,
+}
+
+struct RunningCluster<'a, T, C> {
+    session: &'a Session<T, C>,
+    leader: Result<&'a Pod, String>,
+    access: LeaderAccess,
+}
+
+impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> {
+    async fn skeleton(&self) -> Result<Skeleton, String> {
+        let leader = self.leader.clone()?;
+        if self.access == LeaderAccess::None {
+            return Err("a snapshot could block the upgrade that is running".to_owned());
+        }
+        let download = self.session.nodes.download_skeleton(leader);
+        let skeleton = within(&self.session.kubernetes.clock, DOWNLOAD, download).await;
+        skeleton.map_err(|error| format!("no snapshot was taken: {error}"))
+    }
+
+    async fn leader_seal(&self) -> LeaderSeal {
+        match (&self.leader, self.access) {
+            (Err(_), _) => LeaderSeal::Unknown,
+            (Ok(_), LeaderAccess::None | LeaderAccess::Snapshot) => LeaderSeal::NotAsked,
+            (Ok(leader), LeaderAccess::SnapshotAndSealTest) => {
+                match self.session.nodes.test_seal(leader).await {
+                    SealTest::Passed => LeaderSeal::Works,
+                    SealTest::Failed(_) | SealTest::Hung => LeaderSeal::Fails,
+                    SealTest::Inconclusive(_) => LeaderSeal::Unknown,
+                }
+            }
+        }
+    }
+
+    async fn is_dead(&self, path: &str) -> bool {
+        match &self.leader {
+            Ok(leader) => {
+                self.session.nodes.mount_state(leader, path).await == Ok(MountState::Dead)
+            }
+            Err(_) => false,
+        }
+    }
+}
+
+/// The skeleton of a snapshot file, which has no cluster to be compared with.
+pub(super) struct FromFile(pub(super) Result<Skeleton, String>);
+
+impl TrialSource for FromFile {
+    async fn skeleton(&self) -> Result<Skeleton, String> {
+        self.0.clone()
+    }
+
+    async fn leader_seal(&self) -> LeaderSeal {
+        LeaderSeal::Unknown
+    }
+
+    async fn is_dead(&self, _: &str) -> bool {
+        false
+    }
+}
+
+/// Replaces the findings that a later check has evaluated again.
+pub(super) fn update(findings: &mut Vec<Finding>, later: Vec<Finding>) {
+    for finding in later {
+        match findings.iter_mut().find(|it| it.id == finding.id) {
+            Some(earlier) => *earlier = finding,
+            None => findings.push(finding),
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Whether a run has a trial, and what that trial must show.
+
+use super::{Preflight, Supplement, audit};
+use crate::{
+    decide::{safety::mounts, trial},
+    model::{check_id, finding::Finding, trial::Assignment, waiver::Waiver},
+};
+
+/// Returns the run's trial, or why it has none.
+pub(crate) fn assignment(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+) -> Result<Assignment, &'static str> {
+    let run = preflight.run;
+    let devices = audit::compare(preflight, supplement).unwrap_or_default();
+    let (observed, versions) = (&preflight.survey.observed, &supplement.versions);
+    let reason = trial::reason(
+        supplement.trial,
+        run,
+        observed,
+        versions,
+        !devices.new.is_empty(),
+    )?;
+    let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
+    if run
+        .waivers
+        .contains(&Waiver::IgnoreCheck(check_id::CONFIG_AUDIT.to_owned()))
+    {
+        required_devices.clear();
+    }
+    Ok(Assignment {
+        reason,
+        version: Some(run.target.version.clone()),
+        new_devices: devices.new,
+        required_devices,
+        tolerates_dead_mounts: mounts::is_waived(run),
+    })
+}
+
+/// The finding before the trial has run. The checks themselves create nothing.
+pub(super) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
+    let message = match assignment {
+        Ok(it) => format!(
+            "the trial is a step of the plan, because {}; preflight --trial runs it now",
+            it.reason
+        ),
+        Err(why) => (*why).to_owned(),
+    };
+    Finding::skipped(check_id::TRIAL_SERVER, message)
+}

@@ -1,0 +1,62 @@
+//! The rules of a trial: when one is needed, what its server's log shows, and whether a failure is
+//! the fault of the change.
+
+pub(crate) mod log;
+pub(crate) mod report;
+pub(crate) mod verdict;
+
+#[cfg(test)]
+mod tests;
+
+use super::{
+    facts::{downtime, leadership, versions::may_be_one_way},
+    safety::{gates, irreversible},
+};
+use crate::model::{
+    check_id,
+    observation::Observation,
+    record::RunRecord,
+    trial::{Reason, TrialMode},
+    version_data::VersionData,
+    waiver::Waiver,
+};
+
+pub(crate) fn waiver() -> Waiver {
+    Waiver::IgnoreCheck(check_id::TRIAL_SERVER.to_owned())
+}
+
+/// Returns why a run needs a trial, or else why it has none.
+pub(crate) fn reason(
+    mode: TrialMode,
+    run: &RunRecord,
+    observed: &Observation,
+    versions: &VersionData,
+    has_new_audit_device: bool,
+) -> Result<Reason, &'static str> {
+    let has_old_pod = observed.voters.known().is_some_and(|set| {
+        run.blue_green.is_some() || set.pods.iter().any(|it| !gates::is_new(it, set, run))
+    });
+    let needed = if run.abandoned.is_some() {
+        Err("the run is a rollback")
+    } else if leadership::followed(observed).is_none() {
+        Err("the cluster has no leader, so a trial would only prolong the outage")
+    } else if !has_old_pod {
+        Err("no pod is left to replace")
+    } else if downtime::is_unavoidable(run) {
+        Ok(Reason::FewVoters)
+    } else if irreversible::is_ahead(run, observed) {
+        Ok(Reason::Irreversible)
+    } else if may_be_one_way(versions, &run.from, &run.target.version) {
+        Ok(Reason::UnknownVersion)
+    } else if has_new_audit_device {
+        Ok(Reason::NewAuditDevice)
+    } else {
+        Err("a standby tries the change first; pass --trial to also try it on a throwaway server")
+    };
+    match mode {
+        TrialMode::Unavailable => Err("a simulated cluster has no trial"),
+        TrialMode::Forced => needed.or(Ok(Reason::Requested)),
+        TrialMode::IfNeeded if run.waivers.contains(&waiver()) => Err("you waived the trial"),
+        TrialMode::IfNeeded => needed,
+    }
+}

@@ -1,0 +1,194 @@
+//! Describes a trial: in the plan, and as the findings that let a command continue or stop it.
+
+use std::collections::BTreeSet;
+
+use crate::model::{
+    check_id,
+    command::Command,
+    finding::Finding,
+    names::ClusterRef,
+    next_step::NextStep,
+    trial::{Assignment, Coverage, Data, Design, Mounts, Outcome, Reason, Stage, Symptom},
+};
+
+const ID: &str = check_id::TRIAL_SERVER;
+/// How many mounts a message names.
+const NAMED: usize = 5;
+
+/// Describes a trial before it runs, with the programs that it starts or contacts.
+pub(crate) fn description(purpose: &str, design: &Design, reason: &Reason) -> String {
+    let mut parts = vec![format!(
+        "{purpose} on a throwaway server in pod {}, because {reason}",
+        design.pod
+    )];
+    for (what, names) in [
+        ("it runs init container", &design.init_containers),
+        ("it sends entries to audit device", &design.audit_sinks),
+    ] {
+        parts.extend((!names.is_empty()).then(|| format!("{what} {}", names.join(", "))));
+    }
+    parts.join("; ")
+}
+
+/// The findings of a finished trial. The first is that of the trial itself.
+pub(crate) fn findings(
+    outcome: &Outcome,
+    design: &Design,
+    assignment: &Assignment,
+    cluster: &ClusterRef,
+) -> Vec<Finding> {
+    let (own, tried) = match outcome {
+        Outcome::Failed(symptom) => return vec![failure(symptom)],
+        Outcome::Passed(coverage) => (
+            success(coverage, design, assignment),
+            &coverage.audit_devices - &design.unchecked_devices,
+        ),
+        Outcome::NotRun(why) => {
+            let finding = Finding::warn(ID, format!("the trial could not run: {why}"));
+            let role =
+                why.contains("cannot create resource") || why.contains("cannot get resource");
+            let step = NextStep::run(
+                "To print a Role that allows the trial",
+                Command::baoctl("rbac", cluster),
+            );
+            (finding.steps(role.then_some(step)), BTreeSet::new())
+        }
+    };
+    let untried = &assignment.required_devices - &tried;
+    let mut findings = vec![own];
+    findings.extend((!untried.is_empty()).then(|| untried_devices(&untried)));
+    if !matches!(
+        outcome,
+        Outcome::Passed(Coverage {
+            data: Data::Loaded(_),
+            ..
+        })
+    ) && assignment.reason == Reason::FewVoters
+        && let Some(secret) = &design.replaced_key
+    {
+        let message = format!(
+            "{secret} changed after the server read its seal key from it, and the trial could not \
+             check that the key still decrypts the data"
+        );
+        findings[0] = Finding::fail(ID, message).remedy(
+            "Do not restart the server. Check that the Secret has the key that the server started \
+             with, and then pass --no-trial",
+        );
+    }
+    findings
+}
+
+/// Refuses audit devices that the new version would create only after the point of no return.
+pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
+    const ID: &str = check_id::CONFIG_AUDIT;
+    let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+    let message = format!(
+        "audit device {} is new and was not tried; if the first new leader cannot create it, no \
+         server of either version can lead",
+        paths.join(", ")
+    );
+    Finding::fail(ID, message).remedy(format!(
+        "Add the device in a separate change, before or after this upgrade. If you know that it \
+         works, pass --ignore-check {ID}"
+    ))
+}
+
+/// Names the failure, followed by the server's own error.
+pub(crate) fn failure_text(symptom: &Symptom) -> String {
+    let subject = match symptom.stage {
+        Stage::Pod | Stage::Parse | Stage::Verify => "does not start",
+        Stage::Lead => "cannot become leader",
+        Stage::Load => "cannot load the cluster's keys and mounts",
+    };
+    let mut text = format!("the throwaway server {subject}, because {}", symptom.what);
+    if !symptom.evidence.is_empty() {
+        text = format!("{text}: {}", symptom.evidence.join(" "));
+    }
+    text
+}
+
+fn failure(symptom: &Symptom) -> Finding {
+    let is_about_seal = symptom.what.contains("seal");
+    let keep =
+        "Restart no unsealed server until the seal works: it may be the last way to read the data";
+    Finding::fail(ID, failure_text(symptom))
+        .steps(is_about_seal.then(|| NextStep::note(keep)))
+        .remedy(
+            "Fix the error, and run this command again. If a real server would not have it, pass \
+             --no-trial",
+        )
+}
+
+fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Finding {
+    let server = coverage.version.as_ref().map_or_else(
+        || "a throwaway server".to_owned(),
+        |it| format!("a throwaway {it} server"),
+    );
+    let mut untried = Vec::new();
+    let (shown, is_complete) = match &coverage.data {
+        Data::Loaded(mounts) => {
+            if let Some(dead) = dead_mounts(mounts) {
+                let message = format!("{server} {dead}");
+                return if assignment.tolerates_dead_mounts {
+                    Finding::warn(ID, message)
+                } else {
+                    Finding::fail(ID, message).remedy(format!(
+                        "Give the new pods the plugins of those mounts. To continue without them, \
+                         pass --ignore-check {}",
+                        check_id::VERSION_REMOVED_PLUGINS
+                    ))
+                };
+            }
+            untried.push("the data in the mounts".to_owned());
+            untried.extend(untried_mounts(mounts));
+            let count = mounts.loaded;
+            let shown = format!(", decrypted the cluster's keys and loaded {count} mounts");
+            (shown, mounts.untried.is_empty())
+        }
+        Data::Shamir => {
+            untried.push("the cluster's keys and mounts, which need the unseal keys".to_owned());
+            (String::new(), true)
+        }
+        Data::NotLoaded(why) => {
+            untried.push(format!(
+                "whether the seal decrypts the cluster's keys and the mounts load ({why})"
+            ));
+            (String::new(), false)
+        }
+    };
+    let devices = &assignment.new_devices - &(&coverage.audit_devices - &design.unchecked_devices);
+    untried.extend(devices.iter().map(|it| format!("audit device {it}")));
+    untried.extend(design.omitted.iter().cloned());
+    let message = format!(
+        "{server} became leader{shown}; not tried: {}",
+        untried.join(", ")
+    );
+    if is_complete && devices.is_empty() {
+        Finding::pass(ID, message)
+    } else {
+        Finding::warn(ID, message)
+    }
+}
+
+/// A predicate that names the mounts that do not load, if there are any.
+pub(crate) fn dead_mounts(mounts: &Mounts) -> Option<String> {
+    let errors = mounts
+        .dead
+        .iter()
+        .map(|it| format!("{} ({})", it.path, it.error));
+    Some(format!("cannot load {}", listed(errors.collect())?))
+}
+
+pub(crate) fn untried_mounts(mounts: &Mounts) -> Option<String> {
+    let paths = listed(mounts.untried.clone())?;
+    Some(format!(
+        "{paths}, whose plugin only a real server's pod has"
+    ))
+}
+
+fn listed(mut items: Vec<String>) -> Option<String> {
+    let more = items.len().saturating_sub(NAMED);
+    items.truncate(NAMED);
+    items.extend((more > 0).then(|| format!("and {more} more")));
+    (!items.is_empty()).then(|| items.join(", "))
+}

@@ -1,0 +1,251 @@
+//! The log lines and errors are those of real servers.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use super::{log, reason, report, verdict, waiver};
+use crate::{
+    decide::{
+        example::{Example, image},
+        example_parts,
+    },
+    model::{
+        finding::Verdict::{self, Fail, Pass, Warn},
+        trial::{
+            Assignment, Coverage, Data, DeadMount, Design, LeaderSeal, Mounts, Outcome, Reason,
+            Stage, Symptom, TrialMode,
+        },
+        version_data::VersionData,
+        workload::ContainerState,
+    },
+};
+
+const REFUSED: &str = "Error configuring seal \"transit\": dial tcp: connect: connection refused";
+
+fn lines(text: &[&str]) -> Vec<String> {
+    let timed = |it: &&str| format!("2026-12-01T10:00:00.000Z {it}");
+    text.iter().map(timed).collect()
+}
+
+fn symptom(error: &str) -> Symptom {
+    Symptom {
+        stage: Stage::Verify,
+        what: "it exits".to_owned(),
+        evidence: vec![error.to_owned()],
+    }
+}
+
+fn passed(data: Data) -> Outcome {
+    Outcome::Passed(Coverage {
+        version: None,
+        audit_devices: BTreeSet::from(["log/".to_owned()]),
+        data,
+    })
+}
+
+fn verdicts(outcome: &Outcome, design: &Design, assignment: &Assignment) -> Vec<Verdict> {
+    let cluster = example_parts::cluster("2.6.2", 1).reference;
+    let findings = report::findings(outcome, design, assignment, &cluster);
+    findings.iter().map(|it| it.verdict).collect()
+}
+
+#[test]
+fn a_trial_is_due_where_no_standby_can_take_the_risk() {
+    for (from, to, replicas, has_new_device, expected) in [
+        ("2.6.1", "2.6.2", 3, false, None),
+        ("2.6.1", "2.6.2", 2, false, Some(Reason::FewVoters)),
+        ("2.6.2", "2.7.2", 3, false, Some(Reason::Irreversible)),
+        ("2.7.2", "2.99.0", 3, false, Some(Reason::UnknownVersion)),
+        ("2.7.2", "2.7.99", 3, false, None),
+        ("2.6.1", "2.6.2", 3, true, Some(Reason::NewAuditDevice)),
+    ] {
+        let mut example = Example::of(from, replicas);
+        example.run.target.version = to.parse().expect(to);
+        example.run.target.image = image(to);
+        let due = |example: &Example, mode| {
+            let versions = VersionData::default();
+            reason(
+                mode,
+                &example.run,
+                &example.observed,
+                &versions,
+                has_new_device,
+            )
+            .ok()
+        };
+        assert_eq!(due(&example, TrialMode::IfNeeded), expected, "{from} {to}");
+        example.run.waivers.push(waiver());
+        assert_eq!(due(&example, TrialMode::IfNeeded), None);
+        assert!(due(&example, TrialMode::Forced).is_some());
+    }
+}
+
+#[test]
+fn a_trial_does_not_prolong_an_outage() {
+    let mut example = Example::of("2.6.2", 1);
+    example.down(0);
+    let (run, versions) = (&example.run, VersionData::default());
+    assert!(
+        reason(
+            TrialMode::IfNeeded,
+            run,
+            &example.observed,
+            &versions,
+            false
+        )
+        .is_err()
+    );
+}
+
+#[test]
+fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it() {
+    let isolated = Design {
+        isolation: vec!["NetworkPolicy deny applies to it".to_owned()],
+        empty_directories: vec!["/openbao/data".to_owned()],
+        ..Design::default()
+    };
+    let plain = Design::default();
+    let denied = "Error configuring seal \"transit\": Code: 403. Errors: permission denied";
+    let missing = |path| format!("open {path}: no such file or directory");
+    for (error, design, leader, is_failure) in [
+        (denied, &isolated, LeaderSeal::Works, true),
+        (REFUSED, &plain, LeaderSeal::Unknown, true),
+        (REFUSED, &isolated, LeaderSeal::Unknown, false),
+        (REFUSED, &isolated, LeaderSeal::Fails, true),
+        (REFUSED, &plain, LeaderSeal::Works, false),
+        (
+            &missing("/openbao/data/kms"),
+            &isolated,
+            LeaderSeal::Unknown,
+            false,
+        ),
+        (
+            &missing("/openbao/database/kms"),
+            &isolated,
+            LeaderSeal::Unknown,
+            true,
+        ),
+        (
+            "an error that no rule knows",
+            &isolated,
+            LeaderSeal::Works,
+            true,
+        ),
+    ] {
+        let outcome = verdict::of_server(symptom(error), design, leader);
+        assert_eq!(
+            matches!(outcome, Outcome::Failed(_)),
+            is_failure,
+            "{error} {leader:?}"
+        );
+    }
+}
+
+#[test]
+fn only_a_refusal_that_a_servers_pod_would_share_is_a_failure() {
+    let account = "error looking up service account vault/new: not found";
+    for (text, is_proposal, is_failure) in [
+        ("exceeded quota: pods", false, false),
+        (
+            "ValidatingAdmissionPolicy 'owned' denied request",
+            false,
+            false,
+        ),
+        ("violates PodSecurity \"restricted:latest\"", false, true),
+        (account, false, true),
+        (account, true, false),
+    ] {
+        let design = Design {
+            is_proposal,
+            ..Design::default()
+        };
+        let outcome = verdict::of_refusal(text.to_owned(), &design);
+        assert_eq!(matches!(outcome, Outcome::Failed(_)), is_failure, "{text}");
+    }
+}
+
+#[test]
+fn a_pull_is_retried_and_a_full_node_is_only_a_limit() {
+    let (mut design, mut pod) = (Design::default(), example_parts::pod(0, "2.7.3"));
+    let (soon, late) = (Duration::from_secs(1), Duration::from_secs(20));
+    (pod.ready, pod.container_ready) = (false, false);
+    pod.container = ContainerState::Waiting {
+        reason: "ErrImagePull".to_owned(),
+        message: Some("not found".to_owned()),
+    };
+    assert_eq!(verdict::of_pod(&pod, &design, soon, soon), None);
+    assert!(matches!(
+        verdict::of_pod(&pod, &design, late, late),
+        Some(Outcome::Failed(_))
+    ));
+    pod.unschedulable = Some("0/1 nodes are available".to_owned());
+    assert!(matches!(
+        verdict::of_pod(&pod, &design, late, late),
+        Some(Outcome::Failed(_))
+    ));
+    design.unchanged.placement = true;
+    assert!(matches!(
+        verdict::of_pod(&pod, &design, late, late),
+        Some(Outcome::NotRun(_))
+    ));
+}
+
+#[test]
+fn only_the_setup_after_the_restore_shows_that_the_skeleton_has_loaded() {
+    let mut log = lines(&["[INFO]  core: post-unseal setup complete"]);
+    assert!(log::is_set_up(&log) && !log::is_set_up(log::after_restore(&log)));
+    log.extend(lines(&[
+        "[INFO]  storage.raft: restored user snapshot: index=1",
+        "[INFO]  core: post-unseal setup starting",
+        "[INFO]  core: successfully mounted: type=kv version=v1 path=kv/ namespace=\"ID: root. \
+         Path: \"",
+        "[ERROR] core: failed to create credential entry: path=corp/ error=\"plugin not found in \
+         the catalog: ldap\"",
+        "[INFO]  core: successfully mounted: type=ldap version=\"\" path=corp/ namespace=\"ID: \
+         a1. Path: team/\"",
+    ]));
+    assert!(!log::is_set_up(log::after_restore(&log)));
+    let dead = DeadMount {
+        path: "team/auth/corp/".to_owned(),
+        error: "plugin not found in the catalog: ldap".to_owned(),
+    };
+    assert_eq!(log::mounts(&log), (1, vec![dead]));
+}
+
+#[test]
+fn an_exit_without_a_known_cause_quotes_the_servers_last_errors() {
+    let log = lines(&["[INFO]  core: routine", "[ERROR] core: something new"]);
+    assert_eq!(
+        log::exit(Stage::Lead, 2, &log).evidence,
+        ["[ERROR] core: something new"]
+    );
+}
+
+#[test]
+fn a_trial_passes_only_for_what_it_has_tried() {
+    let (mut design, mut assignment) = (Design::default(), Assignment::new(Reason::FewVoters));
+    let loaded = passed(Data::Loaded(Mounts::default()));
+    let not_loaded = passed(Data::NotLoaded("no token".to_owned()));
+    let not_run = Outcome::NotRun("quota".to_owned());
+    let dead = passed(Data::Loaded(Mounts {
+        dead: vec![DeadMount {
+            path: "auth/corp/".to_owned(),
+            error: String::new(),
+        }],
+        ..Mounts::default()
+    }));
+    let all = [&loaded, &not_loaded, &not_run, &dead];
+    let each =
+        |design: &Design, assignment: &Assignment| all.map(|it| verdicts(it, design, assignment));
+    assert_eq!(each(&design, &assignment), [[Pass], [Warn], [Warn], [Fail]]);
+
+    design.replaced_key = Some("Secret seal".to_owned());
+    assignment.tolerates_dead_mounts = true;
+    assert_eq!(each(&design, &assignment), [[Pass], [Fail], [Fail], [Warn]]);
+
+    design.replaced_key = None;
+    assignment.required_devices.insert("log/".to_owned());
+    assert_eq!(verdicts(&loaded, &design, &assignment), [Pass]);
+    assert_eq!(verdicts(&not_run, &design, &assignment), [Warn, Fail]);
+    design.unchecked_devices.insert("log/".to_owned());
+    assert_eq!(verdicts(&loaded, &design, &assignment).last(), Some(&Fail));
+}

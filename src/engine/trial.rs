@@ -1,0 +1,343 @@
+//! Runs a trial. It writes only to the trial's own pod, so it needs neither the Lease nor a record.
+
+use std::time::Duration;
+
+use crate::{
+    decide::{
+        facts::pod_failure,
+        trial::{log, verdict},
+    },
+    model::{
+        repair::SealKey,
+        trial::{Assignment, Coverage, Data, LeaderSeal, Mounts, Outcome, Stage, Symptom},
+        workload::{ContainerState, Pod},
+    },
+    ports::{
+        Clock, PortError,
+        repair::TemporaryRoot,
+        trial::{Configured, END_OF_FILES, Output, TrialPod, TrialServer, TrialSource},
+        within,
+    },
+};
+
+const POLL: Duration = Duration::from_millis(250);
+const REQUEST: Duration = Duration::from_secs(30);
+/// How long to wait for the pod of another trial to end.
+const OTHER_TRIAL: Duration = Duration::from_secs(180);
+/// How long the server may take for a stage.
+const STAGE: Duration = Duration::from_secs(45);
+/// The limit for a stage that downloads plugins, or starts those of many mounts.
+const LONG_STAGE: Duration = Duration::from_secs(180);
+/// How long a logged failure must last. The server retries, and logs the details afterwards.
+const CONFIRMED: Duration = Duration::from_secs(1);
+
+pub(crate) struct Trial<'a, P, S, D, C> {
+    pub(crate) pod: &'a P,
+    pub(crate) server: &'a S,
+    pub(crate) source: &'a D,
+    pub(crate) clock: &'a C,
+    pub(crate) assignment: &'a Assignment,
+}
+
+/// Why a trial ends before its last stage.
+enum Early {
+    Judged(Outcome),
+    Failed(Symptom),
+    /// The server has neither finished this stage nor failed within this time.
+    Silent(Stage, Duration),
+    /// A request to Kubernetes or to the pod failed.
+    Lost(PortError),
+}
+
+impl From<PortError> for Early {
+    fn from(error: PortError) -> Self {
+        Self::Lost(error)
+    }
+}
+
+impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C> {
+    /// Runs the trial, and once more if it was interrupted. The caller removes the pod.
+    pub(crate) async fn run(&self) -> Outcome {
+        if let Some(outcome) = &self.pod.design().obstacle {
+            return outcome.clone();
+        }
+        let mut result = Box::pin(self.attempt()).await;
+        if result.as_ref().is_err_and(PortError::is_transient) {
+            result = Box::pin(self.attempt()).await;
+        }
+        result.unwrap_or_else(|error| Outcome::NotRun(error.to_string()))
+    }
+
+    async fn attempt(&self) -> Result<Outcome, PortError> {
+        let mut configured = Configured::default();
+        let design = self.pod.design();
+        let symptom = match Box::pin(self.stages(&mut configured)).await {
+            Ok(coverage) => return Ok(Outcome::Passed(coverage)),
+            Err(Early::Judged(outcome)) => return Ok(outcome),
+            Err(Early::Failed(symptom)) => symptom,
+            Err(Early::Silent(stage, waited)) => {
+                let is_connected = self.request(self.pod.is_connected()).await?;
+                match verdict::of_silence(stage, waited, is_connected, configured.has_external_seal)
+                {
+                    Ok(symptom) => symptom,
+                    Err(outcome) => return Ok(outcome),
+                }
+            }
+            Err(Early::Lost(error)) => return self.explain(error).await,
+        };
+        let leader = if verdict::needs_leader(&symptom, design) {
+            self.source.leader_seal().await
+        } else {
+            LeaderSeal::Unknown
+        };
+        Ok(verdict::of_server(symptom, design, leader))
+    }
+
+    /// A container that exceeds its memory limit is killed with the connection to it.
+    async fn explain(&self, error: PortError) -> Result<Outcome, PortError> {
+        if error.is_transient() {
+            self.clock.sleep(2 * CONFIRMED).await;
+            let pod = self.request(self.pod.observe()).await.ok().flatten();
+            let design = self.pod.design();
+            let outcome =
+                pod.and_then(|it| verdict::of_pod(&it, design, Duration::ZERO, Duration::ZERO));
+            if let Some(failure @ Outcome::Failed(_)) = outcome {
+                return Ok(failure);
+            }
+        }
+        Err(error)
+    }
+
+    async fn stages(&self, configured: &mut Configured) -> Result<Coverage, Early> {
+        let pod = &Box::pin(self.start_pod()).await?;
+        *configured = self.request(self.pod.configure()).await?;
+        let limit = if configured.downloads_plugins {
+            LONG_STAGE
+        } else {
+            STAGE
+        };
+        let (code, lines) = self.until_exit(Stage::Parse, STAGE).await?;
+        if !lines.iter().any(|it| it.contains(END_OF_FILES)) {
+            return Err(Early::Failed(log::exit(Stage::Parse, code, &lines)));
+        }
+        if let Some(why) = &configured.unusable {
+            return Err(Early::Judged(Outcome::NotRun(why.clone())));
+        }
+        if configured.has_local_storage {
+            let (code, lines) = self.until_exit(Stage::Verify, limit).await?;
+            if code != 0 {
+                return Err(Early::Failed(log::exit(Stage::Verify, code, &lines)));
+            }
+        }
+        let root = Box::pin(self.lead(pod, limit)).await?;
+        let view = self
+            .request(async { Ok(self.server.view(pod).await) })
+            .await?;
+        let version = view.version().cloned();
+        if let Some((found, wanted)) = version.as_ref().zip(self.assignment.version.as_ref())
+            && found != wanted
+        {
+            return Err(Early::Judged(Outcome::Failed(Symptom {
+                stage: Stage::Pod,
+                what: format!("its image contains OpenBao {found}, not {wanted}"),
+                evidence: Vec::new(),
+            })));
+        }
+        let data = match root.seal {
+            SealKey::Different => Data::Shamir,
+            SealKey::Same => Box::pin(self.load(pod, &root)).await?,
+        };
+        Ok(Coverage {
+            version,
+            audit_devices: configured.audit_devices.iter().cloned().collect(),
+            data,
+        })
+    }
+
+    async fn start_pod(&self) -> Result<Pod, Early> {
+        let (design, began) = (self.pod.design(), self.clock.monotonic());
+        while let Err(error) = self.request(self.pod.create()).await {
+            match error {
+                PortError::Conflict { .. } if self.since(began) < OTHER_TRIAL => {
+                    self.clock.sleep(2 * POLL).await;
+                }
+                error if error.is_transient() => return Err(error.into()),
+                error => {
+                    return Err(Early::Judged(verdict::of_refusal(
+                        error.to_string(),
+                        design,
+                    )));
+                }
+            }
+        }
+        let (began, mut failing_since) = (self.clock.monotonic(), None);
+        loop {
+            let gone = || PortError::Other(format!("pod {} was deleted", design.pod));
+            let pod = self.request(self.pod.observe()).await?;
+            let pod = pod.filter(|it| !it.terminating).ok_or_else(gone)?;
+            if matches!(pod.container, ContainerState::Running { .. }) {
+                return Ok(pod);
+            }
+            failing_since =
+                pod_failure::class(&pod).map(|_| failing_since.unwrap_or(self.clock.monotonic()));
+            let failing = failing_since.map(|it| self.since(it)).unwrap_or_default();
+            if let Some(mut outcome) = verdict::of_pod(&pod, design, failing, self.since(began)) {
+                if let (Outcome::NotRun(why), Some((name, _))) =
+                    (&mut outcome, verdict::failed_init_container(&pod))
+                {
+                    let lines = self
+                        .request(async { Ok(self.pod.init_log(name).await) })
+                        .await;
+                    *why = format!(
+                        "{why} ({})",
+                        log::last_messages(&lines.unwrap_or_default()).join(" ")
+                    );
+                }
+                return Err(Early::Judged(outcome));
+            }
+            self.clock.sleep(POLL).await;
+        }
+    }
+
+    async fn until_exit(&self, stage: Stage, limit: Duration) -> Result<(i32, Vec<String>), Early> {
+        self.request(self.pod.launch(stage)).await?;
+        let began = self.clock.monotonic();
+        loop {
+            match self.pod.output().await? {
+                Output {
+                    lines,
+                    exit_code: Some(code),
+                } => return Ok((code, lines)),
+                _ if self.since(began) > limit => return Err(Early::Silent(stage, limit)),
+                _ => {}
+            }
+        }
+    }
+
+    /// Waits until `is_done` holds for the running server's log, or the part of it that `scope` selects
+    /// shows a failure.
+    async fn until(
+        &self,
+        (stage, limit): (Stage, Duration),
+        scope: fn(&[String]) -> &[String],
+        is_done: impl AsyncFn(&[String]) -> bool,
+    ) -> Result<Vec<String>, Early> {
+        let (began, mut failing_since) = (self.clock.monotonic(), None);
+        loop {
+            let Output { lines, exit_code } = self.pod.output().await?;
+            if let Some(code) = exit_code {
+                return Err(Early::Failed(log::exit(stage, code, &lines)));
+            }
+            let lines = scope(&lines);
+            match log::failure(stage, lines) {
+                Some(symptom) => {
+                    let since = *failing_since.get_or_insert(self.clock.monotonic());
+                    if self.since(since) >= CONFIRMED {
+                        return Err(Early::Failed(symptom));
+                    }
+                }
+                None if is_done(lines).await => return Ok(lines.to_vec()),
+                None if self.since(began) > limit => return Err(Early::Silent(stage, limit)),
+                None => failing_since = None,
+            }
+        }
+    }
+
+    async fn leads(&self, pod: &Pod, lines: &[String]) -> bool {
+        let view = async { Ok(self.server.view(pod).await) };
+        log::is_set_up(lines) && self.request(view).await.is_ok_and(|it| it.is_active())
+    }
+
+    async fn lead(&self, pod: &Pod, limit: Duration) -> Result<TemporaryRoot, Early> {
+        self.request(self.pod.launch(Stage::Lead)).await?;
+        self.until(
+            (Stage::Lead, limit),
+            |it| it,
+            async |it| log::has_started(it),
+        )
+        .await?;
+        // From here on, an error comes from the server and not from the connection to it.
+        let view = self
+            .request(async { Ok(self.server.view(pod).await) })
+            .await?;
+        if let Some(why) = view.health.unknown() {
+            return Err(PortError::Other(format!("cannot connect to its server: {why}")).into());
+        }
+        let began = self.clock.monotonic();
+        let root = match within(self.clock, STAGE, self.server.initialize_empty(pod)).await {
+            Ok(root) => root,
+            Err(error) => {
+                let Output { lines, exit_code } = self.pod.output().await?;
+                let logged = exit_code.map(|code| log::exit(Stage::Lead, code, &lines));
+                return Err(
+                    match (logged.or_else(|| log::failure(Stage::Lead, &lines)), error) {
+                        (Some(symptom), _) => Early::Failed(symptom),
+                        (None, _) if self.since(began) >= STAGE => {
+                            Early::Silent(Stage::Lead, STAGE)
+                        }
+                        (None, error @ PortError::NoAnswer(_)) => error.into(),
+                        (None, error) => Early::Failed(Symptom {
+                            stage: Stage::Lead,
+                            what: "it cannot be initialized with its seal".to_owned(),
+                            evidence: vec![error.to_string()],
+                        }),
+                    },
+                );
+            }
+        };
+        self.until(
+            (Stage::Lead, STAGE),
+            |it| it,
+            async |it| self.leads(pod, it).await,
+        )
+        .await?;
+        Ok(root)
+    }
+
+    /// The snapshot is taken only now that the seal is known to work. Otherwise, the download could
+    /// hang the leader (`docs/facts/openbao.md` O46).
+    async fn load(&self, pod: &Pod, root: &TemporaryRoot) -> Result<Data, Early> {
+        let skeleton = match self.source.skeleton().await {
+            Ok(skeleton) => skeleton,
+            Err(why) => return Ok(Data::NotLoaded(why)),
+        };
+        match within(self.clock, STAGE, self.server.load(pod, &skeleton, root)).await {
+            Err(error @ PortError::NoAnswer(_)) => return Err(error.into()),
+            Err(error) => return Ok(Data::NotLoaded(error.to_string())),
+            Ok(()) => {}
+        }
+        let is_done = async |it: &[String]| self.leads(pod, it).await;
+        let lines = self
+            .until((Stage::Load, LONG_STAGE), log::after_restore, is_done)
+            .await?;
+        let (loaded, dead) = log::mounts(&lines);
+        if loaded == 0 {
+            return Ok(Data::NotLoaded(
+                "baoctl finds no mount in this version's log".to_owned(),
+            ));
+        }
+        let mut mounts = Mounts {
+            loaded,
+            ..Mounts::default()
+        };
+        for mount in dead {
+            if verdict::missing_directory(&mount.error, self.pod.design()).is_some() {
+                mounts.untried.push(mount.path);
+            } else if !self.source.is_dead(&mount.path).await {
+                mounts.dead.push(mount);
+            }
+        }
+        Ok(Data::Loaded(mounts))
+    }
+
+    fn request<T>(
+        &self,
+        call: impl Future<Output = Result<T, PortError>>,
+    ) -> impl Future<Output = Result<T, PortError>> {
+        within(self.clock, REQUEST, call)
+    }
+
+    fn since(&self, moment: Duration) -> Duration {
+        self.clock.monotonic().saturating_sub(moment)
+    }
+}

@@ -1,0 +1,513 @@
+//! Builds the trial's pod from a pod template. Every field is copied by an allowlist, so the pod has
+//! no claim, sidecar, hook, probe or port, and none of the labels that select a server.
+
+use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, Volume};
+use serde_json::{Map, Value, json};
+
+use crate::{
+    k8s::{client::errors::clean, names::CONTAINER},
+    model::{storage::innermost, trial::Design},
+};
+
+/// The label of a trial's pod. Its value is the cluster's name.
+pub(super) const LABEL: &str = "baoctl.openbao.org/trial";
+/// The temporary volume with the trial's configuration and storage.
+pub(super) const DIRECTORY: &str = "/baoctl-trial";
+const VOLUME: &str = "baoctl-trial";
+/// The longest life of the pod, if the end of its connection goes unnoticed.
+const DEADLINE_SECONDS: u32 = 15 * 60;
+/// How long the container waits for baoctl to connect.
+const CONNECT_SECONDS: u32 = 20;
+
+#[rustfmt::skip]
+const POD_FIELDS: &[&str] = &[
+    "automountServiceAccountToken", "dnsConfig", "dnsPolicy", "enableServiceLinks", "hostAliases",
+    "hostUsers", "imagePullSecrets", "nodeSelector", "os", "priorityClassName", "runtimeClassName",
+    "schedulerName", "securityContext", "serviceAccountName", "tolerations",
+];
+#[rustfmt::skip]
+const CONTAINER_FIELDS: &[&str] = &[
+    "env", "envFrom", "image", "imagePullPolicy", "name", "securityContext", "volumeMounts", "workingDir",
+];
+/// The beginnings of the labels and annotations that give a pod its cloud identity.
+#[rustfmt::skip]
+const IDENTITY: &[&str] = &[
+    "aadpodidbinding", "azure.workload.identity/", "eks.amazonaws.com/", "iam.amazonaws.com/",
+    "pod-identity.alibabacloud.com/",
+];
+
+/// What the trial takes from a template.
+pub(super) struct Selection<'a> {
+    template: &'a PodTemplateSpec,
+    spec: &'a PodSpec,
+    pub(super) server: &'a Container,
+    /// The volumes of a server's pod, including its claims.
+    volumes: &'a [Volume],
+    init_containers: Vec<&'a Container>,
+}
+
+/// Whether the trial can mount the volume itself without changing what a server reads from it.
+fn is_harmless(volume: &Volume) -> bool {
+    volume.config_map.is_some()
+        || volume.secret.is_some()
+        || volume.projected.is_some()
+        || volume.downward_api.is_some()
+        || volume.empty_dir.is_some()
+        || volume.image.is_some()
+        || volume
+            .csi
+            .as_ref()
+            .is_some_and(|it| it.read_only == Some(true))
+}
+
+fn mounts(container: &Container, volume: &str) -> bool {
+    container
+        .volume_mounts
+        .iter()
+        .flatten()
+        .any(|it| it.name == volume)
+}
+
+fn is_sidecar(container: &Container) -> bool {
+    container.restart_policy.as_deref() == Some("Always")
+}
+
+fn picked(object: &impl serde::Serialize, fields: &[&str]) -> Value {
+    let mut object = json!(object).as_object().cloned().unwrap_or_default();
+    object.retain(|key, _| fields.contains(&key.as_str()));
+    object.into()
+}
+
+impl<'a> Selection<'a> {
+    /// `files` are the paths that the configuration names, and that the server reads.
+    pub(super) fn new(
+        template: &'a PodTemplateSpec,
+        volumes: &'a [Volume],
+        files: &[String],
+    ) -> Option<Self> {
+        let spec = template.spec.as_ref()?;
+        let server = spec.containers.iter().find(|it| it.name == CONTAINER)?;
+        let variables = server.env.iter().flatten();
+        let variables = variables.filter(|it| !["HOME", "TMPDIR"].contains(&it.name.as_str()));
+        let values =
+            variables.filter_map(|it| Some(it.value.as_deref()?.trim_start_matches("file://")));
+        let paths = files
+            .iter()
+            .map(String::as_str)
+            .chain(values.filter(|it| it.starts_with('/')));
+        let mut selection = Self {
+            template,
+            spec,
+            server,
+            volumes,
+            init_containers: Vec::new(),
+        };
+        let needed = paths.filter_map(|it| selection.volume_of(it));
+        let needed: Vec<&Volume> = needed.filter(|it| it.empty_dir.is_some()).collect();
+        let supplies = |it: &&Container| {
+            !is_sidecar(it) && needed.iter().any(|volume| mounts(it, &volume.name))
+        };
+        selection.init_containers = spec
+            .init_containers
+            .iter()
+            .flatten()
+            .filter(supplies)
+            .collect();
+        Some(selection)
+    }
+
+    fn volume(&self, name: &str) -> Option<&'a Volume> {
+        self.volumes.iter().find(|it| it.name == name)
+    }
+
+    /// The volume that holds a path in the server's container.
+    pub(super) fn volume_of(&self, path: &str) -> Option<&'a Volume> {
+        let all = self.server.volume_mounts.iter().flatten();
+        let (name, _) = innermost(path, all.map(|it| (&it.name, it.mount_path.as_str(), "")))?;
+        self.volume(name)
+    }
+
+    /// Whether a path is on a volume that the trial replaces with an empty one.
+    pub(super) fn is_replaced(&self, path: &str) -> bool {
+        self.volume_of(path).is_some_and(|it| !is_harmless(it))
+    }
+
+    fn omitted_containers(&self) -> impl Iterator<Item = &'a Container> {
+        let all = self
+            .spec
+            .init_containers
+            .iter()
+            .flatten()
+            .chain(&self.spec.containers);
+        all.filter(|it| it.name != CONTAINER && !self.init_containers.contains(it))
+    }
+
+    fn has_start_hook(&self) -> bool {
+        self.server
+            .lifecycle
+            .as_ref()
+            .is_some_and(|it| it.post_start.is_some())
+    }
+
+    /// The directories that a volume or an omitted container fills in a server's pod.
+    fn empty_directories(&self) -> Vec<String> {
+        let is_empty = |volume: &Volume| {
+            !is_harmless(volume)
+                || volume.empty_dir.is_some()
+                    && self.omitted_containers().any(|it| mounts(it, &volume.name))
+        };
+        let all = self.server.volume_mounts.iter().flatten();
+        let all = all.filter(|it| self.volume(&it.name).is_some_and(is_empty));
+        all.map(|it| clean(&it.mount_path)).collect()
+    }
+
+    fn omitted(&self) -> Vec<String> {
+        let containers = self
+            .omitted_containers()
+            .map(|it| format!("container {}", clean(&it.name)));
+        let hook = self
+            .has_start_hook()
+            .then(|| "the postStart hook".to_owned());
+        containers.chain(hook).collect()
+    }
+
+    /// The ways to a service that a server's pod has, and the trial's lacks.
+    fn isolation(&self) -> Vec<String> {
+        let runs_alongside = |it: &&Container| is_sidecar(it) || self.spec.containers.contains(it);
+        let sidecars = self.omitted_containers().filter(runs_alongside);
+        let sidecars = sidecars.map(|it| format!("it lacks sidecar {}", clean(&it.name)));
+        let on_host = self
+            .volumes
+            .iter()
+            .filter(|it| it.host_path.is_some() && mounts(self.server, &it.name));
+        let on_host = on_host.map(|it| format!("it lacks hostPath volume {}", clean(&it.name)));
+        let network = (self.spec.host_network == Some(true))
+            .then(|| "it is not on the node's network".to_owned());
+        sidecars.chain(on_host).chain(network).collect()
+    }
+
+    /// The part of the design that follows from the template alone.
+    pub(super) fn design(&self, placement: &Placement<'_>) -> Design {
+        let program = self.server.command.iter().flatten().next();
+        Design {
+            pod: placement.name.to_owned(),
+            init_containers: self
+                .init_containers
+                .iter()
+                .map(|it| clean(&it.name))
+                .collect(),
+            empty_directories: self.empty_directories(),
+            isolation: self.isolation(),
+            omitted: self.omitted(),
+            uses_shell: program.is_some_and(|it| it == "/bin/sh"),
+            node: placement.node.map(str::to_owned),
+            ..Design::default()
+        }
+    }
+
+    pub(super) fn labels(&self, cluster: &str) -> Value {
+        let mut labels = identity(
+            self.template
+                .metadata
+                .as_ref()
+                .and_then(|it| it.labels.as_ref()),
+        );
+        labels.insert("app.kubernetes.io/managed-by".to_owned(), json!("baoctl"));
+        labels.insert(LABEL.to_owned(), json!(cluster));
+        labels.into()
+    }
+
+    pub(super) fn manifest(&self, placement: &Placement<'_>, requests: Requests) -> Value {
+        let container = |it: &Container| {
+            let mut container = picked(it, CONTAINER_FIELDS);
+            container["resources"] = picked(&it.resources, &["limits", "requests"]);
+            if requests == Requests::None {
+                container["resources"]["requests"] = json!({ "cpu": "0", "memory": "0" });
+            }
+            // Service registration labels the pod that `BAO_K8S_POD_NAME` names.
+            for variable in container["env"].as_array_mut().into_iter().flatten() {
+                if variable["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.name"
+                    && !variable["name"]
+                        .as_str()
+                        .is_some_and(|it| it.ends_with("K8S_POD_NAME"))
+                {
+                    *variable = json!({ "name": variable["name"], "value": placement.like });
+                }
+            }
+            container
+        };
+        let init_containers = self.init_containers.iter().map(|it| {
+            let mut init = container(it);
+            (init["command"], init["args"]) = (json!(it.command), json!(it.args));
+            init
+        });
+        let mut server = container(self.server);
+        let script = format!(
+            "trap 'exit 0' TERM; sleep {CONNECT_SECONDS} & wait; [ -e {DIRECTORY}/held ] || exit \
+             0; sleep {DEADLINE_SECONDS} & wait"
+        );
+        (server["image"], server["command"]) =
+            (json!(placement.image), json!(["/bin/sh", "-c", script]));
+        let own_mount = json!({ "name": VOLUME, "mountPath": DIRECTORY });
+        server["volumeMounts"] = self
+            .server
+            .volume_mounts
+            .iter()
+            .flatten()
+            .map(|it| json!(it))
+            .chain([own_mount])
+            .collect();
+        let mut spec = picked(self.spec, POD_FIELDS);
+        spec["containers"] = json!([server]);
+        spec["initContainers"] = init_containers.collect();
+        spec["volumes"] = self.pod_volumes();
+        spec["affinity"] = json!({ "nodeAffinity": self.node_affinity(placement.node) });
+        spec["hostname"] = json!(placement.like);
+        spec["restartPolicy"] = json!("Never");
+        spec["activeDeadlineSeconds"] = json!(DEADLINE_SECONDS);
+        spec["terminationGracePeriodSeconds"] = json!(1);
+        let mut annotations = identity(
+            self.template
+                .metadata
+                .as_ref()
+                .and_then(|it| it.annotations.as_ref()),
+        );
+        annotations.insert("sidecar.istio.io/inject".to_owned(), json!("false"));
+        annotations.insert("linkerd.io/inject".to_owned(), json!("disabled"));
+        json!({
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": { "name": placement.name, "labels": self.labels(placement.cluster), "annotations": annotations },
+            "spec": spec,
+        })
+    }
+
+    fn pod_volumes(&self) -> Value {
+        let empty = |name: &str| json!({ "name": name, "emptyDir": {} });
+        let containers = || self.init_containers.iter().chain([&self.server]);
+        // A claim template hides a later volume of the same name.
+        let is_first = |it: &&Volume| self.volume(&it.name) == Some(it);
+        let used = self.volumes.iter().filter(is_first);
+        let used = used.filter(|volume| containers().any(|it| mounts(it, &volume.name)));
+        let volumes = used.map(|it| {
+            if is_harmless(it) {
+                json!(it)
+            } else {
+                empty(&it.name)
+            }
+        });
+        volumes.chain([empty(VOLUME)]).collect()
+    }
+
+    fn node_affinity(&self, node: Option<&str>) -> Value {
+        let own = self
+            .spec
+            .affinity
+            .as_ref()
+            .and_then(|it| it.node_affinity.as_ref());
+        let mut affinity = picked(&own, &["requiredDuringSchedulingIgnoredDuringExecution"]);
+        if let Some(node) = node {
+            let fields = json!([{ "key": "metadata.name", "operator": "In", "values": [node] }]);
+            affinity["preferredDuringSchedulingIgnoredDuringExecution"] =
+                json!([{ "weight": 100, "preference": { "matchFields": fields } }]);
+        }
+        affinity
+    }
+}
+
+fn identity(entries: Option<&std::collections::BTreeMap<String, String>>) -> Map<String, Value> {
+    let entries = entries.into_iter().flatten();
+    let kept = entries.filter(|(key, _)| IDENTITY.iter().any(|it| key.starts_with(it)));
+    kept.map(|(key, value)| (key.clone(), json!(value)))
+        .collect()
+}
+
+/// The names, the image and the node of one trial.
+pub(super) struct Placement<'a> {
+    pub(super) name: &'a str,
+    pub(super) cluster: &'a str,
+    pub(super) image: &'a str,
+    /// The server whose name the containers see, because a configuration can name a file after it.
+    pub(super) like: &'a str,
+    /// The preferred node. The server's next pod then finds its image there.
+    pub(super) node: Option<&'a str>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Requests {
+    /// The pod fits on a full node, and preempts no other pod.
+    None,
+    /// For a namespace that demands requests.
+    OfTemplate,
+}
+
+/// What admission has added to the pod that a trial must not have.
+pub(super) fn forbidden_addition(requested: &Value, admitted: &PodSpec) -> Option<String> {
+    let asked = |field: &str, name: &str| {
+        let mut containers = requested["spec"][field].as_array().into_iter().flatten();
+        containers.any(|it| it["name"] == name)
+    };
+    let init = admitted.init_containers.iter().flatten();
+    let mut added = (admitted
+        .containers
+        .iter()
+        .filter(|it| !asked("containers", &it.name)))
+    .chain(init.filter(|it| !asked("initContainers", &it.name)));
+    let mut volumes = admitted.volumes.iter().flatten();
+    let container = added
+        .next()
+        .map(|it| format!("container {}", clean(&it.name)));
+    container.or_else(|| {
+        volumes
+            .find(|it| !is_harmless(it))
+            .map(|it| format!("volume {}", clean(&it.name)))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::from_value;
+
+    use super::*;
+
+    fn template() -> (PodTemplateSpec, Vec<Volume>) {
+        let mount = |name: &str| json!({ "name": name, "mountPath": format!("/{name}") });
+        let name = json!({ "fieldRef": { "fieldPath": "metadata.name" } });
+        let template = json!({
+            "metadata": {
+                "labels": { "component": "server", "azure.workload.identity/use": "true" },
+                "annotations": { "vault.hashicorp.com/agent-inject": "true" },
+            },
+            "spec": {
+                "hostNetwork": true,
+                "serviceAccountName": "prod",
+                "shareProcessNamespace": true,
+                "affinity": { "podAntiAffinity": {} },
+                "initContainers": [
+                    { "name": "download", "command": ["get"], "volumeMounts": [mount("plugins"), mount("data")] },
+                    { "name": "chown", "volumeMounts": [mount("data"), mount("home")] },
+                    { "name": "proxy", "restartPolicy": "Always", "volumeMounts": [mount("plugins")] },
+                ],
+                "containers": [{
+                    "name": CONTAINER,
+                    "image": "old",
+                    "args": ["bao server"],
+                    "env": [
+                        { "name": "HOME", "value": "/home" },
+                        { "name": "HOSTNAME", "valueFrom": name },
+                        { "name": "BAO_K8S_POD_NAME", "valueFrom": name },
+                    ],
+                    "ports": [{ "containerPort": 8200 }],
+                    "lifecycle": { "postStart": { "exec": { "command": ["init"] } } },
+                    "readinessProbe": { "exec": { "command": ["status"] } },
+                    "resources": { "requests": { "memory": "8Gi" }, "limits": { "memory": "8Gi" } },
+                    "volumeMounts": (["data", "plugins", "home", "seal", "hsm"].map(mount)),
+                }, { "name": "unsealer", "volumeMounts": [mount("keys")] }],
+            },
+        });
+        let volumes = json!([
+            { "name": "data", "persistentVolumeClaim": { "claimName": "data-prod-0" } },
+            { "name": "data", "emptyDir": { "medium": "Memory" } },
+            { "name": "plugins", "emptyDir": {} },
+            { "name": "home", "emptyDir": {} },
+            { "name": "seal", "secret": { "secretName": "seal" } },
+            { "name": "hsm", "hostPath": { "path": "/dev/hsm" } },
+            { "name": "keys", "secret": { "secretName": "unseal-keys" } },
+        ]);
+        (
+            from_value(template).expect("a template"),
+            from_value(volumes).expect("volumes"),
+        )
+    }
+
+    fn pod(selection: &Selection<'_>) -> Value {
+        let placement = Placement {
+            name: "baoctl-prod-trial",
+            cluster: "prod",
+            image: "new",
+            like: "prod-0",
+            node: None,
+        };
+        selection.manifest(&placement, Requests::None)
+    }
+
+    #[test]
+    fn the_pod_has_nothing_that_could_touch_or_stand_in_for_a_server() {
+        let (template, volumes) = template();
+        let selection =
+            Selection::new(&template, &volumes, &["/plugins".to_owned()]).expect("a server");
+        let pod = pod(&selection);
+        let text = pod.to_string();
+        for word in [
+            "persistentVolumeClaim",
+            "hostPath",
+            "hostNetwork",
+            "shareProcessNamespace",
+            "podAntiAffinity",
+            "component",
+            "agent-inject",
+            "unseal-keys",
+            "unsealer",
+            "chown",
+            "proxy",
+            "postStart",
+            "readinessProbe",
+            "containerPort",
+            "bao server",
+            "Memory",
+            "ownerReferences",
+        ] {
+            assert!(!text.contains(word), "{word}: {text}");
+        }
+        let (spec, server) = (&pod["spec"], &pod["spec"]["containers"][0]);
+        assert_eq!(
+            [&spec["serviceAccountName"], &server["image"]],
+            ["prod", "new"]
+        );
+        assert_eq!(spec["initContainers"][0]["command"], json!(["get"]));
+        assert_eq!(
+            pod["metadata"]["labels"]["azure.workload.identity/use"],
+            "true"
+        );
+        assert_eq!(server["env"][1]["value"], "prod-0");
+        assert!(server["env"][2]["value"].is_null());
+        assert_eq!(server["resources"]["requests"]["memory"], "0");
+        assert_eq!(
+            selection.empty_directories(),
+            ["/data", "/plugins", "/home", "/hsm"]
+        );
+        assert_eq!(selection.isolation().len(), 4);
+    }
+
+    #[test]
+    fn no_init_container_runs_unless_the_server_reads_a_file_that_it_can_supply() {
+        let (template, volumes) = template();
+        let files = ["/data/plugins", "/seal/key"].map(str::to_owned);
+        let selection = Selection::new(&template, &volumes, &files).expect("a server");
+        assert!(selection.init_containers.is_empty());
+    }
+
+    #[test]
+    fn a_container_or_claim_that_admission_adds_is_found() {
+        let (template, volumes) = template();
+        let requested = pod(&Selection::new(&template, &volumes, &[]).expect("a server"));
+        let with = |field: &str, item: Value| {
+            let mut spec = requested["spec"].clone();
+            spec[field].as_array_mut().expect(field).push(item);
+            forbidden_addition(&requested, &from_value(spec).expect("a spec"))
+        };
+        assert_eq!(
+            with("volumes", json!({ "name": "token", "projected": {} })),
+            None
+        );
+        assert!(
+            with(
+                "volumes",
+                json!({ "name": "x", "hostPath": { "path": "/" } })
+            )
+            .is_some()
+        );
+        assert!(with("containers", json!({ "name": "agent" })).is_some());
+        assert!(with("initContainers", json!({ "name": "agent" })).is_some());
+    }
+}

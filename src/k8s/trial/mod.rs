@@ -1,0 +1,355 @@
+//! Implements `TrialPod`: creates the pod of a trial, configures it and runs its server.
+
+mod design;
+mod launcher;
+mod manifest;
+mod network;
+mod shell;
+
+use std::{cell::RefCell, rc::Rc, time::Duration};
+
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
+use serde_json::Value;
+use tokio::sync::Mutex;
+
+pub(crate) use self::design::Candidate;
+use self::{
+    launcher::Launcher,
+    manifest::{DIRECTORY, LABEL},
+    shell::{Shell, word},
+};
+use super::{
+    adapter::Kube,
+    client::{errors::one_line, wire},
+    names::core_path,
+    server_config::{CHART_PLACEHOLDERS, ConfigInput, RealConfig},
+    workload::pods,
+};
+use crate::{
+    model::{
+        audit_device::AuditDevice,
+        names::PodName,
+        redact::{REDACTED, redacted, without_audit_entries},
+        sanitize::without_escapes,
+        storage::innermost,
+        trial::{self, Design, Stage},
+        workload,
+    },
+    ports::{
+        Clock, PortError, WriteMode,
+        trial::{Configured, Output, TrialPod},
+        within,
+    },
+};
+
+/// How long the pod of another trial may stay Pending. Its owner would have given up by then.
+const ABANDONED: Duration = Duration::from_secs(30);
+/// How long to wait until the deleted pod no longer counts against a quota.
+const REMOVAL: Duration = Duration::from_secs(20);
+const LONGEST_LINE: usize = 1200;
+
+pub(crate) struct KubeTrial<'a, C> {
+    kube: &'a Kube<C>,
+    design: Design,
+    /// The pod without requests, and with those of the template.
+    manifests: [Value; 2],
+    inputs: Vec<ConfigInput>,
+    launcher: Launcher,
+    like: PodName,
+    has_audit: bool,
+    session: RefCell<Option<Rc<Mutex<Shell>>>>,
+    prepared: RefCell<Rc<Prepared>>,
+}
+
+/// What the later stages need from the real configuration.
+#[derive(Default)]
+struct Prepared {
+    /// The names of the real files.
+    names: Vec<String>,
+    join_files: Vec<String>,
+    credentials: Vec<String>,
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    async fn trial_pod(&self) -> Result<Option<Pod>, PortError> {
+        let name = trial::pod_name(&self.reference);
+        let path = core_path(&self.reference.namespace, "pods", &name);
+        wire::get(&self.own, &format!("pod {name}"), &path).await
+    }
+
+    async fn delete_trial_pod(&self, uid: &str) -> Result<(), PortError> {
+        let name = trial::pod_name(&self.reference);
+        let path = core_path(&self.reference.namespace, "pods", &name);
+        match wire::delete(
+            &self.own,
+            &format!("pod {name}"),
+            &path,
+            uid,
+            WriteMode::Real,
+        )
+        .await
+        {
+            Err(PortError::NotFound(_) | PortError::Conflict { .. }) => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Deletes the pod that this process has created for a trial, if there is one.
+    pub(crate) async fn end_trial(&self) {
+        let Some(uid) = self.trial_uid.take() else {
+            return;
+        };
+        let removal = async {
+            self.delete_trial_pod(&uid).await?;
+            while self
+                .trial_pod()
+                .await?
+                .is_some_and(|it| it.uid().as_ref() == Some(&uid))
+            {
+                self.clock.sleep(Duration::from_millis(200)).await;
+            }
+            Ok(())
+        };
+        if let Err(error) = within(self.clock.as_ref(), REMOVAL, removal).await {
+            let name = trial::pod_name(&self.reference);
+            tracing::warn!("pod {name} stops automatically, but was not removed: {error}");
+        }
+    }
+}
+
+impl<C: Clock + 'static> KubeTrial<'_, C> {
+    fn shell(&self) -> Result<Rc<Mutex<Shell>>, PortError> {
+        let shell = self.session.borrow().clone();
+        shell.ok_or_else(|| PortError::Other("the trial's pod is not configured".to_owned()))
+    }
+
+    async fn run(&self, script: &str) -> Result<(String, i32), PortError> {
+        self.shell()?
+            .lock()
+            .await
+            .run(script, self.kube.clock.as_ref())
+            .await
+    }
+
+    /// Removes the pod of an earlier trial, unless another process may still use it.
+    async fn make_room(&self, other: &Pod) -> Result<(), PortError> {
+        if !other.labels().contains_key(LABEL) {
+            let name = &self.design.pod;
+            return Err(PortError::Invalid(format!(
+                "pod {name} exists, and baoctl did not create it"
+            )));
+        }
+        let uid = other.uid().unwrap_or_default();
+        let age = other
+            .creation_timestamp()
+            .map(|it| self.kube.clock.wall().duration_since(it.0));
+        let is_in_use = match other.status.as_ref().and_then(|it| it.phase.as_deref()) {
+            Some("Running") => true,
+            Some("Pending") => age.is_some_and(|it| it.unsigned_abs() < ABANDONED),
+            _ => false,
+        };
+        let is_ours = self.kube.trial_uid.borrow().as_ref() == Some(&uid);
+        if other.metadata.deletion_timestamp.is_none() && (is_ours || !is_in_use) {
+            self.kube.delete_trial_pod(&uid).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the names and contents of the real files, with the chart's placeholders replaced. A
+    /// file that cannot be read has the error instead, which the server then reports itself.
+    async fn real_files(&self) -> Result<Vec<(String, Result<String, String>)>, PortError> {
+        let mut files = Vec::new();
+        for input in &self.inputs {
+            let mut found = Vec::new();
+            if let Some(given) = &input.files {
+                found.extend(
+                    given
+                        .iter()
+                        .map(|(name, text)| (name.clone(), Ok(text.clone()))),
+                );
+            } else {
+                let path = word(&input.path);
+                let list = format!(
+                    r#"[ -d {path} ] || {{ echo {path}; exit; }}
+                    for f in {path}/*.hcl {path}/*.json; do [ ! -f "$f" ] || echo "$f"; done"#
+                );
+                for name in self.run(&list).await?.0.lines() {
+                    let (text, code) = self.run(&format!("cat {}", word(name))).await?;
+                    found.push((
+                        name.to_owned(),
+                        if code == 0 { Ok(text) } else { Err(text) },
+                    ));
+                }
+            }
+            for name in CHART_PLACEHOLDERS.iter().filter(|_| input.has_placeholders) {
+                let value = match *name {
+                    "HOSTNAME" => self.like.to_string(),
+                    _ => self.run(&format!(r#"printf %s "${name}""#)).await?.0,
+                };
+                let texts = found.iter_mut().filter_map(|(_, it)| it.as_mut().ok());
+                for text in texts.filter(|_| !value.is_empty()) {
+                    *text = text.replace(name, &value);
+                }
+            }
+            files.extend(found);
+        }
+        Ok(files)
+    }
+}
+
+fn write_file(path: &str, text: &str) -> String {
+    format!("printf %s {} >{path}\n", word(text))
+}
+
+impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
+    fn design(&self) -> &Design {
+        &self.design
+    }
+
+    async fn create(&self) -> Result<(), PortError> {
+        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
+        self.session.take();
+        if let Some(other) = kube.trial_pod().await? {
+            self.make_room(&other).await?;
+            return Err(PortError::Conflict { what });
+        }
+        let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
+        let create = async |body: &Value, mode| {
+            wire::create::<Pod>(&kube.own, &what, &path, body, mode).await
+        };
+        let [without_requests, with_requests] = &self.manifests;
+        let (body, admitted) = match create(without_requests, WriteMode::DryRun).await {
+            Err(error) if !error.is_transient() => (
+                with_requests,
+                create(with_requests, WriteMode::DryRun).await?,
+            ),
+            result => (without_requests, result?),
+        };
+        if let Some(addition) = admitted
+            .spec
+            .and_then(|it| manifest::forbidden_addition(body, &it))
+        {
+            return Err(PortError::Invalid(format!(
+                "admission would add {addition}"
+            )));
+        }
+        let created = create(body, WriteMode::Real).await?;
+        kube.trial_uid.replace(created.uid());
+        Ok(())
+    }
+
+    async fn observe(&self) -> Result<Option<workload::Pod>, PortError> {
+        let pod = self.kube.trial_pod().await?;
+        let ours = pod.filter(|it| it.uid() == *self.kube.trial_uid.borrow());
+        let Some(mut pod) = ours.and_then(|it| pods::parse_as(&it, 0)) else {
+            return Ok(None);
+        };
+        if !pod.ready {
+            pod.warnings = self.kube.warnings_about(&pod.pod.uid).await;
+        }
+        Ok(Some(pod))
+    }
+
+    async fn init_log(&self, container: &str) -> Vec<String> {
+        self.kube.log(&self.design.pod, container, false).await
+    }
+
+    async fn configure(&self) -> Result<Configured, PortError> {
+        let shell = Shell::open(&self.kube.api(), &self.design.pod).await?;
+        self.session.replace(Some(Rc::new(Mutex::new(shell))));
+        let (mut real, mut names, mut unusable) = (RealConfig::default(), Vec::new(), None);
+        let mut script = format!("set -e; umask 022; mkdir -m 777 {DIRECTORY}/raft\n");
+        for (number, (name, text)) in self.real_files().await?.into_iter().enumerate() {
+            if let Ok(text) = &text {
+                script.push_str(&write_file(&launcher::real_file(number), text));
+            }
+            if let Err(why) = text.and_then(|it| real.merge(&it)) {
+                unusable = Some(one_line(
+                    &redacted(&format!("baoctl cannot read {name}: {why}")),
+                    LONGEST_LINE,
+                ));
+            }
+            names.push(name);
+        }
+        let keeps = |it: &AuditDevice| {
+            self.has_audit && (!it.is_sink() || self.design.audit_sinks.contains(&it.path))
+        };
+        let (leading, audit_devices) = real.to_lead(&format!("{DIRECTORY}/raft"), keeps);
+        script.push_str(&write_file(&launcher::file(Stage::Lead), &leading));
+        script.push_str(&write_file(
+            &launcher::file(Stage::Verify),
+            &real.to_verify(),
+        ));
+        // These exist on a server's own volume.
+        let empty = || {
+            self.design
+                .empty_directories
+                .iter()
+                .map(|it| ((), it.as_str(), ""))
+        };
+        for directory in real
+            .directories()
+            .into_iter()
+            .filter(|it| innermost(it, empty()).is_some())
+        {
+            script.extend(["mkdir -p -m 777 ", &word(directory), " || true\n"]);
+        }
+        let (error, code) = self.run(&script).await?;
+        if code != 0 {
+            let error = one_line(&redacted(&error), LONGEST_LINE);
+            return Err(PortError::Invalid(format!(
+                "cannot write the trial's configuration: {error}"
+            )));
+        }
+        self.prepared.replace(Rc::new(Prepared {
+            names,
+            join_files: real.join_files(),
+            credentials: real.credentials(),
+        }));
+        Ok(Configured {
+            unusable,
+            has_local_storage: real.has_local_storage(),
+            has_external_seal: real.has_external_seal(),
+            downloads_plugins: real.downloads_plugins(),
+            audit_devices,
+        })
+    }
+
+    async fn launch(&self, stage: Stage) -> Result<(), PortError> {
+        let prepared = self.prepared.borrow().clone();
+        let script = self
+            .launcher
+            .script(stage, prepared.names.len(), &prepared.join_files);
+        self.shell()?.lock().await.start(&script).await
+    }
+
+    async fn output(&self) -> Result<Output, PortError> {
+        let (mut text, exit_code) = self
+            .shell()?
+            .lock()
+            .await
+            .poll(self.kube.clock.as_ref())
+            .await?;
+        let prepared = self.prepared.borrow().clone();
+        for credential in &prepared.credentials {
+            text = text.replace(credential, REDACTED);
+        }
+        for (number, name) in prepared.names.iter().enumerate() {
+            text = text.replace(&launcher::real_file(number), name);
+        }
+        let text = without_escapes(&redacted(&without_audit_entries(&text)));
+        let lines = text.lines().map(|it| one_line(it, LONGEST_LINE));
+        Ok(Output {
+            lines: lines.filter(|it| !it.is_empty()).collect(),
+            exit_code,
+        })
+    }
+
+    async fn is_connected(&self) -> Result<bool, PortError> {
+        let command = ["/bin/sh", "-c", "cat /proc/net/tcp /proc/net/tcp6; true"];
+        Ok(network::has_connection(
+            &self.kube.exec(&self.design.pod, &command).await?,
+        ))
+    }
+}

@@ -1,0 +1,189 @@
+//! The trial: a throwaway server that tries a change before a real server is stopped.
+
+use std::{collections::BTreeSet, fmt};
+
+use super::{names::ClusterRef, version::Version};
+
+/// The name is fixed, so that a Role can limit its permissions to this pod.
+pub(crate) fn pod_name(cluster: &ClusterRef) -> String {
+    format!("baoctl-{}-trial", cluster.name)
+}
+
+/// Whether a command runs a trial, unless that is waived.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum TrialMode {
+    /// The cluster is simulated, so it has no real server to try.
+    #[default]
+    Unavailable,
+    IfNeeded,
+    Forced,
+}
+
+/// Why no standby can take the risk of a change.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Reason {
+    FewVoters,
+    Irreversible,
+    UnknownVersion,
+    NewAuditDevice,
+    Requested,
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::FewVoters => "no server is spare",
+            Self::Irreversible => "the upgrade is irreversible",
+            Self::UnknownVersion => "the upgrade may be irreversible",
+            Self::NewAuditDevice => "only a leader creates a new audit device",
+            Self::Requested => "you passed --trial",
+        })
+    }
+}
+
+/// What a trial must show.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Assignment {
+    pub(crate) reason: Reason,
+    /// The version that the image must contain, if it is known.
+    pub(crate) version: Option<Version>,
+    /// The paths of the audit devices that the cluster is not known to have.
+    pub(crate) new_devices: BTreeSet<String>,
+    /// Those of the new devices that stop the command unless they were tried.
+    pub(crate) required_devices: BTreeSet<String>,
+    /// Whether the user has accepted that mounts stop working.
+    pub(crate) tolerates_dead_mounts: bool,
+}
+
+impl Assignment {
+    pub(crate) const fn new(reason: Reason) -> Self {
+        Self {
+            reason,
+            version: None,
+            new_devices: BTreeSet::new(),
+            required_devices: BTreeSet::new(),
+            tolerates_dead_mounts: false,
+        }
+    }
+}
+
+/// How the trial's pod differs from a server's. It is known before the pod is created.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Design {
+    pub(crate) pod: String,
+    pub(crate) init_containers: Vec<String>,
+    /// The paths of the audit devices that send their entries to another program.
+    pub(crate) audit_sinks: Vec<String>,
+    /// The outcome, if it is already known.
+    pub(crate) obstacle: Option<Outcome>,
+    /// The directories that have files in a server's pod, but are empty in the trial's.
+    pub(crate) empty_directories: Vec<String>,
+    /// The paths of the audit devices whose real volume could not be checked.
+    pub(crate) unchecked_devices: BTreeSet<String>,
+    /// Why the pod may not reach a service that a server reaches.
+    pub(crate) isolation: Vec<String>,
+    /// The parts of a server's pod that are left out, such as `sidecar agent`.
+    pub(crate) omitted: Vec<String>,
+    /// What the template has in common with the running server.
+    pub(crate) unchanged: Unchanged,
+    /// The Secret with the key of a static seal, if it changed after the server read it.
+    pub(crate) replaced_key: Option<String>,
+    /// Whether the template is only proposed, so that objects that it needs may not exist yet.
+    pub(crate) is_proposal: bool,
+    /// Whether the template itself needs a shell, as the trial does.
+    pub(crate) uses_shell: bool,
+    /// The node of the running server.
+    pub(crate) node: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Unchanged {
+    pub(crate) image: bool,
+    /// The seal's settings, and the variables and name resolution that select its service.
+    pub(crate) seal: bool,
+    /// The rules that select a node.
+    pub(crate) placement: bool,
+}
+
+/// The stages of a trial, in order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Pod,
+    /// The server parses the real files.
+    Parse,
+    /// The server sets up its seal, storage and listeners as configured, and exits.
+    Verify,
+    /// An empty server is initialized and becomes leader.
+    Lead,
+    /// That server loads the skeleton.
+    Load,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Passed(Coverage),
+    /// A real server would fail in the same way.
+    Failed(Symptom),
+    /// The trial says nothing about the change, for this reason.
+    NotRun(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Symptom {
+    pub(crate) stage: Stage,
+    /// What went wrong, as a clause.
+    pub(crate) what: String,
+    /// The messages of the server or of Kubernetes.
+    pub(crate) evidence: Vec<String>,
+}
+
+/// What a successful trial has shown.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Coverage {
+    pub(crate) version: Option<Version>,
+    /// The paths of the audit devices that the server created.
+    pub(crate) audit_devices: BTreeSet<String>,
+    pub(crate) data: Data,
+}
+
+/// What became of the cluster's keys and mounts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Data {
+    Loaded(Mounts),
+    /// Only the unseal keys could open them.
+    Shamir,
+    /// They were not loaded, for this reason.
+    NotLoaded(String),
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Mounts {
+    pub(crate) loaded: usize,
+    /// The mounts that do not load, although they work in the cluster or may do so.
+    pub(crate) dead: Vec<DeadMount>,
+    /// The paths of the mounts whose plugin is in one of `Design::empty_directories`.
+    pub(crate) untried: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DeadMount {
+    /// The API path, including the namespace.
+    pub(crate) path: String,
+    pub(crate) error: String,
+}
+
+/// A snapshot with only the keyring and the tables of mounts, so that a server that loads it has
+/// no address, credential or lease to act on. Not `Debug`, because of the encrypted keys.
+#[derive(Clone)]
+pub(crate) struct Skeleton(pub(crate) Vec<u8>);
+
+/// What the running leader shows about the service of its seal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LeaderSeal {
+    Works,
+    Fails,
+    /// The command is read-only, so it must not send a request that can hang.
+    NotAsked,
+    /// There is no Raft leader that could test it.
+    Unknown,
+}
