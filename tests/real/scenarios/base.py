@@ -138,10 +138,10 @@ def keep(ctx, cluster, wanted):
 
 
 def consent(to, *flags):
-    """The flags that a way to version `to` through a one-way door needs beside these."""
+    """The flags that an irreversible upgrade needs beside these. A trial would find the faults that the run must meet."""
     if not to.startswith("2.7.") or "--accept-one-way" in flags:
         return ()
-    return ("--accept-one-way",) if "--snapshot" in flags else ("--accept-one-way", "--allow-no-snapshot")
+    return ("--accept-one-way", "--no-trial", *(() if "--snapshot" in flags else ("--allow-no-snapshot",)))
 
 
 def upgrade(ctx, to, *flags, **how):

@@ -20,6 +20,9 @@ _ELECTION_GAP_MS = 20_000
 _UPLOAD_GAP_RATIO = 1
 _SILENCE_SECONDS = 5
 _DOWNTIME_RATIO = 1.5
+_TRIAL_SECONDS = 20
+# Allows for the noise of the allocator.
+_MEMORY_RATIO = 1.05
 
 
 @dataclass(frozen=True)
@@ -55,6 +58,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     quorum = [entry["quorum"] for entry in passed if "quorum" in entry]
     restore = [entry["restore"] for entry in passed if "restore" in entry]
     migrate = [entry["migrate"] for entry in passed if "migrate" in entry]
+    trial = [entry["trial"] for entry in passed if "trial" in entry]
     manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
     rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
         ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
@@ -86,6 +90,8 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("migrate: downtime (s)", max, _samples(migrate, "downtime_s"), None),
         ("migrate: downtime of the bare steps (s)", max, _samples(migrate, "bare_downtime_s"), None),
         ("migrate: downtime / bare steps", max, _samples(migrate, "downtime_ratio"), _DOWNTIME_RATIO),
+        ("trial: added time (s)", max, _samples(trial, "added_s"), _TRIAL_SECONDS),
+        ("trial: memory with 200 MB / with 20 MB", max, _samples(trial, "memory_ratio"), _MEMORY_RATIO),
         ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
     ]
     return [

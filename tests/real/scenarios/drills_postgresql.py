@@ -23,8 +23,8 @@ _USER = "postgres"
 
 
 @contextmanager
-def _database() -> Iterator[None]:
-    """Run PostgreSQL on the node. It accepts any password from the pods."""
+def database() -> Iterator[Path]:
+    """Run PostgreSQL on the node, and yield its log. It accepts any password from the pods."""
     programs = sorted(Path("/usr/lib/postgresql").glob("*/bin/pg_ctl"))
     check(programs, "this scenario needs the Debian package postgresql")
     with tempfile.TemporaryDirectory() as directory:
@@ -42,9 +42,9 @@ def _database() -> Iterator[None]:
         shutil.chown(directory, _USER)
         control("init", "-o", "--no-sync --auth=trust")
         Path(directory, "pg_hba.conf").write_text(f"host all all {POD_RANGE} trust\n")
-        control("start", "-l", "log", "-o", f"-h {NODE_IP} -k {directory}")
+        control("start", "-l", "log", "-o", f"-h {NODE_IP} -k {directory} -c log_connections=on")
         try:
-            yield
+            yield Path(directory, "log")
         finally:
             control("stop", "-m", "immediate")
 
@@ -53,7 +53,7 @@ def leader_last(ctx: Context) -> Entry:
     """`status` and `preflight` print the same steps, and no advice about Raft."""
     password = secrets.token_hex(16)
     url = f"postgres://{_USER}:{password}@{NODE_IP}/postgres?sslmode=disable"
-    with _database():
+    with database():
         cluster = installed(ctx, VERSION, NEWER, database=url, http_readiness=True)
         case = Case(ctx, cluster)
         case.token = cluster.token()

@@ -12,7 +12,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
-               support_bundle, taken_over, unhealthy, voters, write_gap)
+               support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, voters, write_gap)
 
 
 def all_scenarios():
@@ -36,4 +36,4 @@ def all_scenarios():
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
-            *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS]
+            *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS]

@@ -125,7 +125,9 @@ def service_fails(ctx: Context) -> Entry:
         cluster = user.cluster
         config = _DOWNLOADS + stanza(cloud, "kms", "awskms")
         cluster.helm_upgrade(image_of(NEW), extra_config=config, plugin_volume=True)
-        user.run("upgrade rolling", "--yes", *_CONSENT, "--until-point-of-no-return", expect=7)
+        user.run("upgrade rolling", "--yes", *_CONSENT, "--no-trial", "--until-point-of-no-return", expect=7)
+        # For this long, the standby that has just unsealed shows that the seal works.
+        time.sleep(60)
         leader, pods = cluster.leader(), pod_uids(cluster)
         with Writer(cluster) as writer:
             cloud.denied = _EVERYTHING
@@ -163,7 +165,9 @@ def one_server(ctx: Context) -> Entry:
         flags = ("--yes", "--allow-downtime", *_CONSENT)
         cloud.denied = _EVERYTHING
         failures = _failures(user.run("upgrade rolling", *flags, expect=3))
-        check(set(failures) == {"bao.seal-service"}, f"the failures: {failures}")
+        check(set(failures) == {"trial.server"}, f"the failures: {failures}")
+        failures = _failures(user.run("upgrade rolling", *flags, "--no-trial", expect=3))
+        check(set(failures) == {"bao.seal-service"}, f"the failures without a trial: {failures}")
         cloud.denied = ()
         # Preflight would refuse this mount, so enable it afterwards.
         run = Baoctl(ctx, "upgrade", "rolling", *user.flags, *flags, kill_at=done("begin"), by=signal.SIGSTOP)
@@ -202,7 +206,7 @@ def not_registered(ctx: Context) -> Entry:
         config = _DOWNLOADS + 'plugin_download_behavior = "continue"\n' + stanza(cloud, "auth", "ldap")
         wrong = config.replace(checksum("auth"), "0" * 64)
         user.cluster.helm_upgrade(image_of(NEW), extra_config=wrong, plugin_volume=True)
-        result = user.run("upgrade rolling", "--yes", *_CONSENT, expect=(5, 6))
+        result = user.run("upgrade rolling", "--yes", *_CONSENT, "--no-trial", expect=(5, 6))
         halt = result["halt"]
         check(halt["cause"] == "Plugin" and "was elected" in halt["message"], f"the halt: {halt}")
         user.cluster.helm_upgrade(extra_config=config)
@@ -233,7 +237,7 @@ def mistyped_tag(ctx: Context) -> Entry:
     """No client writes, so this also depends on baoctl's own Raft entries."""
     user = User(ctx)
     user.cluster.helm_upgrade(image_of("2.7.3"))
-    result = user.run("upgrade rolling", "--yes", *_CONSENT, expect=(5, 6))
+    result = user.run("upgrade rolling", "--yes", *_CONSENT, "--no-trial", expect=(5, 6))
     check(result["halt"]["reason"] == "ImagePullFailed", f"the halt: {result['halt']}")
     user.cluster.helm_upgrade(image_of(NEW))
     user.follow(result)
