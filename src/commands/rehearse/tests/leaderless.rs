@@ -63,12 +63,12 @@ fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
 #[test]
 fn a_rollback_early_in_the_outage_halts_and_suggests_finishing_the_upgrade() {
     on_a_thread(|| {
-        // Preflight refuses the rollback, except for a few seconds that depend on the elections.
-        let halted = (36..=50).rev().step_by(2).find_map(|seconds| {
+        // Preflight refuses the rollback, except for the moment in which no log shows the cause.
+        let halted = (48_000..56_000).step_by(250).find_map(|millis| {
             let mut cluster = Cluster::new(&format!("name: early\n{OUTAGE}"));
             let line = format!("{UPGRADE} --allow-no-snapshot");
             assert_eq!(cluster.paste(&line), KILLED);
-            cluster.wait(Duration::from_secs(seconds));
+            cluster.wait(Duration::from_millis(millis));
             cluster.paste(ROLLBACK);
             Some((cluster.result().halt?, cluster))
         });
