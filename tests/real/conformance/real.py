@@ -76,7 +76,8 @@ def _cluster(ctx, file):
 def _process(ctx, file, world, schedule):
     schedule.begin(lambda: world.run.signal(signal.SIGKILL))
     more = (access(ctx, world.cluster), token(world.cluster)) if file.chart else ((), None)
-    world.run = Baoctl(ctx, *shape.command(file), *more[0], environment=more[1], kill_at=_heard(schedule))
+    # A rehearsal has no trial.
+    world.run = Baoctl(ctx, *shape.command(file), "--no-trial", *more[0], environment=more[1], kill_at=_heard(schedule))
     return world.run.finish(expect=_ANY, seconds=600)
 
 

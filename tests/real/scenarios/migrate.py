@@ -36,7 +36,7 @@ def killed(ctx: Context) -> Entry:
         ThreadPoolExecutor(1) as pool,
     ):
         files = pool.submit(case.files_after_stop, uid)
-        case.run_killed("migrate")
+        case.run_killed("migrate", "--no-trial")
     check(case.kills, "baoctl reported no write")
     case.check_unchanged(files.result())
     return case.serves("raft", VERSION)

@@ -9,6 +9,7 @@ from stack.paths import REPOSITORY
 from .base import (NAMESPACE, ON, Audit, Baoctl, Before, Scenario, built, check, consent, entry, upgrade,
                    watched)
 from .events import done
+from .trial_case import IRREVERSIBLE, expect
 
 FROM, TO = "2.6.2", "2.7.2"
 WHOLE = "upgrader"
@@ -127,7 +128,9 @@ def released_role(ctx):
     ctx.stack.apply(*account(WHOLE, least(ctx, "tests/it/fixtures/released/001a41e/role.yaml")))
     with watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, user(WHOLE))
-        run = upgrade(ctx, TO, kubeconfig=ctx.stack.service_account_kubeconfig(NAMESPACE, WHOLE)).finish()
+        kubeconfig = ctx.stack.service_account_kubeconfig(NAMESPACE, WHOLE)
+        run = upgrade(ctx, TO, *IRREVERSIBLE, kubeconfig=kubeconfig).finish()
+    expect(run.result, "warn", "the trial could not run")
     check(warns_of(run, ("list", "persistentvolumeclaims")),
           f"no warning names the missing permission: {run.result['findings']}")
     return entry(FROM, TO, [run], beside)
