@@ -26,7 +26,7 @@ pub(crate) const SYMPTOM_LASTS: Duration = Duration::from_secs(4);
 /// How long the servers get to elect a leader, also after each restart.
 const ELECTION: Duration = Duration::from_secs(10);
 /// How long the run waits for a leader if restarting a server cannot help.
-const IN_VAIN: Duration = Duration::from_secs(20);
+const IN_VAIN: Duration = Duration::from_secs(30);
 
 /// The pods whose log may explain why the run is waiting.
 pub(crate) fn suspects<'w>(world: &World<'w>) -> impl Iterator<Item = &'w Pod> {
@@ -80,11 +80,11 @@ pub(super) fn next(
     let waited = world
         .now
         .saturating_sub(outage.unsealed_since.or(outage.leaderless_since)?);
-    // The servers of the old version keep the rollback possible, and have a rule of their own.
-    let is_original =
-        |pod: &Pod| !run.target.is_image(pod.image.as_deref()) && pod.image == run.from_image;
+    // The servers of the old version have a rule of their own.
     let corrected = old.iter().find(|pod| {
-        failing(pod).is_some() && !is_original(pod) && set.held_up_by(&pod.pod.name).is_none()
+        failing(pod).is_some()
+            && !next_pod::is_original(pod, run)
+            && set.held_up_by(&pod.pod.name).is_none()
     });
     if let Some(pod) = corrected {
         let may_restart =
@@ -96,13 +96,10 @@ pub(super) fn next(
     }
     let mut new = set.pods.iter().filter(|it| gates::is_new(it, set, run));
     let pod = new.find(|it| failing(it) == Some(Failing::AsLeader))?;
-    let is_hopeless = set
-        .pods
-        .iter()
-        .all(|it| failing(it).is_some() || is_original(it));
-    (is_hopeless && waited >= IN_VAIN).then(|| {
+    // The same servers can win every election, so the others may never show whether they can lead.
+    (waited >= IN_VAIN).then(|| {
         let message = format!(
-            "no server can lead: {} was elected, and gave up",
+            "there is no leader: {} was elected, and gave up",
             pod.pod.name
         );
         Decision::Halt(Halt::new(HaltReason::NoLeader, message).about(&pod.pod.name))
@@ -120,14 +117,14 @@ mod tests {
     const AUDIT: &str =
         "T [ERROR] core: post-unseal setup failed: error=\"failed to create new audit device\"";
 
-    /// Two servers of 2.7 fail as leaders, and the old one can no longer lead.
+    /// A server of 2.7 fails as leader, the other is never elected, and the old one can no longer lead.
     fn leaderless() -> Example {
         let mut example = Example::under_way("2.6.2", Order::LeaderLast);
         example.finish(2);
         example.finish(1);
         example.lead(9);
         example.pass(Duration::from_secs(1));
-        for pod in &example.voters().pods.clone()[1..] {
+        for pod in &example.voters().pods.clone()[2..] {
             example
                 .history
                 .stranded

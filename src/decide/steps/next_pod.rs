@@ -31,7 +31,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         record::RunRecord,
-        workload::{Pod, UpdateStrategy, Workload},
+        workload::{ContainerState, Pod, UpdateStrategy, Workload},
     },
 };
 
@@ -144,12 +144,30 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
     None
 }
 
+/// Whether a pod has the version that the run leaves. Such a pod keeps a rollback possible.
+pub(super) fn is_original(pod: &Pod, run: &RunRecord) -> bool {
+    !run.target.is_image(pod.image.as_deref()) && pod.image == run.from_image
+}
+
+/// Whether a pod cannot start its first server, and would be recreated from another template.
+fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
+    let has_not_started = pod.restarts == 0
+        && matches!(
+            pod.container,
+            ContainerState::Absent | ContainerState::Waiting { .. }
+        );
+    has_not_started
+        && pod_failure::class(pod).is_some_and(|it| it != pod_failure::Class::NodeLost)
+        && pod.revision != workload.update_revision
+        && !is_original(pod, world.run)
+}
+
 /// Evicts a broken pod if all other pods are healthy and the new template could fix it. That
-/// requires the failure to be in the OpenBao container, not in the node, a volume or another
-/// container. A pod below the partition would be recreated unchanged, so the StatefulSet is
+/// requires the failure to be in the OpenBao container, or the server never to have started from a
+/// template that has changed since. A pod below the partition would be recreated unchanged, so the StatefulSet is
 /// switched to `OnDelete` first.
 fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod) -> Decision {
-    if !pod_failure::new_template_may_fix(pod) {
+    if !pod_failure::new_template_may_fix(pod) && !was_corrected(world, workload, pod) {
         return Decision::wait(pod_state::not_ready(pod));
     }
     let mut blockers = disturbing(world, workload, kind);
@@ -188,7 +206,7 @@ pub(crate) fn replace_without_leader(
         let fails = match pod_failure::own(pod) {
             Some(pod_failure::Class::Image) => pod.restarts == 0 || !door,
             Some(pod_failure::Class::CrashLoop) => left.is_some() && !door,
-            _ => false,
+            _ => was_corrected(world, workload, pod),
         };
         !let_go && fails
     })?;
