@@ -133,17 +133,19 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     assessment
 }
 
-/// A server whose problem is not in its data.
+/// A server whose problem is not in its data. The newest version comes first, because an older one
+/// may be unable to lead.
 fn may_return(servers: &[Server], context: Context<'_>) -> Option<PodName> {
     use ProblemId::{CannotLead, CertificateExpired, SealStalled, VolumeFull};
-    let found = servers.iter().find(|it| {
+    let found = servers.iter().rev().filter(|it| {
         matches!(
             it.condition,
             Some(SealStalled | CertificateExpired | VolumeFull | CannotLead)
         ) || context.origin(&it.pod).is_some()
             || context.is_starting(&it.pod)
     });
-    found.map(|it| it.pod.clone())
+    let newest = found.max_by_key(|it| context.observed.node(&it.pod)?.version());
+    newest.map(|it| it.pod.clone())
 }
 
 /// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.

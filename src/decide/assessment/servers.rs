@@ -349,10 +349,11 @@ impl<'a> Context<'a> {
     /// Diagnoses a server that did not serve a test read. A healthy standby also declines reads if
     /// standby reads are disabled, so report a problem only if the log shows a cause.
     fn not_serving(self, name: &PodName) -> Option<Problem> {
-        let read = self.evidence.reads.get(name)?;
-        let is_wanted = |cause: &Cause<'_>| match read {
-            Fact::Known(is_served) => !is_served && server_log::is_setup_failure(cause),
-            Fact::Unknown(why) => {
+        let is_wanted = |cause: &Cause<'_>| match self.evidence.reads.get(name) {
+            // Without a leader there is no test read, and only the log shows why.
+            None => !leadership::is_claimed(self.observed) && server_log::is_setup_failure(cause),
+            Some(Fact::Known(is_served)) => !is_served && server_log::is_setup_failure(cause),
+            Some(Fact::Unknown(why)) => {
                 HttpStatus(500).is_in(why) && cause.what == server_log::AUDIT_WRITE_FAILED
             }
         };
