@@ -67,6 +67,7 @@ pub(super) async fn run(
                 return Err(refused(&report::failure_text(&symptom)));
             }
             Outcome::Failed(symptom) => return Err(not_tried(&report::failure_text(&symptom))),
+            Outcome::Outdated(source) => return Err(not_tried(&report::outdated(&source))),
             Outcome::NotRun(why) => return Err(not_tried(&why)),
         };
         let verified = result.message.take().unwrap_or_default();

@@ -27,7 +27,7 @@ use crate::{
     ports::{
         Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _, of_requests,
         trial::{TrialPod as _, TrialSource},
-        within,
+        within, within_or,
     },
     ui::Screen,
 };
@@ -153,7 +153,11 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         };
         let outcome = Box::pin(trial.run()).await;
         Box::pin(kube.end_trial()).await;
-        outcome
+        let limit = of_requests(self.kubernetes.request_timeout);
+        match within_or(clock, limit, Box::pin(pod.changed_source()), |_| None).await {
+            Some(source) if !matches!(outcome, Outcome::Failed(_)) => Outcome::Outdated(source),
+            _ => outcome,
+        }
     }
 
     /// Like `findings`, but also prints that the trial begins and, if it passes, what it has shown.

@@ -78,10 +78,14 @@ pub(crate) struct Design {
     pub(crate) obstacle: Option<Outcome>,
     /// The directories that have files in a server's pod, but are empty in the trial's.
     pub(crate) empty_directories: Vec<String>,
+    /// The paths in those directories that a server's pod lacks too.
+    pub(crate) missing_files: BTreeSet<String>,
+    /// The parts of the change that the trial leaves out, such as `the resource requests`.
+    pub(crate) untried_changes: Vec<String>,
     /// The paths of the audit devices whose real volume could not be checked.
     pub(crate) unchecked_devices: BTreeSet<String>,
     /// Why the pod may not reach a service that a server reaches.
-    pub(crate) isolation: Vec<String>,
+    pub(crate) isolation: Vec<(Route, String)>,
     /// The parts of a server's pod that are left out, such as `sidecar agent`.
     pub(crate) omitted: Vec<String>,
     /// What the template has in common with the running server.
@@ -94,6 +98,17 @@ pub(crate) struct Design {
     pub(crate) uses_shell: bool,
     /// The node of the running server.
     pub(crate) node: Option<String>,
+}
+
+/// The connections that a difference between the two pods can affect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// Those to loopback addresses, sockets and devices.
+    Local,
+    /// Those to other hosts. A name that does not exist is not affected.
+    Network,
+    /// All, including the resolution of names.
+    Any,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -126,6 +141,8 @@ pub(crate) enum Outcome {
     Failed(Symptom),
     /// The trial says nothing about the change, for this reason.
     NotRun(String),
+    /// This ConfigMap or Secret changed after the checks, so a real server would get something else.
+    Outdated(String),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

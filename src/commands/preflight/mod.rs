@@ -44,6 +44,7 @@ use crate::{
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
         },
+        trial::report::after_refused_seal,
     },
     engine::learn_from_logs,
     error::Error,
@@ -219,10 +220,11 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     if let Some(screen) = trial_screen
         && let Some(planned) = checks.plan_trial(&run, observed, evaluation.trial).await
     {
-        trial::update(
-            &mut findings,
-            Box::pin(try_now(screen, session, observed, planned)).await,
-        );
+        let tried = match after_refused_seal(&findings) {
+            Some(skipped) => vec![skipped],
+            None => Box::pin(try_now(screen, session, observed, planned)).await,
+        };
+        trial::update(&mut findings, tried);
     }
     if let Some(change) = other_change
         && let Some(own) = findings

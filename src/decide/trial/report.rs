@@ -39,6 +39,10 @@ pub(crate) fn findings(
 ) -> Vec<Finding> {
     let (own, tried) = match outcome {
         Outcome::Failed(symptom) => return vec![failure(symptom)],
+        Outcome::Outdated(source) => {
+            let finding = Finding::fail(ID, outdated(source));
+            return vec![finding.remedy("Run this command again to check the new contents")];
+        }
         Outcome::Passed(coverage) => (
             success(coverage, design, assignment),
             &coverage.audit_devices - &design.unchecked_devices,
@@ -63,7 +67,7 @@ pub(crate) fn findings(
             data: Data::Loaded(_),
             ..
         })
-    ) && assignment.reason == Reason::FewVoters
+    ) && matches!(assignment.reason, Reason::FewVoters | Reason::Requested)
         && let Some(secret) = &design.replaced_key
     {
         let message = format!(
@@ -91,6 +95,19 @@ pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
         "Add the device in a separate change, before or after this upgrade. If you know that it \
          works, pass --ignore-check {ID}"
     ))
+}
+
+/// Skips the trial of a seal that is already refused. A transit service would create a mistyped key.
+pub(crate) fn after_refused_seal(findings: &[Finding]) -> Option<Finding> {
+    const SEAL: &str = check_id::CONFIG_SEAL;
+    let is_refused = findings
+        .iter()
+        .any(|it| it.id == SEAL && it.verdict.stops());
+    is_refused.then(|| Finding::skipped(ID, format!("the trial does not run while {SEAL} fails")))
+}
+
+pub(crate) fn outdated(source: &str) -> String {
+    format!("{source} changed while it was being checked")
 }
 
 /// Names the failure, followed by the server's own error.
@@ -158,12 +175,25 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
     };
     let devices = &assignment.new_devices - &(&coverage.audit_devices - &design.unchecked_devices);
     untried.extend(devices.iter().map(|it| format!("audit device {it}")));
-    untried.extend(design.omitted.iter().cloned());
+    let changes = &design.untried_changes;
+    untried.extend(
+        design
+            .omitted
+            .iter()
+            .filter(|it| !changes.contains(it))
+            .cloned(),
+    );
     let message = format!(
         "{server} became leader{shown}; not tried: {}",
         untried.join(", ")
     );
-    if is_complete && devices.is_empty() {
+    if let Some(changes) = listed(changes.clone()) {
+        Finding::warn(
+            ID,
+            format!("the trial does not cover your change to {changes}; otherwise, {message}"),
+        )
+        .remedy("Check that a pod with this change can be scheduled and becomes Ready")
+    } else if is_complete && devices.is_empty() {
         Finding::pass(ID, message)
     } else {
         Finding::warn(ID, message)

@@ -12,7 +12,7 @@ use crate::{
         finding::Verdict::{self, Fail, Pass, Warn},
         trial::{
             Assignment, Coverage, Data, DeadMount, Design, LeaderSeal, Mounts, Outcome, Reason,
-            Stage, Symptom, TrialMode,
+            Route, Stage, Symptom, TrialMode,
         },
         version_data::VersionData,
         workload::ContainerState,
@@ -99,11 +99,20 @@ fn a_trial_does_not_prolong_an_outage() {
 #[test]
 fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it() {
     let isolated = Design {
-        isolation: vec!["NetworkPolicy deny applies to it".to_owned()],
+        isolation: vec![(
+            Route::Network,
+            "NetworkPolicy deny applies to it".to_owned(),
+        )],
         empty_directories: vec!["/openbao/data".to_owned()],
+        missing_files: BTreeSet::from(["/openbao/data/kms.crt".to_owned()]),
         ..Design::default()
     };
     let plain = Design::default();
+    let sidecar = Design {
+        isolation: vec![(Route::Local, "it lacks sidecar proxy".to_owned())],
+        ..Design::default()
+    };
+    let dial = |error| format!("Error configuring seal: dial tcp {error}");
     let denied = "Error configuring seal \"transit\": Code: 403. Errors: permission denied";
     let missing = |path| format!("open {path}: no such file or directory");
     for (error, design, leader, is_failure) in [
@@ -112,6 +121,25 @@ fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it
         (REFUSED, &isolated, LeaderSeal::Unknown, false),
         (REFUSED, &isolated, LeaderSeal::Fails, true),
         (REFUSED, &plain, LeaderSeal::Works, false),
+        (REFUSED, &sidecar, LeaderSeal::Unknown, true),
+        (
+            &dial("127.0.0.1:80: connection refused"),
+            &sidecar,
+            LeaderSeal::Unknown,
+            false,
+        ),
+        (
+            &dial("lookup keyz: no such host"),
+            &isolated,
+            LeaderSeal::Unknown,
+            true,
+        ),
+        (
+            &missing("/openbao/data/kms.crt"),
+            &isolated,
+            LeaderSeal::Unknown,
+            true,
+        ),
         (
             &missing("/openbao/data/kms"),
             &isolated,
@@ -243,6 +271,11 @@ fn a_trial_passes_only_for_what_it_has_tried() {
     assert_eq!(each(&design, &assignment), [[Pass], [Fail], [Fail], [Warn]]);
 
     design.replaced_key = None;
+    let changed = Design {
+        untried_changes: vec!["the resource requests".to_owned()],
+        ..Design::default()
+    };
+    assert_eq!(verdicts(&loaded, &changed, &assignment), [Warn]);
     assignment.required_devices.insert("log/".to_owned());
     assert_eq!(verdicts(&loaded, &design, &assignment), [Pass]);
     assert_eq!(verdicts(&not_run, &design, &assignment), [Warn, Fail]);

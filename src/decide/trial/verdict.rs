@@ -10,7 +10,7 @@ use crate::{
         server_log,
     },
     model::{
-        trial::{Design, LeaderSeal, Outcome, Stage, Symptom},
+        trial::{Design, LeaderSeal, Outcome, Route, Stage, Symptom},
         workload::{ContainerState, Pod},
     },
 };
@@ -31,11 +31,6 @@ enum Outside {
 fn outside(symptom: &Symptom) -> Option<Outside> {
     let text = symptom.evidence.join(" ");
     let says = |texts: &[&str]| texts.iter().any(|it| text.contains(it));
-    let lacks_identity = says(&[
-        "NoCredentialProviders",
-        "find default credentials",
-        "DefaultAzureCredential",
-    ]);
     // An HSM or its client is usually attached to the node or to a sidecar.
     let is_unreachable = says(&server_log::UNREACHABLE)
         || says(&[
@@ -45,7 +40,7 @@ fn outside(symptom: &Symptom) -> Option<Outside> {
             "CKR_",
             "syslog delivery",
         ]);
-    if lacks_identity {
+    if says(&NO_IDENTITY) {
         Some(Outside::OtherUnreachable)
     } else if !is_unreachable {
         None
@@ -56,6 +51,32 @@ fn outside(symptom: &Symptom) -> Option<Outside> {
     }
 }
 
+/// The routes on which the connection in an error can have failed.
+fn routes(error: &str) -> &'static [Route] {
+    let says = |texts: &[&str]| texts.iter().any(|it| error.contains(it));
+    if says(&NO_IDENTITY) {
+        &[Route::Local, Route::Network]
+    } else if says(&["no such host"]) {
+        &[]
+    } else if says(&[
+        "127.0.0.1",
+        "[::1]",
+        "localhost",
+        "dial unix",
+        "CKR_",
+        "syslog delivery",
+    ]) {
+        &[Route::Local]
+    } else {
+        &[Route::Network]
+    }
+}
+
+const NO_IDENTITY: [&str; 3] = [
+    "NoCredentialProviders",
+    "find default credentials",
+    "DefaultAzureCredential",
+];
 const SILENT: &str = "no connection to the seal's service was established";
 
 /// Whether the verdict depends on the leader's own access to the seal's service.
@@ -71,7 +92,13 @@ pub(crate) fn missing_directory<'a>(error: &str, design: &'a Design) -> Option<&
             .iter()
             .any(|it| error.contains(&format!("{directory}{it}")))
     };
-    let directory = design.empty_directories.iter().find(names)?;
+    let is_real = |file: &String| {
+        [":", "/", "\""]
+            .iter()
+            .any(|it| error.contains(&format!("{file}{it}")))
+    };
+    let directory = design.empty_directories.iter().find(names);
+    let directory = directory.filter(|_| !design.missing_files.iter().any(is_real))?;
     error
         .to_lowercase()
         .contains("no such file")
@@ -95,7 +122,15 @@ pub(crate) fn of_server(symptom: Symptom, design: &Design, leader: LeaderSeal) -
             "the seal's settings are unchanged, so either the service is down or only the servers \
              may reach it",
         ),
-        (Some(_), _) => design.isolation.first().map(String::as_str),
+        (Some(_), _) => {
+            let explains =
+                |it: &&(Route, String)| it.0 == Route::Any || routes(&error).contains(&it.0);
+            design
+                .isolation
+                .iter()
+                .find(explains)
+                .map(|it| it.1.as_str())
+        }
     };
     match difference {
         Some(why) => Outcome::NotRun(format!(

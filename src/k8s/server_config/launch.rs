@@ -23,7 +23,7 @@ use crate::{
 /// The key of the configuration in the chart's ConfigMap (`docs/facts/chart.md` H4).
 pub(super) const CHART_KEY: &str = "extraconfig-from-values.hcl";
 /// The chart's start script copies the configuration to this file, and passes it to the server.
-pub(super) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
+pub(in crate::k8s) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
 /// The words that the chart's start script replaces in the copied configuration, each with the
 /// environment variable of the same name.
 pub(in crate::k8s) const CHART_PLACEHOLDERS: [&str; 6] = [

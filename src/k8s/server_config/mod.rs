@@ -30,12 +30,12 @@ use kube::ResourceExt;
 
 pub(super) use self::{
     details::key_sources,
-    launch::{CHART_PLACEHOLDERS, Generated, rendered_by_operator},
+    launch::{CHART_COPY, CHART_PLACEHOLDERS, Generated, rendered_by_operator},
     sources::Source,
     trial::{ConfigInput, RealConfig, chart_inputs},
 };
 use self::{
-    launch::{CHART_COPY, Launch},
+    launch::Launch,
     sources::{Contents, Sources},
 };
 pub(crate) use self::{

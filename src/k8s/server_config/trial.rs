@@ -3,6 +3,8 @@
 //! An empty server with the real configuration joins the cluster and runs its `initialize` stanzas
 //! (`docs/facts/openbao.md` O49). So each derived configuration is an allowlist.
 
+use std::path::Path;
+
 use k8s_openapi::api::core::v1::{Container, Volume};
 use serde_json::Value;
 
@@ -134,6 +136,24 @@ impl Block {
         details::audit_devices(&decode(vec![self.whole()])).pop()
     }
 
+    /// The only telemetry setting with which a server can fail to start. Its port becomes the discard port.
+    fn without_metrics(&self) -> Option<Items> {
+        const KEY: &str = "dogstatsd_addr";
+        let address = self.text(KEY).filter(|it| !it.contains("://"))?;
+        let address = match address.rsplit_once(':') {
+            Some((host, port)) if port.parse::<u16>().is_ok() => format!("{host}:9"),
+            _ => address.to_owned(),
+        };
+        Some(vec![(KEY.to_owned(), Node::Scalar(address.into()))])
+    }
+
+    /// The path of an audit device's URI, where a collector can expect its token.
+    fn uri_path(&self) -> Option<String> {
+        let config = Value::from(decode(self.body.clone()));
+        let (_, rest) = config["options"]["uri"].as_str()?.split_once("://")?;
+        Some(rest.split_once('/')?.1.split('?').next()?.to_owned())
+    }
+
     /// A listener that only the pod can reach, and that requests no certificate through ACME.
     fn on_loopback(&self) -> Items {
         let mut body = self.body.clone();
@@ -206,13 +226,26 @@ impl RealConfig {
     }
 
     /// The directories that the server expects to exist.
-    pub(in crate::k8s) fn directories(&self) -> Vec<&str> {
+    pub(in crate::k8s) fn directories(&self) -> Vec<String> {
         let plugins = self.settings.iter().find_map(|(key, node)| match node {
             Node::Scalar(value) if key == "plugin_directory" => value.as_str(),
             _ => None,
         });
         let storage = self.last(Block::is_storage).and_then(|it| it.text("path"));
-        plugins.into_iter().chain(storage).collect()
+        let logs = self.blocks.iter().filter_map(|it| {
+            Some(
+                Path::new(&it.audit_device()?.file?)
+                    .parent()?
+                    .to_str()?
+                    .to_owned(),
+            )
+        });
+        plugins
+            .into_iter()
+            .chain(storage)
+            .map(str::to_owned)
+            .chain(logs)
+            .collect()
     }
 
     /// The certificates and keys of `retry_join`, without which a server exits.
@@ -234,7 +267,7 @@ impl RealConfig {
         files
     }
 
-    /// The credentials of the seal. A server quotes a key that it mistakes for a file name.
+    /// The credentials of the seal and the audit devices. A server quotes a key that it mistakes for a file name.
     pub(in crate::k8s) fn credentials(&self) -> Vec<String> {
         const SHORTEST: usize = 8;
         let seals = self
@@ -255,6 +288,12 @@ impl RealConfig {
         values
             .filter(|it| it.len() >= SHORTEST && !it.starts_with('/'))
             .map(str::to_owned)
+            .chain(
+                self.blocks
+                    .iter()
+                    .filter_map(Block::uri_path)
+                    .filter(|it| it.len() >= SHORTEST),
+            )
             .collect()
     }
 
@@ -265,6 +304,7 @@ impl RealConfig {
         for block in &self.blocks {
             items.extend(match block.kind.as_str() {
                 "seal" | "hsm" | "kms" | "plugin" => Some(block.whole()),
+                "telemetry" => block.without_metrics().map(|it| block.node(it)),
                 "listener" => Some(block.node(block.on_loopback())),
                 _ => None,
             });
@@ -344,7 +384,8 @@ mod tests {
         audit "socket" "siem" { options { address = "siem:9000" } }
         initialize "setup" { request "r" { path = "db/rotate-root/pg" } }
         service_registration "kubernetes" {}
-        telemetry { statsite_address = "statsite:8125" }
+        audit "http" "hook" { options { uri = "https://siem/services/s3cret?a=b" } }
+        telemetry { statsite_address = "statsite:8125" dogstatsd_addr = "agent:8125" }
         future "stanza" { address = "elsewhere:1" }
     "#;
 
@@ -384,7 +425,8 @@ mod tests {
         ]);
         assert_eq!(config["listener"]["tcp"], listeners);
         assert_eq!(config["storage"], json!({ "raft": { "path": "/data" } }));
-        for block in ["initialize", "audit", "telemetry", "future"] {
+        assert_eq!(config["telemetry"], json!({ "dogstatsd_addr": "agent:9" }));
+        for block in ["initialize", "audit", "future"] {
             assert!(config[block].is_null(), "{block}");
         }
     }
@@ -405,7 +447,11 @@ mod tests {
     #[test]
     fn credentials_and_the_files_of_retry_join_are_found() {
         let config = real(&[DANGEROUS]);
-        assert_eq!(config.credentials(), ["s3cret-t0ken", "c2VjcmV0LWtleQ"]);
+        assert_eq!(
+            config.credentials(),
+            ["s3cret-t0ken", "c2VjcmV0LWtleQ", "services/s3cret"]
+        );
+        assert_eq!(config.directories(), ["/plugins", "/data", "/audit"]);
         assert_eq!(config.join_files(), ["/tls/ca"]);
     }
 }

@@ -1,24 +1,27 @@
 //! Designs the pod of a trial, and finds out how it differs from a server's. This only reads.
 
-use std::{cell::RefCell, collections::BTreeSet, rc::Rc};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
 
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{Container, EnvVar, Pod, PodSpec, Volume},
+    core::v1::{Container, Volume},
 };
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
 
 use super::{
-    KubeTrial, Launcher,
+    KubeTrial, Launcher, changes,
     manifest::{Placement, Requests, Selection},
     network,
+    volumes::RealVolumes,
 };
 use crate::{
     k8s::{
         adapter::Kube,
-        client::errors::clean,
-        names::CONTAINER,
         server_config::{self, ConfigInput, Generated, Proposed, Source},
         workload::statefulsets,
     },
@@ -26,12 +29,15 @@ use crate::{
         audit_device::AuditDevice,
         cluster::Cluster,
         names::{PodName, Pool},
-        server_details::ServerDetails,
-        trial::{self, Design, Outcome, Stage, Symptom, Unchanged},
+        server_details::{Digest, ServerDetails},
+        trial::{self, Design, Outcome, Route},
         workload::Workload,
     },
     ports::{Clock, Freshness, PortError},
 };
+
+const UNVERIFIED: &str =
+    "the operator has not verified the image, so it must not get access to the seal";
 
 /// The change that a trial tries.
 #[derive(Clone, Copy)]
@@ -51,12 +57,8 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         candidate: Candidate<'_>,
     ) -> Result<KubeTrial<'_, C>, PortError> {
-        let Candidate {
-            cluster,
-            workload,
-            proposed,
-            ..
-        } = candidate;
+        let (cluster, workload, proposed) =
+            (candidate.cluster, candidate.workload, candidate.proposed);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
         let current = current.await?.ok_or_else(missing)?;
@@ -78,14 +80,7 @@ impl<C: Clock + 'static> Kube<C> {
         let inputs = self
             .config_inputs(cluster, &name, (server, &volumes), proposed)
             .await?;
-        let mut files = details.next.files.clone();
-        files.extend(details.next.plugins.directory.clone());
-        files.extend(
-            inputs
-                .iter()
-                .filter(|it| it.files.is_none())
-                .map(|it| it.path.clone()),
-        );
+        let files = needed_files(&details, &inputs);
         let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
         let image = candidate
             .image
@@ -115,25 +110,38 @@ impl<C: Clock + 'static> Kube<C> {
             ..selection.design(&placement)
         };
         if let Some((pod, next)) = running.zip(template.spec.as_ref()) {
-            design.unchanged = unchanged(pod, next, image, &details);
-            design.isolation.extend(injected_sidecar(pod, next));
+            design.untried_changes = changes::untried(pod, next, &details, &design.init_containers);
+            design.unchanged = changes::unchanged(pod, next, image, &details);
+            let mesh = changes::injected_sidecar(pod, next);
+            design.isolation.extend(mesh.map(|it| (Route::Any, it)));
         }
         let policy = network::policy(self, &selection.labels(placement.cluster)).await;
-        design.isolation.extend(policy);
+        design
+            .isolation
+            .extend(policy.map(|it| (Route::Network, it)));
         design.replaced_key = self
             .replaced_key(workload, &details, (server, &volumes))
             .await;
-        design.obstacle = self.unapplied(&manifests[0], proposed, &inputs).await;
-        if cluster.spec.verifies_images && server.image.as_deref() != Some(image) {
-            let why =
-                "the operator has not verified the image, so it must not get access to the seal";
-            design.obstacle = Some(Outcome::NotRun(why.to_owned()));
+        let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
+        let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
+        design.obstacle = unverified.or(self.unapplied(&manifests[0], proposed, &inputs).await);
+        match running {
+            Some(running) => {
+                let volumes = RealVolumes {
+                    kube: self,
+                    selection: &selection,
+                    running,
+                };
+                Box::pin(volumes.check(&mut design, &details.next, &new_devices)).await;
+            }
+            None => {
+                design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect()
+            }
         }
-        self.check_audit_files(&mut design, &new_devices, &selection, running)
-            .await;
         Ok(KubeTrial {
             kube: self,
             design,
+            sources: self.source_digests(&manifests[0]).await,
             manifests,
             inputs,
             launcher,
@@ -215,64 +223,33 @@ impl<C: Clock + 'static> Kube<C> {
         None
     }
 
-    /// Checks the files of new audit devices that lie on a volume that the trial lacks.
-    async fn check_audit_files(
-        &self,
-        design: &mut Design,
-        devices: &[&AuditDevice],
-        selection: &Selection<'_>,
-        running: Option<&Pod>,
-    ) {
-        for AuditDevice { path, file, .. } in devices {
-            let Some(file) = file.as_deref().filter(|it| selection.is_replaced(it)) else {
-                continue;
-            };
-            match self.can_write(running, selection, file).await {
-                Some(true) => {}
-                None => drop(design.unchecked_devices.insert(path.clone())),
-                Some(false) => {
-                    let file = clean(file);
-                    design.obstacle = Some(Outcome::Failed(Symptom {
-                        stage: Stage::Lead,
-                        what: format!(
-                            "a server cannot write to {file}, the file of audit device {path}"
-                        ),
-                        evidence: Vec::new(),
-                    }));
-                }
+    /// The digests of the ConfigMaps and Secrets that the pod uses, as far as they can be read.
+    pub(super) async fn source_digests(&self, manifest: &Value) -> BTreeMap<Source, Digest> {
+        let (mut used, mut digests) = (BTreeSet::new(), BTreeMap::new());
+        references(&manifest["spec"], &mut used);
+        for source in used {
+            if let Ok(contents) = self.read_source(&source).await {
+                digests.insert(
+                    source,
+                    Digest::of(&json!(contents.map(|it| it.data)).to_string()),
+                );
             }
         }
+        digests
     }
+}
 
-    /// Asks the running server whether it can write a file.
-    async fn can_write(
-        &self,
-        running: Option<&Pod>,
-        selection: &Selection<'_>,
-        file: &str,
-    ) -> Option<bool> {
-        const SCRIPT: &str = r#"p=$1; while [ ! -e "$p" ]; do p=${p%/*}; p=${p:-/}; done
-            if [ "$p" = "$1" ]; then [ ! -d "$p" ]; else [ -d "$p" ]; fi && [ -w "$p" ] && echo yes || echo no"#;
-        let (pod, volume) = running.zip(selection.volume_of(file))?;
-        let spec = pod.spec.as_ref()?;
-        let mount = |it: &Container| {
-            it.volume_mounts
-                .iter()
-                .flatten()
-                .find(|it| it.name == volume.name)
-                .cloned()
-        };
-        let old = spec.containers.iter().find(|it| it.name == CONTAINER)?;
-        let paths = |it: &Container| mount(it).map(|it| (it.mount_path, it.sub_path));
-        if paths(old) != paths(selection.server) || !spec.volumes.as_ref()?.contains(volume) {
-            return None;
-        }
-        let answer = self
-            .exec(&pod.name_any(), &["/bin/sh", "-c", SCRIPT, "sh", file])
-            .await
-            .ok()?;
-        Some(answer.trim() == "yes")
-    }
+/// The files that the server reads from its pod.
+fn needed_files(details: &ServerDetails, inputs: &[ConfigInput]) -> Vec<String> {
+    let mut files = details.next.files.clone();
+    files.extend(details.next.plugins.directory.clone());
+    files.extend(
+        inputs
+            .iter()
+            .filter(|it| it.files.is_none())
+            .map(|it| it.path.clone()),
+    );
+    files
 }
 
 /// Collects the ConfigMaps and Secrets that a part of a pod's spec refers to.
@@ -301,85 +278,4 @@ fn references(value: &Value, found: &mut BTreeSet<Source>) {
             _ => references(field, found),
         }
     }
-}
-
-fn unchanged(running: &Pod, next: &PodSpec, image: &str, details: &ServerDetails) -> Unchanged {
-    let Some(now) = &running.spec else {
-        return Unchanged::default();
-    };
-    let server = |spec: &PodSpec| {
-        spec.containers
-            .iter()
-            .find(|it| it.name == CONTAINER)
-            .cloned()
-            .unwrap_or_default()
-    };
-    let (old, new) = (server(now), server(next));
-    // Admission adds variables for a cloud identity, but none of these.
-    let routing = |it: &Container| -> Vec<EnvVar> {
-        let selects_service = |name: &str| {
-            [
-                "PROXY",
-                "ENDPOINT_URL",
-                "_ENDPOINT",
-                "VAULT_ADDR",
-                "BAO_ADDR",
-                "TRANSIT_ADDR",
-            ]
-            .iter()
-            .any(|it| name.to_uppercase().contains(it))
-        };
-        it.env
-            .iter()
-            .flatten()
-            .filter(|it| selects_service(&it.name))
-            .cloned()
-            .collect()
-    };
-    let resolution = |it: &PodSpec| {
-        json!([
-            it.dns_policy.as_deref().unwrap_or("ClusterFirst"),
-            it.dns_config,
-            it.host_aliases
-        ])
-    };
-    let nodes = |it: &PodSpec| {
-        json!([
-            it.node_selector,
-            it.affinity
-                .as_ref()
-                .and_then(|it| it.node_affinity.as_ref())
-        ])
-    };
-    Unchanged {
-        image: old.image.as_deref() == Some(image),
-        seal: details
-            .running
-            .as_ref()
-            .is_some_and(|it| it.seal == details.next.seal)
-            && (routing(&old), &old.env_from) == (routing(&new), &new.env_from)
-            && resolution(now) == resolution(next),
-        placement: nodes(now) == nodes(next),
-    }
-}
-
-/// Finds a sidecar that admission has added to a server's pod, such as the proxy of a service mesh.
-fn injected_sidecar(running: &Pod, template: &PodSpec) -> Option<String> {
-    let names = |spec: &PodSpec| -> BTreeSet<String> {
-        let init = spec
-            .init_containers
-            .iter()
-            .flatten()
-            .filter(|it| it.restart_policy.is_some());
-        spec.containers
-            .iter()
-            .chain(init)
-            .map(|it| clean(&it.name))
-            .collect()
-    };
-    let name = names(running.spec.as_ref()?)
-        .difference(&names(template))
-        .next()?
-        .clone();
-    Some(format!("it lacks sidecar {name}"))
 }

@@ -6,7 +6,10 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
-    model::{storage::innermost, trial::Design},
+    model::{
+        storage::innermost,
+        trial::{Design, Route},
+    },
 };
 
 /// The label of a trial's pod. Its value is the cluster's name.
@@ -132,6 +135,29 @@ impl<'a> Selection<'a> {
         self.volume_of(path).is_some_and(|it| !is_harmless(it))
     }
 
+    /// Whether a path is on such a volume, and no other container could create it there.
+    pub(super) fn keeps_contents(&self, path: &str) -> bool {
+        let others = self
+            .spec
+            .init_containers
+            .iter()
+            .flatten()
+            .chain(&self.spec.containers);
+        let mut others = others.filter(|it| it.name != CONTAINER);
+        self.volume_of(path).is_some_and(|volume| {
+            !is_harmless(volume) && !others.any(|it| mounts(it, &volume.name))
+        })
+    }
+
+    pub(super) fn replaced_volumes(&self) -> impl Iterator<Item = &'a Volume> {
+        self.volumes.iter().filter(|it| !is_harmless(it))
+    }
+
+    /// Whether the pod template has this volume, which then does not come from a claim template.
+    pub(super) fn declares(&self, volume: &Volume) -> bool {
+        self.spec.volumes.iter().flatten().any(|it| it == volume)
+    }
+
     fn omitted_containers(&self) -> impl Iterator<Item = &'a Container> {
         let all = self
             .spec
@@ -172,7 +198,7 @@ impl<'a> Selection<'a> {
     }
 
     /// The ways to a service that a server's pod has, and the trial's lacks.
-    fn isolation(&self) -> Vec<String> {
+    fn isolation(&self) -> Vec<(Route, String)> {
         let runs_alongside = |it: &&Container| is_sidecar(it) || self.spec.containers.contains(it);
         let sidecars = self.omitted_containers().filter(runs_alongside);
         let sidecars = sidecars.map(|it| format!("it lacks sidecar {}", clean(&it.name)));
@@ -183,7 +209,8 @@ impl<'a> Selection<'a> {
         let on_host = on_host.map(|it| format!("it lacks hostPath volume {}", clean(&it.name)));
         let network = (self.spec.host_network == Some(true))
             .then(|| "it is not on the node's network".to_owned());
-        sidecars.chain(on_host).chain(network).collect()
+        let local = sidecars.chain(on_host).map(|it| (Route::Local, it));
+        local.chain(network.map(|it| (Route::Any, it))).collect()
     }
 
     /// The part of the design that follows from the template alone.
@@ -261,7 +288,10 @@ impl<'a> Selection<'a> {
         spec["containers"] = json!([server]);
         spec["initContainers"] = init_containers.collect();
         spec["volumes"] = self.pod_volumes();
-        spec["affinity"] = json!({ "nodeAffinity": self.node_affinity(placement.node) });
+        spec["affinity"] = json!({
+            "nodeAffinity": self.node_affinity(placement.node),
+            "podAffinity": self.spec.affinity.as_ref().map(|it| &it.pod_affinity),
+        });
         spec["hostname"] = json!(placement.like);
         spec["restartPolicy"] = json!("Never");
         spec["activeDeadlineSeconds"] = json!(DEADLINE_SECONDS);

@@ -1,12 +1,14 @@
 //! Implements `TrialPod`: creates the pod of a trial, configures it and runs its server.
 
+mod changes;
 mod design;
 mod launcher;
 mod manifest;
 mod network;
 mod shell;
+mod volumes;
 
-use std::{cell::RefCell, rc::Rc, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
@@ -23,7 +25,7 @@ use super::{
     adapter::Kube,
     client::{errors::one_line, wire},
     names::core_path,
-    server_config::{CHART_PLACEHOLDERS, ConfigInput, RealConfig},
+    server_config::{CHART_COPY, CHART_PLACEHOLDERS, ConfigInput, RealConfig, Source},
     workload::pods,
 };
 use crate::{
@@ -32,6 +34,7 @@ use crate::{
         names::PodName,
         redact::{REDACTED, redacted, without_audit_entries},
         sanitize::without_escapes,
+        server_details::Digest,
         storage::innermost,
         trial::{self, Design, Stage},
         workload,
@@ -55,6 +58,8 @@ pub(crate) struct KubeTrial<'a, C> {
     /// The pod without requests, and with those of the template.
     manifests: [Value; 2],
     inputs: Vec<ConfigInput>,
+    /// The ConfigMaps and Secrets as they were when the trial was designed.
+    sources: BTreeMap<Source, Digest>,
     launcher: Launcher,
     like: PodName,
     has_audit: bool,
@@ -119,6 +124,14 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 impl<C: Clock + 'static> KubeTrial<'_, C> {
+    /// Names a ConfigMap or Secret that has changed since the trial was designed.
+    pub(crate) async fn changed_source(&self) -> Option<String> {
+        let now = self.kube.source_digests(&self.manifests[0]).await;
+        let has_changed =
+            |(source, old): &(&Source, &Digest)| now.get(source).is_some_and(|it| it != *old);
+        Some(self.sources.iter().find(has_changed)?.0.to_string())
+    }
+
     fn shell(&self) -> Result<Rc<Mutex<Shell>>, PortError> {
         let shell = self.session.borrow().clone();
         shell.ok_or_else(|| PortError::Other("the trial's pod is not configured".to_owned()))
@@ -288,12 +301,10 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
                 .iter()
                 .map(|it| ((), it.as_str(), ""))
         };
-        for directory in real
-            .directories()
-            .into_iter()
-            .filter(|it| innermost(it, empty()).is_some())
-        {
-            script.extend(["mkdir -p -m 777 ", &word(directory), " || true\n"]);
+        for directory in real.directories().into_iter().filter(|it| {
+            innermost(it, empty()).is_some() && !self.design.missing_files.contains(it)
+        }) {
+            script.extend(["mkdir -p -m 777 ", &word(&directory), " || true\n"]);
         }
         let (error, code) = self.run(&script).await?;
         if code != 0 {
@@ -318,9 +329,19 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
 
     async fn launch(&self, stage: Stage) -> Result<(), PortError> {
         let prepared = self.prepared.borrow().clone();
-        let script = self
+        let mut script = self
             .launcher
             .script(stage, prepared.names.len(), &prepared.join_files);
+        if stage == Stage::Parse && self.inputs.iter().any(|it| it.has_placeholders) {
+            // The chart's start script exits if it cannot write this copy of the configuration.
+            script.insert_str(
+                0,
+                &format!(
+                    "true >{CHART_COPY} || exit 1
+"
+                ),
+            );
+        }
         self.shell()?.lock().await.start(&script).await
     }
 
