@@ -45,7 +45,7 @@ def nested_ldap(ctx: Context) -> Entry:
     policy += 'path "sys/storage/raft/*" { capabilities = ["read"] }'
     cluster.admin("PUT", "sys/policies/acl/narrow", {"policy": policy})
     narrow = cluster.admin("POST", "auth/token/create", {"policies": ["narrow"]}).body["auth"]["client_token"]
-    halted = _run(ctx, cluster, narrow, "upgrade", "rolling", "--yes", *_ONE_WAY).finish(expect=5)
+    halted = _run(ctx, cluster, narrow, "upgrade", "rolling", "--yes", "--no-trial", *_ONE_WAY).finish(expect=5)
     halt = halted.result["halt"]
     check(halt["reason"] == "CannotLead" and "auth/corp/" in halt["message"], f"it halted for {halt}")
     check(sorted(cluster.versions().values()) == [old, old, new], f"the servers run {cluster.versions()}")

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import base64
+import json
+import re
 import secrets
 import time
+from collections.abc import Mapping
 from dataclasses import replace
 
 from fixture import chart_release
+from fixture.chart_imitation import CONFIG_KEY
 from fixture.chart_values import PLUGIN_DIRECTORY
 from fixture.cloud import Cloud
 from fixture.transit import transit_seal
@@ -58,7 +62,7 @@ def one_server(ctx: Context) -> Entry:
 
 def unwritable_audit_file(ctx: Context) -> Entry:
     """Without the protections no server can lead, and the printed `resume` ends that outage."""
-    user = Tried(ctx)
+    user = Tried(ctx, policy="OrderedReady")
     cluster, bad = user.cluster, audit_file("log", "/var/log/openbao/audit.log")
     with untouched(cluster):
         rendered = ctx.workdir / "rendered.yaml"
@@ -80,6 +84,9 @@ def unwritable_audit_file(ctx: Context) -> Entry:
     halt = run.finish(_HALTED).result["halt"]
     warning = run.saw(lambda it: it.type == "warning" and "permission denied" in it.body["message"])
     check(warning and halt["reason"] == "NoLeader", f"the warning is {warning}, and the halt {halt}")
+    check("gave up" in halt["message"], f"the run waited for its timeout: {halt}")
+    problems = user.run("status")["assessment"]["problems"]
+    check("permission denied" in str(problems), f"status does not show the error: {problems}")
     cluster.helm_upgrade(extra_config=audit_file("log", _LOG))
     commands = [it["command"]["args"] for it in halt["nextSteps"] if "command" in it]
     resume = next(it for it in commands if it[0] == "resume")
@@ -170,6 +177,9 @@ def other_changes(ctx: Context) -> Entry:
             (plugin, "gone"),
             ('audit "socket" "siem" { options { address = "127.0.0.1:9" socket_type = "tcp" } }\n', "refused"),
             (audit_file("log", "/seal/audit.log"), "read-only"),
+            (audit_file("log", "/openbao/data/missing/audit.log"), "permission denied"),
+            (missing.replace("/missing", "/openbao/data/missing"), "/openbao/data/missing.crt"),
+            ('telemetry { dogstatsd_addr = "127.0.0.1" }\n', "telemetry"),
         ):
             values = replace(cluster.values, extra_config=config, plugin_volume=True)
             rendered.write_text(chart_release.rendered(ctx.stack, values))
@@ -179,10 +189,76 @@ def other_changes(ctx: Context) -> Entry:
     return entry(OLD, OLD, replicas=1, exit_code=0)
 
 
+def pod_changes(ctx: Context) -> Entry:
+    """A change to a part that the trial's pod lacks is refused or named. `resume` replaces a pod that never ran."""
+    user = Tried(ctx, replicas=1)
+    cluster = user.cluster
+    original = cluster.object("statefulsets", "prod")["spec"]["template"]
+
+    def server(**fields: object) -> dict[str, object]:
+        return {"containers": [{**original["spec"]["containers"][0], **fields}]}
+
+    def set_template(change: Mapping[str, object]) -> None:
+        template = {**original, "spec": {**original["spec"], **change}}
+        patch = json.dumps([{"op": "replace", "path": "/spec/template", "value": template}])
+        ctx.stack.kubectl("patch", "-n", "vault", "statefulset", "prod", "--type=json", "-p", patch)
+
+    claim = {"name": "extra", "persistentVolumeClaim": {"claimName": "absent"}}
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "absent"}}}
+    with untouched(cluster):
+        for change, verdict, text in (
+            (server(resources={"requests": {"memory": "512Gi"}}), "warn", "your change to the resource requests"),
+            (server(resources={"limits": {"memory": "12Mi"}}), "fail", "memory limit"),
+            (server(securityContext={"readOnlyRootFilesystem": True}), "fail", "/tmp/storageconfig.hcl"),
+            ({"volumes": [*original["spec"]["volumes"], claim]}, "fail", "absent does not exist"),
+            (
+                {"affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}},
+                "fail",
+                "no node",
+            ),
+            ({}, "pass", "decrypted"),
+        ):
+            set_template(change)
+            expect(user.run("preflight", "--trial", "--allow-downtime", expect=(0, REFUSED)), verdict, text)
+
+        run = user.start("upgrade rolling", "--yes", *RESTART)
+        until(lambda: (user.pod() or {}).get("status", {}).get("phase") == "Running", 60, "the trial runs")
+        config = cluster.values.config() + "\n" + audit_file("log", "/var/log/audit.log")
+        cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: config}})
+        expect(run.finish(REFUSED).result, "fail", "prod-config changed")
+        cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: cluster.values.config()}})
+
+    set_template(server(resources={"requests": {"memory": "512Gi"}}))
+    run = user.start("upgrade rolling", "--yes", "--allow-downtime", "--no-trial")
+    until(lambda: "Unschedulable" in str(cluster.object("pods", "prod-0")), 90, "the new pod is unschedulable")
+    run.kill()
+    set_template({})
+    user.run("resume", "--yes")
+    check_secret(cluster)
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
+def wrong_transit(ctx: Context) -> Entry:
+    """A sidecar does not excuse a wrong address, and a mistyped key is not created."""
+    with transit_seal(ctx.stack, image_of(OLD)) as seal:
+        sidecar = {"name": "logs", "image": image_of(OLD), "command": ["sleep", "3600"]}
+        user = Tried(ctx, replicas=1, seal=seal, extra_containers=(sidecar,))
+        with untouched(user.cluster):
+            user.cluster.helm_upgrade(seal=re.sub("http://[^:]+", "http://keys.keyz.svc.cluster.local", seal))
+            expect(user.upgrade(*RESTART, expect=REFUSED), "fail", "keyz")
+            user.cluster.helm_upgrade(seal=seal.replace('key_name = "seal"', 'key_name = "typo"'))
+            expect(user.run("preflight", "--trial", "--allow-downtime", expect=REFUSED), "skipped", "config.seal")
+        keys = ctx.stack.kubectl("-n", "keys", "exec", "keys", "--", "bao", "list", "transit/keys").stdout
+        check("typo" not in keys, f"the service has the keys {keys}")
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
 SCENARIOS = [
     Scenario("trial-one-server", GROUP, "a bad tag, audit option and seal key are refused", one_server, ci=True),
     Scenario("trial-audit-file", GROUP, "a new audit file is not writable", unwritable_audit_file),
     Scenario("trial-kms", GROUP, "the KMS denies decryption, or blocks the trial", kms, needs_plugins=True),
     Scenario("trial-migrate", GROUP, "a migration with a revoked seal token", revoked_seal_token),
     Scenario("trial-other-changes", GROUP, "bad changes are found before Helm applies them", other_changes),
+    Scenario("trial-pod-changes", GROUP, "bad changes of the pod template, and during a trial", pod_changes),
+    Scenario("trial-wrong-transit", GROUP, "a mistyped address and key of a transit seal", wrong_transit),
 ]

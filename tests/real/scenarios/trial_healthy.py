@@ -58,7 +58,9 @@ def transit(ctx: Context) -> Entry:
     """The upgrade also adds an audit device on the data volume, which the trial's pod lacks."""
     with transit_seal(ctx.stack, image_of(OLD)) as seal:
         user = Tried(ctx, seal=seal, log_format="json")
-        return _upgrade(user, _LOADED, extra_config=audit_file("log", "/openbao/data/audit.log"))
+        for node in user.cluster.nodes():
+            ctx.stack.kubectl("exec", "-n", NAMESPACE, node.name, "--", "mkdir", "/openbao/data/logs")
+        return _upgrade(user, _LOADED, extra_config=audit_file("log", "/openbao/data/logs/audit.log"))
 
 
 def operator(ctx: Context) -> Entry:
@@ -198,9 +200,11 @@ def _load_whole(ctx: Context, snapshot: Path) -> None:
         "image": image_of(OLD),
         "command": ["sh", "-ec", 'echo "$0" >/tmp/config.hcl; bao server -config=/tmp/config.hcl', config],
         "env": [{"name": "BAO_ADDR", "value": "http://127.0.0.1:8200"}],
-        "volumeMounts": [{"name": "seal", "mountPath": SEAL_DIRECTORY}],
+        "volumeMounts": [{"name": "seal", "mountPath": SEAL_DIRECTORY}, {"name": "whole", "mountPath": "/whole"}],
     }
-    spec = {"containers": [container], "volumes": [{"name": "seal", "secret": {"secretName": "prod-seal"}}]}
+    ctx.stack.kubectl("create", "-n", NAMESPACE, "secret", "generic", "prod-whole", f"--from-file=snap={snapshot}")
+    volumes = [{"name": it, "secret": {"secretName": f"prod-{it}"}} for it in ("seal", "whole")]
+    spec = {"containers": [container], "volumes": volumes}
     metadata = {"name": "copy", "namespace": NAMESPACE}
     ctx.stack.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
 
@@ -211,8 +215,7 @@ def _load_whole(ctx: Context, snapshot: Path) -> None:
 
     output = until(lambda: shell("bao operator init"), 60, "the copy is initialized", every=1)
     root = output.split("Initial Root Token: ")[1].split()[0]
-    shell("busybox base64 -d >/tmp/whole.snap", base64.b64encode(snapshot.read_bytes()).decode())
-    restore = "BAO_TOKEN=$(cat) bao operator raft snapshot restore -force /tmp/whole.snap; echo done"
+    restore = "BAO_TOKEN=$(cat) bao operator raft snapshot restore -force /whole/snap; echo done"
     until(lambda: shell(restore, root), 60, "the copy loads the snapshot", every=1)
 
 
