@@ -135,7 +135,7 @@ impl<C: Clock + 'static> Kube<C> {
                 Box::pin(volumes.check(&mut design, &details.next, &new_devices)).await;
             }
             None => {
-                design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect()
+                design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
             }
         }
         Ok(KubeTrial {
