@@ -138,7 +138,7 @@ def containers(ctx: Context) -> Entry:
         others = {
             "init_containers": (
                 {"name": "plugins", "image": image, "command": ["sh", "-ec", download], "volumeMounts": [mount]},
-                {"name": "announce", "image": image, "command": ["true"]},
+                {"name": "unneeded", "image": image, "command": ["true"]},
             ),
             "extra_containers": ({"name": "agent", "image": image, "command": ["sleep", "3600"]},),
         }
@@ -148,7 +148,7 @@ def containers(ctx: Context) -> Entry:
         cluster.admin("PUT", "sys/plugins/catalog/secret/probe", {"command": "probe", "sha256": checksum("probe")})
         cluster.admin("POST", "sys/mounts/app", {"type": "probe"})
         step = str(user.upgrade(*RESTART, "--dry-run")["plan"]["steps"][0])
-        check("init container plugins" in step and "announce" not in step, f"the first step is {step}")
+        check("init container plugins" in step and "unneeded" not in step, f"the first step is {step}")
         with untouched(cluster):
             run = user.start("preflight", "--trial")
             pod = until(lambda: (it := user.pod()) and it["status"].get("podIP") and it, 60, "the pod has an address")
@@ -156,7 +156,7 @@ def containers(ctx: Context) -> Entry:
                 slices = ctx.stack.kubectl("get", "-n", NAMESPACE, "endpointslices", "-o", "json").stdout
                 check(POD not in slices, "a Service selects the trial's pod")
                 check(not Node(pod | {"spec": cluster.object("pods", "prod-0")["spec"]}, None).health(), "it listens")
-            expect(run.finish().result, "pass", "container announce, container agent")
+            expect(run.finish().result, "pass", "container unneeded, container agent")
         names = [it["name"] for it in pod["spec"]["initContainers"] + pod["spec"]["containers"]]
         check(names == ["plugins", "openbao"], f"the pod has the containers {names}")
         check(cluster.peers() == {"prod-0": True}, f"Raft lists {cluster.peers()}")
