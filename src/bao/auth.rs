@@ -434,7 +434,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         if session.has_policy("root") && !self.allows_root.get() {
             self.is_root.set(true);
             return refuse(
-                "baoctl does not accept a root token; use a token with the policy from `baoctl rbac`",
+                "baoctl does not accept a root token; use a token with the policy from `baoctl \
+                 rbac`",
             );
         }
         Ok(session)

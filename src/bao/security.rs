@@ -53,7 +53,8 @@ pub enum NoIdentity {
     Key,
     /// The TLS library cannot sign with the key.
     #[error(
-        "the key must be P-256, P-384, Ed25519 or RSA with 2048 to 4096 bits; P-521 is not supported"
+        "the key must be P-256, P-384, Ed25519 or RSA with 2048 to 4096 bits; P-521 is not \
+         supported"
     )]
     Algorithm,
 }

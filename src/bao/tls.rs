@@ -617,12 +617,14 @@ fn no_tls(error: &io::Error) -> PortError {
                 }
                 CertificateError::NotValidForName
                 | CertificateError::NotValidForNameContext { .. } => {
-                    "; if all servers share one certificate, pass its name with --tls-server-name NAME"
+                    "; if all servers share one certificate, pass its name with --tls-server-name \
+                     NAME"
                 }
                 CertificateError::UnsupportedSignatureAlgorithmContext { .. }
                 | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
                     return PortError::Other(format!(
-                        "the server's certificate is signed with an unsupported algorithm; {ALGORITHMS}"
+                        "the server's certificate is signed with an unsupported algorithm; \
+                         {ALGORITHMS}"
                     ));
                 }
                 CertificateError::Other(other)

@@ -22,7 +22,8 @@ impl TargetArgs {
         };
         if first.is_empty() || name.is_empty() || name.contains('/') {
             return Err(format!(
-                "{written:?} is not a valid cluster name: use NAME, NAMESPACE/NAME or openbaocluster/NAME"
+                "{written:?} is not a valid cluster name: use NAME, NAMESPACE/NAME or \
+                 openbaocluster/NAME"
             ));
         }
         let kind = KindArg::written(first);
@@ -49,7 +50,8 @@ impl TargetArgs {
             let other = self.namespace.as_ref().filter(|_| typed);
             if let Some(other) = other.filter(|other| **other != namespace) {
                 return Err(format!(
-                    "conflicting namespaces: {written} is in {namespace}, but --namespace is {other}"
+                    "conflicting namespaces: {written} is in {namespace}, but --namespace is \
+                     {other}"
                 ));
             }
             self.namespace = Some(namespace);

@@ -72,8 +72,8 @@ pub(crate) struct StatusSupplement {
 impl StatusSupplement {
     pub(super) fn flags() -> [Arg; 1] {
         let help = "Exit with a non-zero code if the cluster has a problem";
-        let codes = "The code is 5 if there is a problem, 6 if data or availability is at risk, and 10 \
-                     if something could not be read.";
+        let codes = "The code is 5 if there is a problem, 6 if data or availability is at risk, \
+                     and 10 if something could not be read.";
         [Arg::new("check")
             .long("check")
             .action(ArgAction::SetTrue)

@@ -391,8 +391,8 @@ pub(super) fn announce_secrets(screen: Screen, cluster: &Cluster) {
     let secrets: Vec<&str> = secrets.map(|it| it.name.as_str()).collect();
     if !secrets.is_empty() && cluster.operator.authorizes_references() {
         let _ = screen.announce(&format!(
-            "this Role can read the Secrets {}. baoctl does not read them, but from operator \
-             0.3 an admission policy requires it for any update of the OpenBaoCluster",
+            "this Role can read the Secrets {}. baoctl does not read them, but from operator 0.3 \
+             an admission policy requires it for any update of the OpenBaoCluster",
             secrets.join(", ")
         ));
     }

@@ -468,7 +468,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             return false;
         }
         let mut steps = vec![NextStep::note(
-            "Your token does not work with the restored data. Log in again, or use a token that is older than the snapshot",
+            "Your token does not work with the restored data. Log in again, or use a token that \
+             is older than the snapshot",
         )];
         steps.extend(result.next_steps.drain(..).map(|step| NextStep {
             command: step.command.map(|it| {
@@ -701,31 +702,59 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
 
     fn explained(&self, failure: Failure) -> Error {
         match failure {
-Failure::Both(both) => {
-let (first, second) = (self.explained(both.0), self.explained(both.1).body());
-let known = first.body().next_steps;
-let reason = NextStep::note(format!("Also, {}", second.message));
-first.steps([reason].into_iter().chain(second.next_steps).filter(|it| !known.contains(it)))
-}
-// A policy would not help a token that is not sent.
-Failure::Login(failure) => match *failure {
-Failure::Port(error) if self.session.nodes.has_refused_root_token() || !self.session.missing_flags.is_empty() => Error::from(error),
-failure => self.explained(failure).steps(self.without_login()),
-},
-Failure::Refused(refusal) => Error::from(Refusal { next_steps: self.steps(refusal.next_steps), ..refusal }),
-            Failure::Port(error @ PortError::Denied { .. }) if self.session.cluster.chart.is_none() => {
-                Error::from(error).hint("If this is the operator's admission lock, pass --as-operator or --maintenance-override")
+            Failure::Both(both) => {
+                let (first, second) = (self.explained(both.0), self.explained(both.1).body());
+                let known = first.body().next_steps;
+                let reason = NextStep::note(format!("Also, {}", second.message));
+                first.steps(
+                    [reason]
+                        .into_iter()
+                        .chain(second.next_steps)
+                        .filter(|it| !known.contains(it)),
+                )
+            }
+            // A policy would not help a token that is not sent.
+            Failure::Login(failure) => match *failure {
+                Failure::Port(error)
+                    if self.session.nodes.has_refused_root_token()
+                        || !self.session.missing_flags.is_empty() =>
+                {
+                    Error::from(error)
+                }
+                failure => self.explained(failure).steps(self.without_login()),
+            },
+            Failure::Refused(refusal) => Error::from(Refusal {
+                next_steps: self.steps(refusal.next_steps),
+                ..refusal
+            }),
+            Failure::Port(error @ PortError::Denied { .. })
+                if self.session.cluster.chart.is_none() =>
+            {
+                Error::from(error).hint(
+                    "If this is the operator's admission lock, pass --as-operator or \
+                     --maintenance-override",
+                )
             }
             Failure::Port(error @ PortError::Forbidden(_)) => {
-                let purpose = if error.to_string().contains("persistentvolume") { "new-volume" } else { "repair" };
-let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for", purpose);
-                Error::from(error).run("To print the Kubernetes permissions. Add --openbao-policy for the token's", rbac)
+                let purpose = if error.to_string().contains("persistentvolume") {
+                    "new-volume"
+                } else {
+                    "repair"
+                };
+                let rbac =
+                    Command::baoctl("rbac", &self.session.cluster.reference).flag("--for", purpose);
+                Error::from(error).run(
+                    "To print the Kubernetes permissions. Add --openbao-policy for the token's",
+                    rbac,
+                )
             }
             Failure::Port(error) => Error::from(error),
-            Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => Error::new(ExitCode::Locked, halt.message),
+            Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => {
+                Error::new(ExitCode::Locked, halt.message)
+            }
             Failure::Lease(halt) => Error::new(ExitCode::Unreachable, halt.message),
             Failure::Stopped(why) => Error::new(why.exit_code(), why.text()),
-}
+        }
     }
 
     /// The restore for an operator cluster, which may have no credential that can upload a snapshot.

@@ -116,7 +116,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     };
     let in_the_way = |holder| {
         let why = format!(
-            "{holder} is upgrading or repairing the cluster, and a download would block its step-down"
+            "{holder} is upgrading or repairing the cluster, and a download would block its \
+             step-down"
         );
         failed(ExitCode::Locked, why)
     };
@@ -156,7 +157,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     // snapshot is needed most in that situation.
     if session.cluster.operator_upgrade().is_some() {
         tracing::warn!(
-            "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
+            "the operator is upgrading the cluster; if it moves the leader now, writes stop until \
+             the download ends"
         );
     }
     // The leader encrypts the end of a snapshot with its seal, and hangs if that does.

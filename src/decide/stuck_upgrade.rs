@@ -76,11 +76,14 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessm
     problems.splice(0..0, failing_pods(assessment));
     problems.extend(missing_green(&run, &beginning));
     if has_discarded_green(&run, observed) {
-        problems.insert(0, format!(
-            "green has volumes but no StatefulSet. The operator deletes green and starts over each \
-             time a green pod fails to start; check that the image {} exists and runs",
-            run.target.image
-        ));
+        problems.insert(
+            0,
+            format!(
+                "green has volumes but no StatefulSet. The operator deletes green and starts over \
+                 each time a green pod fails to start; check that the image {} exists and runs",
+                run.target.image
+            ),
+        );
     }
     Recovery {
         problems,
@@ -162,8 +165,8 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
             return vec![NextStep::run(description, command)];
         }
         let description = format!(
-            "There is no leader, and {abandoned} may have led. To finish the upgrade, which \
-             works in either case"
+            "There is no leader, and {abandoned} may have led. To finish the upgrade, which works \
+             in either case"
         );
         let forward = may_have_led.then(|| NextStep::run(description, command));
         return forward.into_iter().chain([resume]).collect();
@@ -282,7 +285,8 @@ fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
     observed.other_colour.known()?;
     match observed.workloads().find(|set| set.name == name) {
         Some(set) if set.replicas < run.target.replicas => Some(format!(
-            "the green StatefulSet {name} was scaled to {} of {} replicas; resuming scales it back up",
+            "the green StatefulSet {name} was scaled to {} of {} replicas; resuming scales it \
+             back up",
             set.replicas, run.target.replicas
         )),
         None if cluster

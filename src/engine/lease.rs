@@ -84,8 +84,8 @@ impl Ownership {
                         return Err(Halt::new(
                             HaltReason::LeaseLost,
                             format!(
-                                "{other} holds the Lease with a duration of {} s, which is \
-                                 longer than baoctl ever sets",
+                                "{other} holds the Lease with a duration of {} s, which is longer \
+                                 than baoctl ever sets",
                                 lease.duration.as_secs()
                             ),
                         ));
@@ -103,8 +103,8 @@ impl Ownership {
                                     clock.wall(),
                                     EventKind::Warning {
                                         message: format!(
-                                            "the Lease was last held by {other}; waiting up to \
-                                             {} s to check whether that run is still active",
+                                            "the Lease was last held by {other}; waiting up to {} \
+                                             s to check whether that run is still active",
                                             lease.duration.max(DURATION).as_secs()
                                         ),
                                     },

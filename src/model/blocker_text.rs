@@ -175,7 +175,8 @@ impl fmt::Display for Blocker {
             }
             Self::WrongNodeId { pod, id, listed } => write!(
                 f,
-                "{pod} uses the node ID {id:?}, but Raft lists it as {listed:?}, so it cannot be elected"
+                "{pod} uses the node ID {id:?}, but Raft lists it as {listed:?}, so it cannot be \
+                 elected"
             ),
             Self::NotSelected {
                 pod,
@@ -183,7 +184,8 @@ impl fmt::Display for Blocker {
                 label,
             } => write!(
                 f,
-                "{pod} lacks the label {label}, which Service {service} used to select the old pods"
+                "{pod} lacks the label {label}, which Service {service} used to select the old \
+                 pods"
             ),
             Self::LeaderUnreached { leader, services } => write!(
                 f,
@@ -210,7 +212,8 @@ impl fmt::Display for Blocker {
                 needed,
             } => write!(
                 f,
-                "{alive} of {voters} voters are up and quorum requires {needed}, so no voter can be taken down"
+                "{alive} of {voters} voters are up and quorum requires {needed}, so no voter can \
+                 be taken down"
             ),
             Self::NotCaughtUp {
                 pod,
@@ -222,12 +225,14 @@ impl fmt::Display for Blocker {
                 if applied >= wanted {
                     return write!(
                         f,
-                        "{pod} has caught up with the leader at index {applied}; {readings} of 2 checks passed"
+                        "{pod} has caught up with the leader at index {applied}; {readings} of 2 \
+                         checks passed"
                     );
                 }
                 write!(
                     f,
-                    "{pod} is catching up: applied {applied}, leader committed {wanted}, {readings} of 2 checks passed"
+                    "{pod} is catching up: applied {applied}, leader committed {wanted}, \
+                     {readings} of 2 checks passed"
                 )?;
                 match left_s {
                     Some(left) => write!(f, ", about {left} s left at this rate"),
@@ -285,7 +290,8 @@ impl fmt::Display for Blocker {
                 volumes,
             } => write!(
                 f,
-                "deleting StatefulSet {statefulset} would also delete these volume claims, because of their ownerReferences: {}",
+                "deleting StatefulSet {statefulset} would also delete these volume claims, \
+                 because of their ownerReferences: {}",
                 volumes.join(", ")
             ),
             Self::EndpointsLag { pods } => {
@@ -306,7 +312,8 @@ impl fmt::Display for Blocker {
             ),
             Self::NeedsWrite => write!(
                 f,
-                "a write is required to confirm that the standbys follow the leader, but no client is writing and baoctl has no token"
+                "a write is required to confirm that the standbys follow the leader, but no \
+                 client is writing and baoctl has no token"
             ),
             Self::BudgetStatus { budget } => budget.fmt(f),
             Self::BudgetExhausted => {

@@ -32,12 +32,14 @@ impl fmt::Display for DisruptionBudget {
         if self.never_allows {
             write!(
                 f,
-                "PodDisruptionBudget {name} never allows an eviction: it requires every pod to be healthy (desiredHealthy {required})"
+                "PodDisruptionBudget {name} never allows an eviction: it requires every pod to be \
+                 healthy (desiredHealthy {required})"
             )
         } else {
             write!(
                 f,
-                "PodDisruptionBudget {name} has currentHealthy {healthy} and desiredHealthy {required}"
+                "PodDisruptionBudget {name} has currentHealthy {healthy} and desiredHealthy \
+                 {required}"
             )
         }
     }

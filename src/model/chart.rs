@@ -59,7 +59,8 @@ impl TemplateOwner {
     #[must_use]
     pub fn values_to_change(&self, image: &str) -> String {
         format!(
-            "set server.image in the values of {self} to {image} too; otherwise the next `helm upgrade` restores the old image"
+            "set server.image in the values of {self} to {image} too; otherwise the next `helm \
+             upgrade` restores the old image"
         )
     }
 }

@@ -74,7 +74,8 @@ pub(crate) fn switch_to_on_delete(cluster: &ClusterRef) -> NextStep {
     let patch =
         json!({ "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } } });
     NextStep::run(
-        "To replace the pods in any order, suspend Helm upgrades and GitOps syncs until baoctl has finished or you pause again, and run",
+        "To replace the pods in any order, suspend Helm upgrades and GitOps syncs until baoctl \
+         has finished or you pause again, and run",
         Command::kubectl(&cluster.namespace, "patch statefulset")
             .arg(&cluster.name)
             .merge_patch(&patch),

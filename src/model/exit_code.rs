@@ -96,7 +96,8 @@ impl ExitCode {
                 "halted with progress saved; the cluster is serving, as far as baoctl can observe"
             }
             Self::HaltedAtRisk => {
-                "halted; cluster at risk (for example, no leader, a sealed server or two separate clusters)"
+                "halted; cluster at risk (for example, no leader, a sealed server or two separate \
+                 clusters)"
             }
             Self::Paused => "paused at a safe point on request",
             Self::Declined => "confirmation was declined, or was required and there is no terminal",

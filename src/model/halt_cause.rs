@@ -29,10 +29,12 @@ impl HaltCause {
     pub(crate) fn remedy(self) -> Option<NextStep> {
         let text = match self {
             Self::Plugin => {
-                "Check the plugin stanzas, the files in plugin_directory, and the pod's access to the plugin registry"
+                "Check the plugin stanzas, the files in plugin_directory, and the pod's access to \
+                 the plugin registry"
             }
             Self::Seal => {
-                "Check the seal's settings, and the pods' network access and permissions to its service. Restart no unsealed server until the seal works"
+                "Check the seal's settings, and the pods' network access and permissions to its \
+                 service. Restart no unsealed server until the seal works"
             }
             Self::Mount | Self::OwnRequest | Self::StepDownJob | Self::Claim => return None,
         };

@@ -98,7 +98,8 @@ impl Refusal {
             Self::NotConfigured => format!("the auth method at {path} is not configured"),
             Self::NoRole => format!("the role {role} does not exist at {path}"),
             Self::OtherAccount => format!(
-                "the role {role} at {path} is bound to another ServiceAccount; baoctl used {source}"
+                "the role {role} at {path} is bound to another ServiceAccount; baoctl used \
+                 {source}"
             ),
             Self::OtherAudience => {
                 format!("the role {role} at {path} requires another JWT audience")

@@ -26,8 +26,8 @@ const FORM_SUFFIXES: [&str; 9] = [
 ];
 
 /// Words that are not a flag's value, but continue a sentence, as in `--token is required`.
-const LINKING_WORDS: &str = "and are can flag for has if in instead is must needs option or \
-    requires to was when with";
+const LINKING_WORDS: &str =
+    "and are can flag for has if in instead is must needs option or requires to was when with";
 /// Phrases that mark the end of an unquoted password.
 const REJECTIONS: [&str; 5] = [
     "was rejected",
@@ -41,9 +41,10 @@ const REJECTIONS: [&str; 5] = [
 /// with colons, so `cannot read password: permission denied` would otherwise seem to contain a
 /// password.
 const CAUSE_WORDS: &str = "accessdenied accessdeniedexception address bad cannot check-and-set \
-    client.timeout code connection context could denied dial eof err error expired failed \
-    forbidden get i/o invalid key lookup missing no nocredentialproviders not open permission \
-    post put read rpc timeout tls token unable unauthorized unexpected unknown x509";
+                           client.timeout code connection context could denied dial eof err error \
+                           expired failed forbidden get i/o invalid key lookup missing no \
+                           nocredentialproviders not open permission post put read rpc timeout \
+                           tls token unable unauthorized unexpected unknown x509";
 
 /// In a server's log, a `key` that starts with one of these is a storage path, not a credential.
 const STORAGE_PATHS: [&str; 6] = [

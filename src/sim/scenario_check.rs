@@ -30,7 +30,8 @@ impl Scenario {
                 return wrong(
                     field,
                     format!(
-                        "{name:?} is not a valid name: use a DNS label of up to 40 characters that starts with a letter"
+                        "{name:?} is not a valid name: use a DNS label of up to 40 characters \
+                         that starts with a letter"
                     ),
                 );
             }
@@ -93,11 +94,15 @@ impl Scenario {
             return wrong("setImage", why);
         }
         if cluster.keys_after.is_some() && !cluster.is_chart() {
-            let why = "this field requires a Helm chart cluster, because the operator's clusters use auto-unseal".to_owned();
+            let why = "this field requires a Helm chart cluster, because the operator's clusters \
+                       use auto-unseal"
+                .to_owned();
             return wrong("cluster.keysAfter", why);
         }
         if self.has_no_token() && !cluster.is_chart() {
-            let why = "--no-token requires a Helm chart cluster, because the operator's clusters have a ServiceAccount to log in with".to_owned();
+            let why = "--no-token requires a Helm chart cluster, because the operator's clusters \
+                       have a ServiceAccount to log in with"
+                .to_owned();
             return wrong("waivers", why);
         }
         if cluster.is_blue_green() {
@@ -123,7 +128,8 @@ impl Scenario {
             return wrong(
                 "image",
                 format!(
-                    "{image:?} is not an image reference such as registry.example.com/openbao:2.7.2"
+                    "{image:?} is not an image reference such as \
+                     registry.example.com/openbao:2.7.2"
                 ),
             );
         }

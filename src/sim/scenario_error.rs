@@ -123,7 +123,8 @@ mod tests {
             ),
             (
                 faults("{ apiDown: { for: soon } }"),
-                "line 5, faults[0].what.apiDown.for: \"soon\" is not a duration such as 500ms, 20s or 2m",
+                "line 5, faults[0].what.apiDown.for: \"soon\" is not a duration such as 500ms, \
+                 20s or 2m",
             ),
             (
                 faults("{ setPartition: { to: 99 } }"),

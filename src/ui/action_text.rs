@@ -31,7 +31,8 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
             "unpausing the operator to render the pod template; every pod is held".to_owned()
         }
         Action::ScaleUp { revision, replicas } => format!(
-            "green ({revision}) was scaled down outside this run; scaling it back to {replicas} replicas"
+            "green ({revision}) was scaled down outside this run; scaling it back to {replicas} \
+             replicas"
         ),
         Action::ScaleToNone { revision } => format!("scaling {revision} to 0 replicas"),
         Action::DeletePart { revision, part } => format!("deleting the {part} of {revision}"),

@@ -167,7 +167,8 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         let title = match result.begun_before() {
             // The run was resumed, so report its total time separately from this command's work.
             Some((at, seconds)) => format!(
-                "{cluster} runs {to} ({before}): the run started at {}, {seconds} s ago; this command: {done}",
+                "{cluster} runs {to} ({before}): the run started at {}, {seconds} s ago; this \
+                 command: {done}",
                 moment(at)
             ),
             None => format!("{cluster} runs {to} ({before}): {done}"),
@@ -301,12 +302,10 @@ mod tests {
         failure(&mut out, Look::default(), &document).expect("written");
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
-            "\nhalted, CrashLoop: prod-2 exits with code 1, 4 times\n\
-             \nEvidence:\n  BackOff: restarting failed container\n\
-             \nCluster state:\n  leader prod-0, 2 of 3 voters up (quorum 2, failure tolerance 0)\n  \
-             prod-2: not responding\n\
-             \nProgress:\n  run r1 is recorded in the cluster\n\
-             \nNext:\n  baoctl resume prod -n vault\n"
+            "\nhalted, CrashLoop: prod-2 exits with code 1, 4 times\n\nEvidence:\n  BackOff: \
+             restarting failed container\n\nCluster state:\n  leader prod-0, 2 of 3 voters up \
+             (quorum 2, failure tolerance 0)\n  prod-2: not responding\n\nProgress:\n  run r1 is \
+             recorded in the cluster\n\nNext:\n  baoctl resume prod -n vault\n"
         );
     }
 
@@ -348,7 +347,8 @@ mod tests {
                 ..PodTimings::default()
             },
         };
-        let begun = "vault/prod runs 2.7.2 (previously 2.6.2): the run started at 1970-01-01 00:16:40Z, 325 s ago; this command:";
+        let begun = "vault/prod runs 2.7.2 (previously 2.6.2): the run started at 1970-01-01 \
+                     00:16:40Z, 325 s ago; this command:";
         result.pods = vec![pod(0), pod(5000), pod(0)];
         assert_eq!(
             title(&result),

@@ -147,19 +147,13 @@ mod tests {
         write(&mut out, look, &plan).expect("written");
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
-            "\nvault/prod, 2.6.2 -> 2.7.2\n\
-             \x20 image    openbao:2.7.2\n\
-             \x20 order    leader-last: prod-1 leads\n\
-             \x20 leader   prod-1 now, 1 leader change expected\n\
-             \x20 time     about 1 min if pods start within seconds; writes pause for about a second at each leader change\n\
-             \x20 waived   --accept-one-way\n\
-             \n\
-             \x20  1. replace prod-2\n\
-             \x20     writes pods/prod-2 eviction\n\
-             \x20  2. step prod-1 down\n\
-             \x20     writes sys/step-down\n\
-             \x20 --- point of no return: after the step above, a 2.6.2 server cannot become leader again\n\
-             \x20  3. verify\n\n"
+            "\nvault/prod, 2.6.2 -> 2.7.2\n\x20 image    openbao:2.7.2\n\x20 order    \
+             leader-last: prod-1 leads\n\x20 leader   prod-1 now, 1 leader change expected\n\x20 \
+             time     about 1 min if pods start within seconds; writes pause for about a second \
+             at each leader change\n\x20 waived   --accept-one-way\n\n\x20  1. replace \
+             prod-2\n\x20     writes pods/prod-2 eviction\n\x20  2. step prod-1 down\n\x20     \
+             writes sys/step-down\n\x20 --- point of no return: after the step above, a 2.6.2 \
+             server cannot become leader again\n\x20  3. verify\n\n"
         );
 
         plan.steps

@@ -268,15 +268,12 @@ mod tests {
         write(&mut out, Look::default(), &report).expect("written");
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
-            "Preflight\n\
-             \nkube\n\
-             \x20 [ok]   kube.reachable  API server 1.33\n\
-             \x20 [FAIL] kube.admission  patch statefulsets is denied\n\
-             \x20                        -> add --as-operator\n\
-             \x20                        -> or --maintenance-override\n\
-             \nraft\n\
-             \x20 [?]    raft.in-sync    prod-2 does not answer\n\
-             \n1 passed, 1 failed, 1 could not be evaluated; see kube.admission, raft.in-sync\n"
+            "Preflight\n\nkube\n\x20 [ok]   kube.reachable  API server 1.33\n\x20 [FAIL] \
+             kube.admission  patch statefulsets is denied\n\x20                        -> add \
+             --as-operator\n\x20                        -> or \
+             --maintenance-override\n\nraft\n\x20 [?]    raft.in-sync    prod-2 does not \
+             answer\n\n1 passed, 1 failed, 1 could not be evaluated; see kube.admission, \
+             raft.in-sync\n"
         );
         let (mut out, terminal) = (Vec::new(), true);
         write(

@@ -42,8 +42,8 @@ pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Re
     lines.extend(judged);
     if rehearsal.exposed {
         lines.push(
-            "the operator was unpaused while baoctl could not hold the pods, \
-             so the pods that the operator replaced were not checked"
+            "the operator was unpaused while baoctl could not hold the pods, so the pods that the \
+             operator replaced were not checked"
                 .to_owned(),
         );
     }

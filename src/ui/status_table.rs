@@ -242,7 +242,8 @@ fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let what = if is_held {
         "baoctl holds their rollout"
     } else if template.rolls_by_itself {
-        "unless a partition excludes them, Kubernetes replaces these pods without stepping the leader down"
+        "unless a partition excludes them, Kubernetes replaces these pods without stepping the \
+         leader down"
     } else {
         "these pods are not replaced automatically, but a recreated pod gets that template"
     };
@@ -326,13 +327,13 @@ fn unpausing(status: &UpgradeStatus) -> String {
         .collect();
     match (&status.run, pods.is_empty()) {
         (None, _) => "spec.paused is true".to_owned(),
-        (Some(run), _) if run.kind() == RunKind::BlueGreen => {
-            "spec.paused is true; unpausing does not replace any pod while the operation lock is held"
-                .to_owned()
-        }
-        (Some(_), true) => {
-            "spec.paused is true; unpausing does not replace any pod, because the rollout is on hold".to_owned()
-        }
+        (Some(run), _) if run.kind() == RunKind::BlueGreen => "spec.paused is true; unpausing \
+                                                               does not replace any pod while the \
+                                                               operation lock is held"
+            .to_owned(),
+        (Some(_), true) => "spec.paused is true; unpausing does not replace any pod, because the \
+                            rollout is on hold"
+            .to_owned(),
         (Some(_), false) => {
             let health = status.health.as_ref();
             let leader = health.and_then(|health| health.leader.as_ref());
@@ -413,15 +414,12 @@ mod tests {
         write(&mut out, Look::default(), &status).expect("written");
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
-            "-\n\
-             \x20 version    2.6.2 -> 2.7.2\n\
-             \x20 run by     no active process; alice/x was last active 40 s ago, at 2026-11-28 11:59:20Z\n\
-             \x20 operator   has an unfinished upgrade to 2.7.2\n\
-             \n\
-             \x20 POD     ROLE     VERSION  IMAGE          STATE             LAG\n\
-             \x20 prod-0  leader   2.6.2    openbao:2.6.2  Ready             0\n\
-             \x20 prod-1  unknown  -        -              CrashLoopBackOff  -\n\
-             \nNext:\n  baoctl resume prod --take-over\n"
+            "-\n\x20 version    2.6.2 -> 2.7.2\n\x20 run by     no active process; alice/x was \
+             last active 40 s ago, at 2026-11-28 11:59:20Z\n\x20 operator   has an unfinished \
+             upgrade to 2.7.2\n\n\x20 POD     ROLE     VERSION  IMAGE          STATE             \
+             LAG\n\x20 prod-0  leader   2.6.2    openbao:2.6.2  Ready             0\n\x20 prod-1  \
+             unknown  -        -              CrashLoopBackOff  -\n\nNext:\n  baoctl resume prod \
+             --take-over\n"
         );
     }
 }

@@ -103,7 +103,8 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             older_voters,
         } => {
             let mut text = format!(
-                "point of no return: {node} is the leader on {version}, so an older server cannot become leader again"
+                "point of no return: {node} is the leader on {version}, so an older server cannot \
+                 become leader again"
             );
             if !older_voters.is_empty() {
                 text = format!("{text}; voters on the old version: {}", names(older_voters));

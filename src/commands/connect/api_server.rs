@@ -135,7 +135,8 @@ mod tests {
         let refused = PortError::NoAnswer("connection refused".to_owned());
         assert_eq!(
             server.unread(refused).body().message,
-            "no response from the API server https://10.0.0.1:6443 (context eu): connection refused"
+            "no response from the API server https://10.0.0.1:6443 (context eu): connection \
+             refused"
         );
         let expired = PortError::Unauthenticated("Unauthorized".to_owned());
         let error = server.unread(expired);

@@ -96,7 +96,8 @@ pub(super) async fn choose(
         if role.is_some() {
             let message = "--no-token is supported only for Helm chart clusters";
             return Err(Error::new(ExitCode::Usage, message).hint(
-                "Omit --no-token. On operator clusters, baoctl logs in with the upgrade ServiceAccount",
+                "Omit --no-token. On operator clusters, baoctl logs in with the upgrade \
+                 ServiceAccount",
             ));
         }
         let file = access.token_file.as_ref().map(|_| "--token-file");

@@ -109,7 +109,7 @@ impl KubeSession<SystemClock> {
                     .map_err(|error| {
                         server.unread(error).hint(
                             "Specify the operator's ServiceAccount with \
-                                 --as-operator=NAMESPACE/NAME",
+                             --as-operator=NAMESPACE/NAME",
                         )
                     })?,
             ),

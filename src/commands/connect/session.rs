@@ -210,8 +210,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         if !charts.is_empty() {
             let message = format!("cluster {reference} was not found");
             return Error::new(ExitCode::Unreachable, message).hint(format!(
-                "A Helm chart cluster is named after its StatefulSet, not its release. \
-                 Namespace {namespace} has: {}",
+                "A Helm chart cluster is named after its StatefulSet, not its release. Namespace \
+                 {namespace} has: {}",
                 charts.join(", ")
             ));
         }

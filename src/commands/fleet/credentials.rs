@@ -176,8 +176,8 @@ impl Identity {
         );
         Err(Error::new(ExitCode::PreflightFailed, message)
             .hint(
-                "In `access`, set `serviceAccount` to an account without rights on other clusters, \
-                 or use a `jwtFile` or `jwtAudience` that is not for the Kubernetes API",
+                "In `access`, set `serviceAccount` to an account without rights on other \
+                 clusters, or use a `jwtFile` or `jwtAudience` that is not for the Kubernetes API",
             )
             .hint("For Jobs, print the manifests again with `baoctl fleet manifests`"))
     }

@@ -635,8 +635,9 @@ mod tests {
     #[test]
     fn a_cluster_inherits_its_waves_waivers_and_overrides_individual_access_settings() {
         let fleet = Fleet::parse(&format!(
-            "{HEAD}- name: one\n  waivers: [acceptOneWay]\n  access: {{ caCert: ca, tokenFile: a }}\n  \
-             clusters:\n  - {{ selector: a=b, waivers: [allowDowntime], access: {{ tokenFile: b }} }}\n"
+            "{HEAD}- name: one\n  waivers: [acceptOneWay]\n  access: {{ caCert: ca, tokenFile: a \
+             }}\n  clusters:\n  - {{ selector: a=b, waivers: [allowDowntime], access: {{ \
+             tokenFile: b }} }}\n"
         ))
         .expect("a fleet");
         let wave = &fleet.waves[0].value;

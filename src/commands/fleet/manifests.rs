@@ -128,7 +128,8 @@ impl Located {
         let audience = match credentials::of(member, &CHART.login) {
             Some(Credential::PodToken) if self.local.is_none() => {
                 let problem = format!(
-                    "{id}: a Job cannot log in to a Helm chart cluster in another context with `authRole` alone"
+                    "{id}: a Job cannot log in to a Helm chart cluster in another context with \
+                     `authRole` alone"
                 );
                 let remedy = "Set `serviceAccount` or `jwtFile` in its `access`";
                 if member.declared_kind() != ClusterKind::OpenBaoCluster {
@@ -246,7 +247,8 @@ pub(super) async fn run(
             Some((cluster, _)) => rbac::announce_secrets(screen, cluster),
             // A failed write to stderr cannot be reported.
             None => drop(screen.announce(&format!(
-                "no Role is printed for {}; grant the user of its kubeconfig the Role from `baoctl rbac`",
+                "no Role is printed for {}; grant the user of its kubeconfig the Role from \
+                 `baoctl rbac`",
                 member.id
             ))),
         }
@@ -384,7 +386,8 @@ impl Manifests<'_> {
         let has_local = self.members.iter().any(|it| it.local.is_some());
         let context = self.context.as_ref().filter(|_| has_local)?;
         Some(format!(
-            "apply these manifests in context {context}, where the entries without a context were resolved"
+            "apply these manifests in context {context}, where the entries without a context were \
+             resolved"
         ))
     }
 

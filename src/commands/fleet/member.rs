@@ -87,8 +87,14 @@ impl Scope {
                     file.display()
                 );
                 Err(Error::new(ExitCode::Usage, message)
-                    .hint("Nothing was changed. To narrow a selector, set its `namespace` in the file")
-                    .hint("To use every cluster of the file, omit --namespace and unset BAOCTL_NAMESPACE"))
+                    .hint(
+                        "Nothing was changed. To narrow a selector, set its `namespace` in the \
+                         file",
+                    )
+                    .hint(
+                        "To use every cluster of the file, omit --namespace and unset \
+                         BAOCTL_NAMESPACE",
+                    ))
             }
             _ => Ok(()),
         }

@@ -107,7 +107,8 @@ fn selector(text: &str) -> Result<(), String> {
     }
     if excludes_blank_value(text) {
         return Err(format!(
-            "{text:?} excludes a blank value, so it can match any cluster; specify a value after != and each value after notin"
+            "{text:?} excludes a blank value, so it can match any cluster; specify a value after \
+             != and each value after notin"
         ));
     }
     Ok(())

@@ -45,7 +45,10 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
         None => match retried(kubernetes, || write(kubernetes)).await {
             Ok(None) => return Ok(Rollout::Controlled),
             Ok(Some(set)) => {
-                result.message.get_or_insert_default().push_str(". The rollout is held: a new template replaces no pod until you run the upgrade");
+                result.message.get_or_insert_default().push_str(
+                    ". The rollout is held: a new template replaces no pod until you run the \
+                     upgrade",
+                );
                 if is_rollout_pending(&set, &kubernetes.kube.chart_hold()) && set.is_observed()
                     || set.is_rolling()
                 {
@@ -69,7 +72,10 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
         .message
         .get_or_insert_default()
         .push_str(". The rollout is not held");
-    result.warnings.push(format!("Kubernetes replaces the pods without checks as soon as the template changes, because baoctl cannot hold the rollout: {why}"));
+    result.warnings.push(format!(
+        "Kubernetes replaces the pods without checks as soon as the template changes, because \
+         baoctl cannot hold the rollout: {why}"
+    ));
     let steps: Vec<NextStep> = [remedy]
         .into_iter()
         .chain(result.next_steps.clone())
@@ -131,7 +137,8 @@ pub(super) async fn end<C: Clock + Clone + 'static>(
         Ok(None) => Ok(()),
         Ok(Some(set)) => {
             let message = format!(
-                "cannot end the pause: the template of StatefulSet {} has changed, and Kubernetes would replace the pods without checks. The rollout is still held",
+                "cannot end the pause: the template of StatefulSet {} has changed, and Kubernetes \
+                 would replace the pods without checks. The rollout is still held",
                 set.name
             );
             Err(Error::new(ExitCode::PreflightFailed, message)

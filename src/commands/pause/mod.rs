@@ -66,15 +66,15 @@ pub(super) async fn run(
                 code = ExitCode::Unexpected;
                 let why = error.body().message;
                 format!(
-                    "the pause remains in effect, but baoctl cannot determine whether an \
-                     upgrade or the operator is still active: {why}"
+                    "the pause remains in effect, but baoctl cannot determine whether an upgrade \
+                     or the operator is still active: {why}"
                 )
             }
             Either::Right((why, _)) => {
                 code = why.exit_code();
                 format!(
-                    "{}: the pause remains in effect, but an upgrade or the operator may still \
-                     be active",
+                    "{}: the pause remains in effect, but an upgrade or the operator may still be \
+                     active",
                     why.text()
                 )
             }

@@ -45,10 +45,9 @@ pub(super) async fn at_rest<C: Clock + Clone + 'static>(
                 }
                 let since = *idle_since.get_or_insert(clock.monotonic());
                 if clock.monotonic().saturating_sub(since) >= PATIENCE {
-                    return Ok(
-                        "paused: no upgrade is running, but the operator did not acknowledge \
-                         the pause within 60 s, so it is either not running or stuck",
-                    );
+                    return Ok("paused: no upgrade is running, but the operator did not \
+                               acknowledge the pause within 60 s, so it is either not running \
+                               or stuck");
                 }
             }
             _ => idle_since = None,

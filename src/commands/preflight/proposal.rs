@@ -24,8 +24,14 @@ pub(crate) struct Proposal {
 }
 
 fn unusable(why: &str) -> Error {
-    Error::new(ExitCode::Usage, format!("cannot use the input of --filename: {why}"))
-.hint("Pass the output of helm template, rendered with the name, namespace and values of the release")
+    Error::new(
+        ExitCode::Usage,
+        format!("cannot use the input of --filename: {why}"),
+    )
+    .hint(
+        "Pass the output of helm template, rendered with the name, namespace and values of the \
+         release",
+    )
 }
 
 pub(super) fn read(file: &Path) -> Result<Manifests, Error> {

@@ -101,7 +101,8 @@ mod tests {
         let body = refusal(&[hindered, cause]).expect("unknown stops").body();
         assert_eq!(
             body.message,
-            "preflight failed: bao.unsealed: prod-0: pass --client-cert FILE (blocks 1 other check)"
+            "preflight failed: bao.unsealed: prod-0: pass --client-cert FILE (blocks 1 other \
+             check)"
         );
         assert!(!body.hint.unwrap_or_default().contains("auth.login"));
     }

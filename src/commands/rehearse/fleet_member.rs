@@ -83,7 +83,8 @@ impl Failure {
             "outage" => Self::Outage,
             _ => {
                 let message = format!(
-                    "--fail {text}: unknown fault {fault:?}; expected image, pause, restarts or outage"
+                    "--fail {text}: unknown fault {fault:?}; expected image, pause, restarts or \
+                     outage"
                 );
                 return Err(Error::new(ExitCode::Usage, message));
             }

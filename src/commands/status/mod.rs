@@ -149,7 +149,8 @@ pub(super) async fn run(
                 // problem.
                 (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
                 (false, false) if !is_complete => {
-                    let why = "--check needs a token that can read the Raft configuration, and a response to a read from every server";
+                    let why = "--check needs a token that can read the Raft configuration, and a \
+                               response to a read from every server";
                     status.unknown.push(why.to_owned());
                     ExitCode::Unreachable
                 }

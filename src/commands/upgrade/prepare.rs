@@ -255,8 +255,8 @@ fn unapproved_pause<'a>(
 
 fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) -> Prepared {
     show.result.message = Some(format!(
-        "the cluster was not changed, because it was paused after this upgrade was approved \
-         (by {pause})"
+        "the cluster was not changed, because it was paused after this upgrade was approved (by \
+         {pause})"
     ));
     let resume = Command::baoctl("resume", &cluster.reference);
     show.result

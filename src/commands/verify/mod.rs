@@ -32,7 +32,8 @@ pub(super) fn record(
         run.verify = !args.no_verify;
     } else if run.requires_verify() {
         let message = format!(
-            "run {} on {cluster} was started with --verify, and baoctl does not store the command; nothing was changed",
+            "run {} on {cluster} was started with --verify, and baoctl does not store the \
+             command; nothing was changed",
             run.id
         );
         return Err(Error::new(ExitCode::PreflightFailed, message)

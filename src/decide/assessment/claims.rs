@@ -91,10 +91,14 @@ pub(super) fn deleting(
         let description =
             format!("The volumes are safe. To restart {first} with a new claim on its own volume");
         let lower = observed.set_of(first).and_then(|it| it.held_up_by(first));
-        let note = lower.map(|it| NextStep::note(format!(
-            "The StatefulSet creates that pod and claim only once {} is Ready. If you need the data of {first} \
-             earlier, create a claim with the same name and spec, and run baoctl repair start", it.pod.name
-        )));
+        let note = lower.map(|it| {
+            NextStep::note(format!(
+                "The StatefulSet creates that pod and claim only once {} is Ready. If you need \
+                 the data of {first} earlier, create a claim with the same name and spec, and run \
+                 baoctl repair start",
+                it.pod.name
+            ))
+        });
         [NextStep::run(description, restart)]
             .into_iter()
             .chain(note)

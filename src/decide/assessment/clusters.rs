@@ -126,14 +126,16 @@ pub(super) fn problem(split: &Split) -> Problem {
     let (message, warning) = if split.is_certain {
         (
             format!(
-                "the servers belong to different clusters: the original data is on {own}, and not on {foreign}"
+                "the servers belong to different clusters: the original data is on {own}, and not \
+                 on {foreign}"
             ),
             format!("Do not delete or empty the volumes of {own}"),
         )
     } else {
         (
             format!(
-                "the servers belong to different clusters, and it is unknown whether the original data is on {own} or on {foreign}"
+                "the servers belong to different clusters, and it is unknown whether the original \
+                 data is on {own} or on {foreign}"
             ),
             "Do not delete or empty any volume until you know which cluster has your data"
                 .to_owned(),
@@ -188,7 +190,8 @@ pub(super) fn take_no_side(assessment: &mut Assessment, observed: &Observation) 
 /// For each cluster, the commands that keep its data and set the others' aside.
 pub(crate) fn ways_to_keep(observed: &Observation) -> Vec<NextStep> {
     let mut steps = vec![NextStep::note(
-        "Only the original cluster accepts the tokens and logins from before the incident. A leader or a higher Raft index proves nothing",
+        "Only the original cluster accepts the tokens and logins from before the incident. A \
+         leader or a higher Raft index proves nothing",
     )];
     let Some(cluster) = observed.cluster.known() else {
         return steps;
@@ -231,7 +234,10 @@ pub(crate) fn ways_to_keep(observed: &Observation) -> Vec<NextStep> {
                     .map(|pod| run(Goal::Member { pod })),
             );
         } else {
-            steps.push(NextStep::note(format!("{condition}, save a snapshot there with the bao CLI, and restore it with --reinitialize")));
+            steps.push(NextStep::note(format!(
+                "{condition}, save a snapshot there with the bao CLI, and restore it with \
+                 --reinitialize"
+            )));
         }
     }
     steps

@@ -244,7 +244,8 @@ fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observatio
 fn no_leader(health: &ClusterHealth) -> Option<Problem> {
     let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
     let message = format!(
-        "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum requires {quorum}"
+        "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum \
+         requires {quorum}"
     );
     let step = if up == 0 && voters == 1 {
         "Fix the problem of the only voter"

@@ -90,14 +90,18 @@ pub(super) fn add_steps(
         } else if let (NoLeader, Some(cluster), true) =
             (id, cluster, whole.health.serving < whole.health.quorum)
         {
-            problem.next_steps.push(match unreached::possible_quorum(observed) {
-                Some(why) => NextStep::note(format!(
-                    "The cluster may still accept writes: {why}. Check the connection to those pods before you change anything"
-                )),
-                None => NextStep::run(
-                    "If their data is lost, see what the remaining servers have",
-                    Command::baoctl("repair quorum", cluster),
-                ), });
+            problem
+                .next_steps
+                .push(match unreached::possible_quorum(observed) {
+                    Some(why) => NextStep::note(format!(
+                        "The cluster may still accept writes: {why}. Check the connection to \
+                         those pods before you change anything"
+                    )),
+                    None => NextStep::run(
+                        "If their data is lost, see what the remaining servers have",
+                        Command::baoctl("repair quorum", cluster),
+                    ),
+                });
         } else if let (NoLeader, Some(cluster)) = (id, cluster)
             && whole.servers.iter().any(|it| {
                 matches!(
@@ -107,7 +111,11 @@ pub(super) fn add_steps(
             })
         {
             // Without a leader, it is unknown which of the running servers are voters.
-            problem.next_steps.push(NextStep::run("If no leader is elected, a running server may lack its vote. To see what each server has", Command::baoctl("repair quorum", cluster)));
+            problem.next_steps.push(NextStep::run(
+                "If no leader is elected, a running server may lack its vote. To see what each \
+                 server has",
+                Command::baoctl("repair quorum", cluster),
+            ));
         }
         // A removed server keeps naming its last leader, so the members are then unknown.
         let may_be_removed =
@@ -190,7 +198,8 @@ fn replacement(
         description
     } else {
         format!(
-            "The leader does not list {pod}, so first make sure that the leader has your data. {description}"
+            "The leader does not list {pod}, so first make sure that the leader has your data. \
+             {description}"
         )
     };
     match cluster.filter(|_| is_safe && (is_compared || needs_volume)) {
@@ -207,9 +216,9 @@ fn replacement(
             None
         }
         None => Some(NextStep::note(
-            "Do not delete its volume: it may hold data that no other server has. baoctl \
-                     prints the repair once it can compare that data with the leader's, the other \
-                     voters are healthy, and no blue/green upgrade is unfinished",
+            "Do not delete its volume: it may hold data that no other server has. baoctl prints \
+             the repair once it can compare that data with the leader's, the other voters are \
+             healthy, and no blue/green upgrade is unfinished",
         )),
     }
 }

@@ -25,9 +25,18 @@ pub(crate) fn rollout_problem(
     let (reference, set) = (&cluster.reference, observed.voters.known()?);
     let is_idle = cluster.run == Fact::Known(None);
     if is_idle && has_raft && set.is_rolling() {
-        let message = match set.pods.iter().find(|pod| pod_failure::class(pod).is_some()) {
-            Some(pod) => format!("a rollout by Kubernetes is stuck, because {} does not start", pod.pod.name),
-            None => "Kubernetes is replacing the pods without waiting for Raft or stepping the leader down".to_owned(),
+        let message = match set
+            .pods
+            .iter()
+            .find(|pod| pod_failure::class(pod).is_some())
+        {
+            Some(pod) => format!(
+                "a rollout by Kubernetes is stuck, because {} does not start",
+                pod.pod.name
+            ),
+            None => "Kubernetes is replacing the pods without waiting for Raft or stepping the \
+                     leader down"
+                .to_owned(),
         };
         let steps = hold
             .obstacle()
@@ -40,7 +49,8 @@ pub(crate) fn rollout_problem(
         return None;
     };
     if is_idle && set.partition().is_some_and(|it| it < ALL_PODS) {
-        let message = "the partition of baoctl's hold was reset, so a new template replaces the pods without checks";
+        let message = "the partition of baoctl's hold was reset, so a new template replaces the \
+                       pods without checks";
         return Some(
             Problem::new(ProblemId::RolloutUnchecked, message).steps([NextStep::run(
                 "To hold the rollout again",
@@ -53,13 +63,15 @@ pub(crate) fn rollout_problem(
     }
     let steps = if !is_idle {
         vec![NextStep::note(
-            "Finish the run or repair first, and drain no node. A recreated pod gets the previous version, which may be unable to lead",
+            "Finish the run or repair first, and drain no node. A recreated pod gets the previous \
+             version, which may be unable to lead",
         )]
     } else if is_rollout_pending(set, hold) && !has_raft {
         vec![
             switch_to_on_delete(reference),
             NextStep::note(
-                "Or revert the template. `baoctl resume` restores the strategy once every pod matches it",
+                "Or revert the template. `baoctl resume` restores the strategy once every pod \
+                 matches it",
             ),
         ]
     } else if is_rollout_pending(set, hold) {
@@ -93,7 +105,8 @@ fn switched(cluster: &Cluster, set: &Workload, hold: &ChartHold, has_raft: bool)
             Command::baoctl("pause", reference),
         ));
     }
-    let message = "the update strategy is temporarily OnDelete, so Helm or a sync either fails or replaces every outdated pod without checks";
+    let message = "the update strategy is temporarily OnDelete, so Helm or a sync either fails or \
+                   replaces every outdated pod without checks";
     Problem::new(ProblemId::RolloutHeld, message).steps(steps)
 }
 
@@ -144,7 +157,13 @@ pub(crate) fn finish_rollout(cluster: &ClusterRef, set: &Workload) -> Vec<NextSt
         pod.revision == set.current_revision
             && pod_failure::own(pod) == Some(pod_failure::Class::CrashLoop)
     });
-    steps.extend(held.map(|pod| NextStep::note(format!("{} has the previous template, but reads the current ConfigMap. If that makes it fail, revert the Helm values until it is Ready", pod.pod.name))));
+    steps.extend(held.map(|pod| {
+        NextStep::note(format!(
+            "{} has the previous template, but reads the current ConfigMap. If that makes it \
+             fail, revert the Helm values until it is Ready",
+            pod.pod.name
+        ))
+    }));
     steps.push(NextStep::run(
         "To replace the pods and end the hold",
         Command::baoctl("upgrade rolling", cluster),

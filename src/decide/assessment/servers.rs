@@ -102,14 +102,27 @@ impl<'a> Context<'a> {
     fn differs(self, name: &PodName) -> Option<Problem> {
         let (markers, leader) = (&self.evidence.markers, leadership::followed(self.observed)?);
         let cancel = Goal::Cancel.command(&self.observed.cluster.known()?.reference, "");
-        (*markers.get(&leader)? && !*markers.get(name)?).then(|| Problem::new(ProblemId::DataDiffers, format!("{name} serves the snapshot of a failed restore, but the leader {leader} has the old data")).steps([NextStep::run("To keep the old data, and block that server", cancel)]))
+        (*markers.get(&leader)? && !*markers.get(name)?).then(|| {
+            Problem::new(
+                ProblemId::DataDiffers,
+                format!(
+                    "{name} serves the snapshot of a failed restore, but the leader {leader} has \
+                     the old data"
+                ),
+            )
+            .steps([NextStep::run(
+                "To keep the old data, and block that server",
+                cancel,
+            )])
+        })
     }
 
     fn full(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
         let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
         let line = server_log::full_volume(self.log(name)).filter(|_| has_symptom)?;
-        let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep vault.db, raft/ and node-id. The server then continues";
+        let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep \
+                   vault.db, raft/ and node-id. The server then continues";
         Some(
             Problem::new(
                 ProblemId::VolumeFull,
@@ -144,7 +157,8 @@ impl<'a> Context<'a> {
             (Some(_), Some(_)) if self.evidence.temporary.contains(name) => Some(Problem::new(
                 ProblemId::Empty,
                 format!(
-                    "{name} holds the temporary cluster of a cancelled restore, for which no keys exist"
+                    "{name} holds the temporary cluster of a cancelled restore, for which no keys \
+                     exist"
                 ),
             )),
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
@@ -160,7 +174,13 @@ impl<'a> Context<'a> {
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
-                let seal = (self.is_starting(name) && !leadership::is_claimed(self.observed)).then(|| NextStep::note("If this lasts, check the seal's key service. A server does not listen until that has responded"));
+                let seal =
+                    (self.is_starting(name) && !leadership::is_claimed(self.observed)).then(|| {
+                        NextStep::note(
+                            "If this lasts, check the seal's key service. A server does not \
+                             listen until that has responded",
+                        )
+                    });
                 Some(problem.steps(seal).steps([self.details(name)]))
             }
         }
@@ -235,7 +255,15 @@ impl<'a> Context<'a> {
         let is_idle = cluster.chart.is_some()
             && cluster.run == Fact::Known(None)
             && leadership::is_claimed(self.observed);
-        (is_idle && pod_failure::never_ran(pod)).then(|| NextStep::run(format!("To recreate the pod with the template's {image}. If that is a new version, save a snapshot first"), self.kubectl("delete pod").arg(name)))
+        (is_idle && pod_failure::never_ran(pod)).then(|| {
+            NextStep::run(
+                format!(
+                    "To recreate the pod with the template's {image}. If that is a new version, \
+                     save a snapshot first"
+                ),
+                self.kubectl("delete pod").arg(name),
+            )
+        })
     }
 
     /// Whether the server's log shows a failure of its seal or of a plugin.
@@ -287,7 +315,8 @@ impl<'a> Context<'a> {
                 // it is unsealed.
                 let message =
                     format!("{message}; it was removed from Raft, unless it is still joining");
-                let unseal = "To let it join, or to compare its data with the leader's, run this once for each key";
+                let unseal = "To let it join, or to compare its data with the leader's, run this \
+                              once for each key";
                 return Problem::new(ProblemId::Removed, message).steps([
                     NextStep::note(RAISE_THRESHOLD),
                     NextStep::run(unseal, command),
@@ -330,7 +359,8 @@ impl<'a> Context<'a> {
         if let Some(address) = members::stale_address(name, self.observed) {
             let ip = self.observed.pod(name)?.ip.as_ref()?;
             let message = format!(
-                "{name} receives no Raft entries: Raft lists it at {address}, but its IP is now {ip}"
+                "{name} receives no Raft entries: Raft lists it at {address}, but its IP is now \
+                 {ip}"
             );
             let fix = NextStep::note(
                 "Restart no other pod: each would be cut off too. First set cluster_addr to the \
@@ -401,9 +431,13 @@ impl<'a> Context<'a> {
         let is_stuck = *self.evidence.applied_later.get(name)? == applied && applied < committed;
         (is_stuck && !members::is_removed(name, self.observed)).then(|| {
             let message = format!(
-                "{name} does not replicate: it stays at Raft index {applied}, and the leader is at {committed}"
+                "{name} does not replicate: it stays at Raft index {applied}, and the leader is \
+                 at {committed}"
             );
-            let logs = NextStep::run("The leader logs why it cannot send entries", self.logs(&leader));
+            let logs = NextStep::run(
+                "The leader logs why it cannot send entries",
+                self.logs(&leader),
+            );
             Problem::new(ProblemId::NotReplicating, message).steps([logs])
         })
     }

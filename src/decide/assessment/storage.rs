@@ -25,9 +25,14 @@ pub(super) fn pending_change(observed: &Observation, servers: &[Server]) -> Opti
         .and_then(StoreKind::named)
         .is_some();
     let migrate = storage_advice::migrate(observed).filter(|_| is_local);
-    Some(problem
-        .steps([NextStep::note("Restart no pod. To keep the current storage, revert that change in the Helm values")])
-        .steps(migrate.map(|it| NextStep::run("To move the data to Raft instead", it))))
+    Some(
+        problem
+            .steps([NextStep::note(
+                "Restart no pod. To keep the current storage, revert that change in the Helm \
+                 values",
+            )])
+            .steps(migrate.map(|it| NextStep::run("To move the data to Raft instead", it))),
+    )
 }
 
 /// One active server is enough without Raft, because the servers do not vote.
@@ -65,19 +70,22 @@ pub(super) fn add_migration(
     let mut first = None;
     for problem in &mut assessment.problems {
         if storage_advice::is_locked(problem) {
-            let description = "The Helm values name storage that a migration has replaced, and that lacks later writes. \
-                Do not remove its lock. To find the current data, and print the commands that start the server on it";
+            let description = "The Helm values name storage that a migration has replaced, and \
+                               that lacks later writes. Do not remove its lock. To find the \
+                               current data, and print the commands that start the server on it";
             first = migrate.clone().map(|it| NextStep::run(description, it));
             problem.next_steps.splice(0..0, first.clone());
             continue;
         }
         let description = match problem.id {
             ProblemId::StartFailing if storage == Some("file") => {
-                "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move it to Raft"
+                "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move \
+                 it to Raft"
             }
             ProblemId::StartFailing if !lacks_directory(problem) => continue,
             ProblemId::StartFailing | ProblemId::Empty | ProblemId::Blocked => {
-                "If the server used file or pebbledb storage, that data can be intact on its volume. To find it, and move it to Raft"
+                "If the server used file or pebbledb storage, that data can be intact on its \
+                 volume. To find it, and move it to Raft"
             }
             _ => continue,
         };

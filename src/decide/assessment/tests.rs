@@ -26,7 +26,8 @@ use crate::{
 };
 
 const AUDIT_FULL: &str = "2026-12-26T15:29:26.175Z [ERROR] audit: backend failed to log response: \
-    backend=disk/ error=\"write /openbao/data/audit.log: file already closed\"";
+                          backend=disk/ error=\"write /openbao/data/audit.log: file already \
+                          closed\"";
 
 struct Case {
     world: Example,
@@ -514,7 +515,8 @@ fn diverged_data_is_reported_only_if_the_leader_still_has_the_restore_marker() {
 
 #[test]
 fn a_full_volume_is_reported_only_while_the_server_fails() {
-    let line = "2026-12-27T19:00:00.000Z [ERROR] storage.raft: failed to append to logs: error=\"write /openbao/data/raft/raft.db: no space left on device\"";
+    let line = "2026-12-27T19:00:00.000Z [ERROR] storage.raft: failed to append to logs: \
+                error=\"write /openbao/data/raft/raft.db: no space left on device\"";
     let mut case = Case::healthy();
     case.evidence.logs.insert(pod(2), vec![line.to_owned()]);
     case.expect(&[], &[], &[]);
@@ -535,7 +537,8 @@ fn a_full_volume_is_reported_only_while_the_server_fails() {
 
 #[test]
 fn servers_too_old_to_lead_get_upgrade_advice_instead_of_waiting_for_an_election() {
-    let line = "2026-12-27T19:00:00.000Z [ERROR] core: post-unseal setup failed: failed to load response wrapping policy: check-and-set parameter required";
+    let line = "2026-12-27T19:00:00.000Z [ERROR] core: post-unseal setup failed: failed to load \
+                response wrapping policy: check-and-set parameter required";
     let mut case = Case::healthy();
     case.raft(0).is_self = false;
     case.health(0).standby = true;
@@ -563,7 +566,8 @@ fn a_later_post_unseal_setup_clears_a_standby_failure_but_not_a_leader_failure()
 
 #[test]
 fn a_recovered_single_voter_counts_as_leader_if_the_other_servers_are_blocked() {
-    let list = "2026-12-27T19:00:00.000Z [INFO]  storage.raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod:8201}]\"";
+    let list = "2026-12-27T19:00:00.000Z [INFO]  storage.raft: initial configuration: index=1 \
+                servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod:8201}]\"";
     let mut case = Case::healthy();
     case.world.observed.membership = Fact::Unknown("no majority".to_owned());
     case.evidence
@@ -630,7 +634,8 @@ fn one_command_reloads_every_expired_certificate() {
 
 #[test]
 fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
-    let line = "[ERROR] core: post-unseal setup failed: failed to load response wrapping policy: check-and-set";
+    let line = "[ERROR] core: post-unseal setup failed: failed to load response wrapping policy: \
+                check-and-set";
     let mut case = Case::healthy();
     case.world.cluster().chart = Some(Chart {
         selector: String::new(),

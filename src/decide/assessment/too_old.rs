@@ -15,8 +15,8 @@ use crate::{
     },
 };
 
-const SET_IMAGE: &str = "Return to the newest version that has led. Also set it in the Helm values, \
-                         or the next sync or `helm upgrade` reverts this";
+const SET_IMAGE: &str = "Return to the newest version that has led. Also set it in the Helm \
+                         values, or the next sync or `helm upgrade` reverts this";
 
 impl Context<'_> {
     /// The problem that `name` shares with every server that is as old, if there is no leader.

@@ -101,8 +101,8 @@ fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Dec
     let seconds = since_first.as_secs();
     let halt = if change == MemberChange::Promote {
         let what = format!(
-            "{pod} is still a non-voter {seconds} s after its promotion was requested: \
-             autopilot promotes a server only after it has been healthy for 10 s"
+            "{pod} is still a non-voter {seconds} s after its promotion was requested: autopilot \
+             promotes a server only after it has been healthy for 10 s"
         );
         Halt::new(HaltReason::NotVoter, what)
     } else {

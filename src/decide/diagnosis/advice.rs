@@ -354,12 +354,15 @@ impl Halted<'_> {
                 let step = pod.and_then(|pod| {
                     if members.is_some_and(|list| list.peer(pod).is_none()) {
                         return Some(NextStep::note(format!(
-                            "If {pod} was removed from the cluster, it can rejoin only with an empty volume"
+                            "If {pod} was removed from the cluster, it can rejoin only with an \
+                             empty volume"
                         )));
                     }
                     // Suggest a promotion only in a blue/green run. For other runs, `obstacles`
                     // already lists the non-voters to promote.
-                    run.kind().changes_membership().then(|| promotion(pod, members))
+                    run.kind()
+                        .changes_membership()
+                        .then(|| promotion(pod, members))
                 });
                 then(step.into_iter().collect(), THEN)
             }
@@ -440,7 +443,8 @@ impl Halted<'_> {
                 let hung = hung_step_down::suspect(run, observed).map(|pod| {
                     let pod = &pod.pod.name;
                     let description = format!(
-                        "{pod} does not respond, but the other voters still follow it. If clients cannot write, restart it"
+                        "{pod} does not respond, but the other voters still follow it. If clients \
+                         cannot write, restart it"
                     );
                     self.to_delete(description, pod)
                 });
@@ -449,7 +453,8 @@ impl Halted<'_> {
             }
             HaltReason::Denied if self.is_at_point_of_no_return() => vec![
                 NextStep::note(format!(
-                    "Act soon: if the leader fails now, a {} server takes over and you can no longer roll back",
+                    "Act soon: if the leader fails now, a {} server takes over and you can no \
+                     longer roll back",
                     run.target.version
                 )),
                 self.to_resume(AFTER_THE_FIX),
@@ -552,8 +557,8 @@ impl Halted<'_> {
             run.kind().replaces_pods() && irreversible::may_have_led(run, observed).is_some();
         if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
             let note = NextStep::note(format!(
-                "If the logs contain \"failed to load response wrapping policy\", no {} server can \
-                 lead again, and the rollback cannot finish",
+                "If the logs contain \"failed to load response wrapping policy\", no {} server \
+                 can lead again, and the rollback cannot finish",
                 run.from
             ));
             let forward = another_target::forward(run, self.cluster);
@@ -577,9 +582,9 @@ impl Halted<'_> {
         };
         let (from, to) = (&run.from, &run.target.version);
         let description = format!(
-            "If the logs contain \"failed to load response wrapping policy\", a {to} server has led \
-             and no {from} server can lead again. Upgrade one pod, and the next if \
-             no leader is elected within 20 seconds"
+            "If the logs contain \"failed to load response wrapping policy\", a {to} server has \
+             led and no {from} server can lead again. Upgrade one pod, and the next if no leader \
+             is elected within 20 seconds"
         );
         vec![NextStep::run(description, replace), self.to_resume(THEN)]
     }

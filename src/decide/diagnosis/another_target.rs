@@ -112,7 +112,8 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
     let from = &run.from;
     if is_template_the_users(run) {
         let description = format!(
-            "To roll back{when}, set the template's image back to {from} with the configuration that it had, then run"
+            "To roll back{when}, set the template's image back to {from} with the configuration \
+             that it had, then run"
         );
         return NextStep::run(description, run.resume_command(cluster));
     }

@@ -107,8 +107,8 @@ pub(crate) fn next_steps(
         cluster.name
     );
     let lock = ". If the admission lock denies that, use --as with the operator's ServiceAccount";
-    let roles = ". The restored roles in auth/jwt-operator name the old cluster's ServiceAccounts, \
-                 so correct their bound_subject";
+    let roles = ". The restored roles in auth/jwt-operator name the old cluster's \
+                 ServiceAccounts, so correct their bound_subject";
     vec![
         NextStep::note(format!(
             "To return to {older}, restore a snapshot from before the upgrade into a new cluster \
@@ -116,36 +116,39 @@ pub(crate) fn next_steps(
         )),
         NextStep::run(
             format!(
-                "1. Do not delete {cluster} or its Secrets, which can hold the seal key. Save its current data"
+                "1. Do not delete {cluster} or its Secrets, which can hold the seal key. Save its \
+                 current data"
             ),
             Command::baoctl("snapshot save", cluster).arg("now.snap"),
         ),
         NextStep::note(
             "2. Block the new cluster's access to your databases and cloud accounts, except the \
-             seal's key service. A restored copy at once revokes leases and rotates passwords that \
-             clients still use",
+             seal's key service. A restored copy at once revokes leases and rotates passwords \
+             that clients still use",
         ),
         NextStep::note(format!(
             "3. Create a cluster of {older} with another name, the same seal and key, and a login \
-             that may restore. Its retry_join must not name {cluster}. Initialize and unseal it{key}"
+             that may restore. Its retry_join must not name {cluster}. Initialize and unseal \
+             it{key}"
         )),
         NextStep::run(
             format!(
-                "4. Set BAO_ADDR and BAO_CACERT to the new cluster's leader, and log in there. Check \
-                 that `bao operator raft list-peers` shows no server of {cluster}, whose data would \
-                 be overwritten. A standby would seal itself. Then restore, with -force only for a \
-                 Shamir seal"
+                "4. Set BAO_ADDR and BAO_CACERT to the new cluster's leader, and log in there. \
+                 Check that `bao operator raft list-peers` shows no server of {cluster}, whose \
+                 data would be overwritten. A standby would seal itself. Then restore, with \
+                 -force only for a Shamir seal"
             ),
             Command::new("bao", "operator raft snapshot restore").arg(file),
         ),
         NextStep::note(format!(
             "5. Wait until the leader serves the restored data or, with a Shamir seal, has sealed \
-             itself. Then restart all servers of the new cluster at once{lock}. Until they restart, \
-             its standbys grant access that the restored policies deny, and no server can join. \
-             Unseal Shamir servers with the keys of the snapshot"
+             itself. Then restart all servers of the new cluster at once{lock}. Until they \
+             restart, its standbys grant access that the restored policies deny, and no server \
+             can join. Unseal Shamir servers with the keys of the snapshot"
         )),
         NextStep::note(format!(
-            "6. Log in with a credential from the snapshot, and read a secret from each server{roles}"
+            "6. Log in with a credential from the snapshot, and read a secret from each \
+             server{roles}"
         )),
         NextStep::note(format!(
             "7. Move clients to the new cluster, stop {cluster}, and lift the block. Then revoke \

@@ -100,7 +100,10 @@ pub(crate) fn scale_back(
     let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
     // After `kubectl scale`, Helm 4 reports a conflict when the values change the replica count.
     let values = cluster.chart.as_ref().map_or_else(String::new, |_| {
-        format!(", set server.ha.replicas to {replicas} in your Helm values and apply them. If they already have that number, run")
+        format!(
+            ", set server.ha.replicas to {replicas} in your Helm values and apply them. If they \
+             already have that number, run"
+        )
     });
     let description = format!(
         "The StatefulSet was scaled down. To start {} again{values}",

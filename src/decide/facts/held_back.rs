@@ -18,7 +18,8 @@ pub(crate) fn remedy(cluster: &ClusterRef) -> NextStep {
 pub(crate) fn reason(pod: &PodName, observed: &Observation) -> Option<String> {
     let lower = holder(pod, observed)?;
     Some(format!(
-        "{pod} may have intact data, but the StatefulSet does not create its pod while {lower} is not Ready"
+        "{pod} may have intact data, but the StatefulSet does not create its pod while {lower} is \
+         not Ready"
     ))
 }
 

@@ -68,7 +68,8 @@ pub(crate) fn declare(plugin: &Plugin, settings: &PluginSettings, is_chart: bool
             "{place}. Take VERSION, with its leading v, and the binary's SHA256 from {release}"
         ),
         format!(
-            "plugin_directory = {directory:?}{download}{register} {plugin} {{ {source} version = \"VERSION\" sha256sum = \"SHA256\" }}"
+            "plugin_directory = {directory:?}{download}{register} {plugin} {{ {source} version = \
+             \"VERSION\" sha256sum = \"SHA256\" }}"
         ),
     ];
     if !can_download {
@@ -76,7 +77,10 @@ pub(crate) fn declare(plugin: &Plugin, settings: &PluginSettings, is_chart: bool
             "Put {binary} in {directory}. To download it instead, mount a writable volume there"
         ));
     } else if is_chart && adds_volume(settings) {
-        steps.push(format!("Add {{name: plugins, emptyDir: {{}}}} to server.volumes, and {{name: plugins, mountPath: {directory}}} to server.volumeMounts"));
+        steps.push(format!(
+            "Add {{name: plugins, emptyDir: {{}}}} to server.volumes, and {{name: plugins, \
+             mountPath: {directory}}} to server.volumeMounts"
+        ));
     }
     steps.into_iter().map(NextStep::note).collect()
 }

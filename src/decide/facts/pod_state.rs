@@ -247,8 +247,8 @@ mod tests {
         assert_eq!(
             kept_by(&pod).as_deref(),
             Some(
-                "blocked by the finalizer example.com/drain; \
-                 DeletionByTaintManager: Taint manager: deleting"
+                "blocked by the finalizer example.com/drain; DeletionByTaintManager: Taint \
+                 manager: deleting"
             )
         );
     }

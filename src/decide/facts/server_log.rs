@@ -465,7 +465,8 @@ mod tests {
                 seal,
             ),
             (
-                "Error parsing Seal configuration: Error making API request.\nURL: PUT\nCode: 403. Errors:",
+                "Error parsing Seal configuration: Error making API request.\nURL: PUT\nCode: \
+                 403. Errors:",
                 "rejects",
                 seal,
             ),
@@ -490,7 +491,8 @@ mod tests {
                 None,
             ),
             (
-                "2026-01-01T00:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to set up declarative plugins\"",
+                "2026-01-01T00:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed \
+                 to set up declarative plugins\"",
                 "register",
                 plugin,
             ),
@@ -578,7 +580,8 @@ mod tests {
         }
         assert_eq!(
             of(
-                "2026-11-28T09:19:42.743Z [INFO]  core: Initializing version history cache for core"
+                "2026-11-28T09:19:42.743Z [INFO]  core: Initializing version history cache for \
+                 core"
             ),
             None
         );
@@ -659,8 +662,10 @@ mod tests {
         for line in [
             r#"{"@level":"info","@message":"error loading configuration is retried"}"#,
             r#"{"type":"response","error":"failed to setup audit table"}"#,
-            "2026-11-24T10:00:00.000Z [ERROR] core: failed to load response wrapping policy: context canceled",
-            "2026-11-24T10:00:00.000Z [ERROR] core: failed to create mount entry: plugin not found in the plugin catalog",
+            "2026-11-24T10:00:00.000Z [ERROR] core: failed to load response wrapping policy: \
+             context canceled",
+            "2026-11-24T10:00:00.000Z [ERROR] core: failed to create mount entry: plugin not \
+             found in the plugin catalog",
         ] {
             assert_eq!(of(line), None, "{line}");
         }

@@ -130,10 +130,14 @@ fn of_catalog_entry(stanza: &Stanza, settings: &PluginSettings) -> Option<&'stat
     let is_downloaded = settings.downloads && matches!(stanza.binary, Binary::Image { .. });
     if stanza.version.as_deref().is_some_and(|it| !is_semantic(it)) {
         Some(
-            "needs a version such as v1.0.0, because a leader would store an entry that no server can load",
+            "needs a version such as v1.0.0, because a leader would store an entry that no server \
+             can load",
         )
     } else {
-        (settings.folder.contents == Contents::Nothing && !is_downloaded).then_some("has no binary, because nothing downloads or copies it to the emptyDir at plugin_directory")
+        (settings.folder.contents == Contents::Nothing && !is_downloaded).then_some(
+            "has no binary, because nothing downloads or copies it to the emptyDir at \
+             plugin_directory",
+        )
     }
 }
 

@@ -67,7 +67,8 @@ fn leader_last(observed: &Observation) -> Vec<NextStep> {
         return Vec::new();
     };
     let mut steps = vec![NextStep::note(
-        "Before an upgrade, back up the database with pg_dump. The upgrade to 2.7 is irreversible: once a 2.7 server has led, no older server can",
+        "Before an upgrade, back up the database with pg_dump. The upgrade to 2.7 is \
+         irreversible: once a 2.7 server has led, no older server can",
     )];
     let mut outdated: Vec<_> = set
         .pods
@@ -80,13 +81,24 @@ fn leader_last(observed: &Observation) -> Vec<NextStep> {
     let Some(leader) = leadership::sole_claimant(observed)
         .filter(|_| is_whole && set.partition().is_none() && !outdated.is_empty())
     else {
-        steps.push(NextStep::note("While all servers are healthy, change the image, with the OnDelete update strategy. Then delete the pods one at a time, the leader last"));
+        steps.push(NextStep::note(
+            "While all servers are healthy, change the image, with the OnDelete update strategy. \
+             Then delete the pods one at a time, the leader last",
+        ));
         return steps;
     };
     outdated.sort_by_key(|it| it.pod == leader.pod);
     steps.extend(outdated.into_iter().map(|it| {
-        let description = if it.pod == leader.pod { "Replace the leader last, which interrupts writes" } else { "Once the template has the new image, replace this standby, and wait until it is unsealed" };
-        NextStep::run(description, Command::kubectl(&cluster.reference.namespace, "delete pod").arg(&it.pod.name))
+        let description = if it.pod == leader.pod {
+            "Replace the leader last, which interrupts writes"
+        } else {
+            "Once the template has the new image, replace this standby, and wait until it is \
+             unsealed"
+        };
+        NextStep::run(
+            description,
+            Command::kubectl(&cluster.reference.namespace, "delete pod").arg(&it.pod.name),
+        )
     }));
     steps
 }
@@ -138,7 +150,8 @@ impl Release<'_> {
                 .map(|it| format!(", and set server.image.tag to {it}"))
                 .unwrap_or_default();
             return vec![NextStep::note(format!(
-                "{purpose}, replace the storage stanza in server.standalone.config with `{stanza}`{tag}. Then apply the values"
+                "{purpose}, replace the storage stanza in server.standalone.config with \
+                 `{stanza}`{tag}. Then apply the values"
             ))];
         };
         let label = match store.kind {
@@ -159,7 +172,8 @@ impl Release<'_> {
             ),
             NextStep::run(
                 format!(
-                    "{purpose}, apply them, and copy the change to your own values. CHART is your chart, such as openbao/openbao"
+                    "{purpose}, apply them, and copy the change to your own values. CHART is your \
+                     chart, such as openbao/openbao"
                 ),
                 helm.flag("-f", file),
             ),

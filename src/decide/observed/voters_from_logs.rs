@@ -95,8 +95,12 @@ mod tests {
 
     /// Log lines from a real 2.7.2 server.
     const LINES: [&str; 4] = [
-        "2026-12-18T21:04:11.120Z [INFO]  storage.raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}]\"",
-        "2026-12-18T21:04:19.501Z [INFO]  storage.raft: updating configuration: command=AddNonvoter server-id=prod-1 server-addr=prod-1.prod.vault.svc:8201 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201} {Suffrage:Nonvoter ID:prod-1 Address:prod-1.prod.vault.svc:8201}]\"",
+        "2026-12-18T21:04:11.120Z [INFO]  storage.raft: initial configuration: index=1 \
+         servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}]\"",
+        "2026-12-18T21:04:19.501Z [INFO]  storage.raft: updating configuration: \
+         command=AddNonvoter server-id=prod-1 server-addr=prod-1.prod.vault.svc:8201 \
+         servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201} \
+         {Suffrage:Nonvoter ID:prod-1 Address:prod-1.prod.vault.svc:8201}]\"",
         "2026-12-18T21:04:17.002Z [INFO]  storage.raft: initial configuration: index=0 servers=[]",
         "2026-12-18T21:04:21.002Z [WARN]  storage.raft: entering follower state",
     ];

@@ -56,8 +56,8 @@ pub(crate) fn refused_by_pods(run: &RunRecord, observed: &Observation) -> Option
     // The operator waits for the read replicas before it upgrades the first voter
     // (`docs/facts/operator.md` P30).
     set.pods.iter().any(is_outdated).then_some(
-        "some read replicas are not upgraded yet. The operator does not lower their partition, \
-         so it would wait for them forever",
+        "some read replicas are not upgraded yet. The operator does not lower their partition, so \
+         it would wait for them forever",
     )
 }
 

@@ -23,18 +23,18 @@ pub(crate) fn obstacle(cluster: &Cluster) -> Option<(String, Vec<NextStep>)> {
     Some(match profile.migration? {
         Migration::UnderWay => (
             format!(
-                "the OpenBaoCluster {reference} exists in two API groups, so its migration is \
-                 not finished"
+                "the OpenBaoCluster {reference} exists in two API groups, so its migration is not \
+                 finished"
             ),
             vec![NextStep::note(
-                "Finish the migration with the operator's `api-migration commit`, or undo it \
-                 with `api-migration rollback`. Then repeat this command",
+                "Finish the migration with the operator's `api-migration commit`, or undo it with \
+                 `api-migration rollback`. Then repeat this command",
             )],
         ),
         Migration::NotRuledOut(other) => (
             format!(
-                "{reference} may be migrating between API groups: you cannot read \
-                 OpenBaoClusters in {other}"
+                "{reference} may be migrating between API groups: you cannot read OpenBaoClusters \
+                 in {other}"
             ),
             vec![
                 NextStep::run(

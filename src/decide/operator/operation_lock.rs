@@ -140,8 +140,7 @@ fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
     let holds = match set.map(|set| set.strategy) {
         Some(UpdateStrategy::RollingUpdate { partition, .. }) if partition > 0 => {
             format!(
-                ", and partition {partition} prevents pods with lower ordinals from being \
-                 replaced"
+                ", and partition {partition} prevents pods with lower ordinals from being replaced"
             )
         }
         _ => String::new(),

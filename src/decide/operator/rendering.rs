@@ -147,8 +147,8 @@ pub(crate) fn pending_rollout(
 /// The plan step in which the operator renders the template.
 pub(crate) fn plan_step(cluster: &ClusterRef, reason: Reason) -> PlanStep {
     let text = format!(
-        "hold every pod and unpause the operator until it has rendered the pod template, \
-         because it {reason}"
+        "hold every pod and unpause the operator until it has rendered the pod template, because \
+         it {reason}"
     );
     let writes = format!(
         "openbaocluster/{} status.upgrade.failure, spec.paused",
@@ -186,8 +186,8 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     }
     if world.history.rendering.attempts >= ATTEMPTS && !world.history.rendering.is_open() {
         let message = format!(
-            "baoctl unpaused the operator {ATTEMPTS} times, but the pod templates do not have \
-             the image {}",
+            "baoctl unpaused the operator {ATTEMPTS} times, but the pod templates do not have the \
+             image {}",
             world.run.target.image
         );
         let halt = Halt::new(HaltReason::TemplateNotRendered, message);

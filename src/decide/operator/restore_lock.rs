@@ -2,7 +2,8 @@
 
 use crate::model::{cluster::Cluster, command::Command, next_step::NextStep};
 
-const COLUMNS: &str = "custom-columns=NAME:.metadata.name,CLUSTER:.spec.cluster,PHASE:.status.phase,UID:.metadata.uid";
+const COLUMNS: &str = "custom-columns=NAME:.metadata.name,CLUSTER:.spec.cluster,PHASE:.status.\
+                       phase,UID:.metadata.uid";
 
 /// A restore that ends as `Unknown` keeps the lock, and cannot be deleted until an administrator
 /// acknowledges it (`docs/facts/operator.md` P22).

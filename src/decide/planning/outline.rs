@@ -226,7 +226,8 @@ impl Draft<'_> {
         self.move_leader();
         for (kind, name) in held {
             let text = format!(
-                "hold the {kind} with the partition, so that unpausing the operator does not replace any pod"
+                "hold the {kind} with the partition, so that unpausing the operator does not \
+                 replace any pod"
             );
             let writes = format!("statefulset/{name} spec.updateStrategy");
             self.steps.push(PlanStep::writing(&text, writes).internal());

@@ -127,7 +127,8 @@ impl<'a> Draft<'a> {
         if !self.is_made(&green) {
             self.delete_leftover_claims();
             self.write(
-                "clear the self-init configuration, so that green does not initialize a new cluster",
+                "clear the self-init configuration, so that green does not initialize a new \
+                 cluster",
                 format!("configmap/{}-config-init config.hcl", self.cluster),
             );
             self.write(
@@ -144,7 +145,8 @@ impl<'a> Draft<'a> {
         };
         if !self.led {
             self.add_step(format!(
-                "wait until green has joined Raft and is in sync{sync}; the blue servers are unchanged up to this point"
+                "wait until green has joined Raft and is in sync{sync}; the blue servers are \
+                 unchanged up to this point"
             ));
         }
         if let Some(hook) = self.hook.filter(|_| colours.hook_passed_at.is_none()) {
@@ -222,7 +224,9 @@ impl<'a> Draft<'a> {
 
     fn cut_over(&mut self) {
         self.add_step(
-            "promote the green servers to voters, then demote the blue standbys, confirming each change".to_owned(),
+            "promote the green servers to voters, then demote the blue standbys, confirming each \
+             change"
+                .to_owned(),
         );
         if is_one_way(&self.run.from, &self.run.target.version) {
             self.point_of_no_return = Some(self.steps.len());
@@ -246,12 +250,16 @@ impl<'a> Draft<'a> {
         let mut sets = self.observed.workloads();
         if sets.any(|set| set.name == blue && !self.run.target.is_image(set.image.as_deref())) {
             self.write(
-                &format!("restore the image {image} in blue's template, and replace any blue pod that restarted with another one"),
+                &format!(
+                    "restore the image {image} in blue's template, and replace any blue pod that \
+                     restarted with another one"
+                ),
                 format!("statefulset/{blue} spec.template"),
             );
         }
         self.add_step(
-            "if green has voters, make blue the voters again, confirming each change, and step down the green leader"
+            "if green has voters, make blue the voters again, confirming each change, and step \
+             down the green leader"
                 .to_owned(),
         );
         self.write(

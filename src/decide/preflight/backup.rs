@@ -90,7 +90,8 @@ fn further_snapshot(
         (Some(file), _) if is_too_late && Path::new(&taken.file) != file => Finding::warn(
             SNAPSHOT,
             format!(
-                "{saved}; none will be saved to {}, because a server newer than {} has been the leader",
+                "{saved}; none will be saved to {}, because a server newer than {} has been the \
+                 leader",
                 file.display(),
                 run.from
             ),
@@ -159,7 +160,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
         None => Finding::fail(ID, demand)
             .remedy(
                 "Pass --snapshot FILE to take a snapshot, or --allow-no-snapshot to upgrade \
-             without one",
+                 without one",
             )
             .needs(&format!(
                 "--snapshot {}.snap",
@@ -221,7 +222,10 @@ fn space(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(Some(free)) => *free,
         Fact::Known(None) => return Finding::skipped(ID, "no snapshot is taken"),
         Fact::Unknown(why) => {
-            return Finding::unknown(ID, format!("the snapshot cannot be written: {why}")).remedy("Pass --snapshot a path in a writable directory. In a pod, use a volume that outlives it");
+            return Finding::unknown(ID, format!("the snapshot cannot be written: {why}")).remedy(
+                "Pass --snapshot a path in a writable directory. In a pod, use a volume that \
+                 outlives it",
+            );
         }
     };
     let mib = |bytes: u64| bytes / (1024 * 1024);

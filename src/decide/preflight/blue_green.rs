@@ -116,8 +116,8 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             _ => Finding::pass(
                 ID,
                 format!(
-                    "{} runs as a Job before the green servers are promoted, with a timeout of \
-                     {} s",
+                    "{} runs as a Job before the green servers are promoted, with a timeout of {} \
+                     s",
                     hook.image,
                     hook.timeout.as_secs()
                 ),

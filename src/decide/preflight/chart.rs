@@ -85,19 +85,51 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
         .filter(|pod| sets_image || pod.revision != set.update_revision);
     let needs_step_down = chart_partition::descends(run, set) && due.skip(1).any(leads);
     match hold {
-ChartHold::Unneeded if supplement.is_proposal => Finding::fail(ID, "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without checks")
-.remedy("Change server.updateStrategyType separately, while every pod matches the template"),
-_ if supplement.is_proposal && partition < ALL_PODS => Finding::warn(ID, "the StatefulSet uses RollingUpdate, and the rollout is not held")
-.run("Before you apply the change, run", Command::baoctl("pause", cluster)),
-_ if preflight.resuming || supplement.is_proposal => Finding::pass(ID, "RollingUpdate, held with the partition"),
-_ if set.is_rolling() => Finding::fail(ID, "Kubernetes is already replacing the pods, without checks").steps(take_over_rollout(cluster, set)),
-_ if needs_step_down && run.waivers.contains(&Waiver::NoToken) => Finding::fail(ID, "with RollingUpdate, leadership must first move to ordinal 0, and a step-down requires a token")
-.remedy("Provide a token, and omit --no-token"),
-_ => match if let ChartHold::Set { partition_before } = hold { *partition_before } else { partition } {
-0 => Finding::pass(ID, "RollingUpdate, held with the partition"),
-own => Finding::warn(ID, format!("the run also replaces the pods below your partition of {own}, and then restores that partition")),
-},
-}
+        ChartHold::Unneeded if supplement.is_proposal => Finding::fail(
+            ID,
+            "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without \
+             checks",
+        )
+        .remedy(
+            "Change server.updateStrategyType separately, while every pod matches the template",
+        ),
+        _ if supplement.is_proposal && partition < ALL_PODS => Finding::warn(
+            ID,
+            "the StatefulSet uses RollingUpdate, and the rollout is not held",
+        )
+        .run(
+            "Before you apply the change, run",
+            Command::baoctl("pause", cluster),
+        ),
+        _ if preflight.resuming || supplement.is_proposal => {
+            Finding::pass(ID, "RollingUpdate, held with the partition")
+        }
+        _ if set.is_rolling() => Finding::fail(
+            ID,
+            "Kubernetes is already replacing the pods, without checks",
+        )
+        .steps(take_over_rollout(cluster, set)),
+        _ if needs_step_down && run.waivers.contains(&Waiver::NoToken) => Finding::fail(
+            ID,
+            "with RollingUpdate, leadership must first move to ordinal 0, and a step-down \
+             requires a token",
+        )
+        .remedy("Provide a token, and omit --no-token"),
+        _ => match if let ChartHold::Set { partition_before } = hold {
+            *partition_before
+        } else {
+            partition
+        } {
+            0 => Finding::pass(ID, "RollingUpdate, held with the partition"),
+            own => Finding::warn(
+                ID,
+                format!(
+                    "the run also replaces the pods below your partition of {own}, and then \
+                     restores that partition"
+                ),
+            ),
+        },
+    }
 }
 
 fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
@@ -129,8 +161,8 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
         format!("{owner} manages the pod template, and --set-image would bypass it"),
     )
     .remedy(format!(
-        "Change the image there and omit --set-image. Alternatively, pass --ignore-check {ID} \
-         and {}",
+        "Change the image there and omit --set-image. Alternatively, pass --ignore-check {ID} and \
+         {}",
         owner.values_to_change(image)
     ))
 }

@@ -290,8 +290,8 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some(upgrade) => Finding::fail(
             ID,
             format!(
-                "the operator started an upgrade from {} to {} and has not finished it \
-                 (partition {})",
+                "the operator started an upgrade from {} to {} and has not finished it (partition \
+                 {})",
                 upgrade.from_version, upgrade.target_version, upgrade.current_partition
             ),
         )

@@ -29,12 +29,12 @@ pub(super) fn finding(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
         check_id::AUTH_LOGIN => Finding::warn(
             id,
             "without a token, baoctl assumes that every pod is a voter and does not ask the \
-                 leader to step down",
+             leader to step down",
         ),
         check_id::AUTH_IDLE_ENTRY => Finding::warn(
             id,
-            "only client writes show that a restarted server replicates; on an idle cluster, \
-                 the run waits at each pod",
+            "only client writes show that a restarted server replicates; on an idle cluster, the \
+             run waits at each pod",
         )
         .steps([idle::remedy()]),
         check_id::AUTH_CAPABILITIES if wants_snapshot => {

@@ -295,8 +295,8 @@ fn standby_reads(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
         return Finding::warn(ID, told);
     }
     Finding::fail(ID, told).remedy(format!(
-        "To upgrade without this verification, pass --ignore-check {ID}. A new server whose \
-         setup failed is then detected only after it is elected"
+        "To upgrade without this verification, pass --ignore-check {ID}. A new server whose setup \
+         failed is then detected only after it is elected"
     ))
 }
 
@@ -331,8 +331,8 @@ fn standby_forwards(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
             Finding::fail(ID, message).remedy("Read the logs of these standbys and of the leader")
         } else {
             Finding::fail(ID, message).remedy(
-                "Allow traffic between the pods on port 8201. Client writes through \
-                 these standbys fail too",
+                "Allow traffic between the pods on port 8201. Client writes through these \
+                 standbys fail too",
             )
         };
     }

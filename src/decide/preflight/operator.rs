@@ -77,8 +77,8 @@ fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
     if paused_before(cluster) == Some(true) {
         let message = format!(
-            "the operator must render the pod template because it {reason}, but spec.paused \
-             was set outside baoctl"
+            "the operator must render the pod template because it {reason}, but spec.paused was \
+             set outside baoctl"
         );
         return Finding::fail(CHECK, message).remedy(format!(
             "End that pause first. Alternatively, pass --ignore-check {CHECK} to set only the \

@@ -26,8 +26,8 @@ fn restore(cluster: &Cluster) -> Finding {
         Some(origin) => Finding::fail(
             ID,
             format!(
-                "the cluster was created by a restore ({origin}), so only the operator can \
-                 change its spec"
+                "the cluster was created by a restore ({origin}), so only the operator can change \
+                 its spec"
             ),
         )
         .remedy(

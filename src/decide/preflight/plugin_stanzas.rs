@@ -79,7 +79,8 @@ fn warning(
         startup::next_fault(server, details, &run.from, observed).filter(|_| can_roll_back)
     {
         let message = format!(
-            "{} cannot start with the new configuration: {}. An old pod stays down if its container restarts, and a rollback must also revert the configuration",
+            "{} cannot start with the new configuration: {}. An old pod stays down if its \
+             container restarts, and a rollback must also revert the configuration",
             run.from, fault.why
         );
         return Some(Finding::warn(ID, message).steps(declare(
@@ -101,7 +102,16 @@ fn warning(
         .directory
         .as_ref()
         .filter(|_| is_new && downloads && next.folder.contents == Contents::Image)?;
-    Some(Finding::warn(ID, format!("no volume is mounted at {directory}, so the server exits unless its image lets it download plugins there")).remedy(format!("Mount a writable volume at {directory}")))
+    Some(
+        Finding::warn(
+            ID,
+            format!(
+                "no volume is mounted at {directory}, so the server exits unless its image lets \
+                 it download plugins there"
+            ),
+        )
+        .remedy(format!("Mount a writable volume at {directory}")),
+    )
 }
 
 pub(super) fn next_settings(supplement: &Supplement) -> PluginSettings {

@@ -190,7 +190,8 @@ fn on_dropped(
         };
         mounts.push(mount);
         let keep = NextStep::note(format!(
-            "Keep the stanza and the binary of {plugin} {version} until no mount uses it. A new version gets a second stanza"
+            "Keep the stanza and the binary of {plugin} {version} until no mount uses it. A new \
+             version gets a second stanza"
         ));
         if !steps.contains(&keep) {
             steps.push(keep);
@@ -287,7 +288,8 @@ fn install(
     }
     let from = &preflight.run.from;
     let first = format!(
-        "Disable the mount, or install its plugin on {from} first. Keep the image at {from} until the mount uses the plugin"
+        "Disable the mount, or install its plugin on {from} first. Keep the image at {from} until \
+         the mount uses the plugin"
     );
     let mut steps = Vec::from_iter(is_reversible(preflight).then(|| NextStep::note(first)));
     steps.extend(
@@ -298,10 +300,17 @@ fn install(
     let running = supplement.servers.iter().find_map(|it| it.running.as_ref());
     let keeps_template = running.is_some_and(|it| !plugin_advice::adds_volume(&it.plugins));
     steps.push(if preflight.run.kind().is_on_chart() {
-        let command = Command::baoctl("upgrade rolling", &preflight.intent.cluster).args(keeps_template.then_some("--restart"));
-        NextStep::run("After helm upgrade, restart the servers, so that the leader registers the plugin", command.args((preflight.run.target.replicas <= 2).then_some("--allow-downtime")))
+        let command = Command::baoctl("upgrade rolling", &preflight.intent.cluster)
+            .args(keeps_template.then_some("--restart"));
+        NextStep::run(
+            "After helm upgrade, restart the servers, so that the leader registers the plugin",
+            command.args((preflight.run.target.replicas <= 2).then_some("--allow-downtime")),
+        )
     } else {
-        NextStep::note("Wait until the operator has restarted the servers, so that the leader registers the plugin")
+        NextStep::note(
+            "Wait until the operator has restarted the servers, so that the leader registers the \
+             plugin",
+        )
     });
     steps
 }

@@ -100,7 +100,8 @@ fn addresses(preflight: &Preflight<'_>, problems: &Problems, details: &[ServerDe
         if !foreign.is_empty() {
             let foreign = foreign.join(", ");
             let message = format!(
-                "the leader is advertised as {foreign}, which does not match any pod of the cluster"
+                "the leader is advertised as {foreign}, which does not match any pod of the \
+                 cluster"
             );
             return problems.fail_or(ID, || {
                 Finding::fail(ID, message).remedy("Set cluster_addr to each pod's own DNS name")
@@ -183,9 +184,18 @@ fn short_lived(
         format!("{message}; a new pod gets another IP, and is cut off"),
     );
     Some(finding.steps([
-        NextStep::note("Set cluster_addr to the pod's DNS name. In the Helm chart, remove server.ha.clusterAddr"),
-        NextStep::note("Raft keeps the old addresses, so each server must then join again, one at a time and the leader last: remove it with `bao operator raft remove-peer`, delete its volume claim and its pod, and wait until it is a voter"),
-        NextStep::note(format!("If your pods keep their IP addresses, pass --ignore-check {ID}")),
+        NextStep::note(
+            "Set cluster_addr to the pod's DNS name. In the Helm chart, remove \
+             server.ha.clusterAddr",
+        ),
+        NextStep::note(
+            "Raft keeps the old addresses, so each server must then join again, one at a time and \
+             the leader last: remove it with `bao operator raft remove-peer`, delete its volume \
+             claim and its pod, and wait until it is a voter",
+        ),
+        NextStep::note(format!(
+            "If your pods keep their IP addresses, pass --ignore-check {ID}"
+        )),
     ]))
 }
 

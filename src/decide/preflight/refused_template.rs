@@ -24,8 +24,8 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     let message = format!(
-        "the operator must render the pod template because it {reason}, but this operator \
-         release renders nothing for an upgrade from {from} to {to}"
+        "the operator must render the pod template because it {reason}, but this operator release \
+         renders nothing for an upgrade from {from} to {to}"
     );
     // Once a server of the target version has been the leader, no older version can be, so the only
     // option is to finish the upgrade.

@@ -62,10 +62,12 @@ fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding>
             // the current one (`docs/facts/openbao.md` O34).
             (None, _) if running.initializes_itself || next.initializes_itself => {
                 let message = format!(
-                    "{change}, but a cluster that initialized itself has no recovery keys, so it still needs key {id}"
+                    "{change}, but a cluster that initialized itself has no recovery keys, so it \
+                     still needs key {id}"
                 );
                 let remedy = format!(
-                    "{}. If a leader has logged `upgrading stored keys` since the rotation, pass --ignore-check {ID}",
+                    "{}. If a leader has logged `upgrading stored keys` since the rotation, pass \
+                     --ignore-check {ID}",
                     keep(id)
                 );
                 return Some(Finding::fail(ID, message).remedy(remedy));
@@ -81,7 +83,8 @@ fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding>
                 if new != old =>
             {
                 let message = format!(
-                    "the value of key {id} of the static seal changes, so the new pods would not unseal"
+                    "the value of key {id} of the static seal changes, so the new pods would not \
+                     unseal"
                 );
                 return Some(
                     Finding::fail(ID, message)
@@ -123,7 +126,8 @@ fn external_key(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding
             renamed.join(", and ")
         );
         return Some(Finding::fail(ID, message).remedy(format!(
-            "Restore the previous key for this upgrade. If the key service can still decrypt with it, pass --ignore-check {ID}"
+            "Restore the previous key for this upgrade. If the key service can still decrypt with \
+             it, pass --ignore-check {ID}"
         )));
     }
     // Only warn about the other changes: a setting that appears unset may have a default, or come

@@ -115,7 +115,7 @@ fn not_ready_addresses(survey: &Survey) -> Finding {
         return Finding::pass(ID, "no Service sends clients to pods that are not Ready");
     };
     let setting = "publishNotReadyAddresses to false (server.service.publishNotReadyAddresses in \
-     the Helm chart)";
+                   the Helm chart)";
     let active = services.iter().find(|service| {
         service
             .selector

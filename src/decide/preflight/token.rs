@@ -25,8 +25,9 @@ const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 /// A shell script, run in the pod, that creates baoctl's policy and a token. `bao login
 /// -token-only` prompts without echo and stores nothing. TLS verification is off because the CLI
 /// connects to its own container, whose certificate is often not valid for 127.0.0.1.
-const CREATE: &str = "export BAO_SKIP_VERIFY=true; BAO_TOKEN=$(bao login -token-only) && export BAO_TOKEN && \
-    bao write sys/policies/acl/baoctl policy=\"$0\" && bao token create -policy=baoctl -ttl=4h -field=token";
+const CREATE: &str = "export BAO_SKIP_VERIFY=true; BAO_TOKEN=$(bao login -token-only) && export \
+                      BAO_TOKEN && bao write sys/policies/acl/baoctl policy=\"$0\" && bao token \
+                      create -policy=baoctl -ttl=4h -field=token";
 
 pub(super) fn check(
     preflight: &Preflight<'_>,
@@ -187,8 +188,8 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
         };
         finding(
             ID,
-            "the token can neither renew itself nor wrap a response, so on an idle cluster \
-             baoctl cannot verify that a restarted server replicates",
+            "the token can neither renew itself nor wrap a response, so on an idle cluster baoctl \
+             cannot verify that a restarted server replicates",
         )
         .remedy(format!(
             "Add this to the policy of the role that baoctl logs in with: {}\nIf clients write \
@@ -239,8 +240,8 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
                 Finding::fail
             };
             let message = format!(
-                "the token expires in {left} s and cannot be renewed further, but the upgrade takes \
-             about {expected} s and requires twice that"
+                "the token expires in {left} s and cannot be renewed further, but the upgrade \
+                 takes about {expected} s and requires twice that"
             );
             finding(ID, message).steps(creation(preflight))
         },
@@ -266,7 +267,8 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
         .arg(policy_json(policy_needs(purpose)));
     vec![
         NextStep::run(
-            "To create the policy `baoctl` and a token for 4 hours, enter an administrator's token at the prompt of",
+            "To create the policy `baoctl` and a token for 4 hours, enter an administrator's \
+             token at the prompt of",
             command,
         ),
         NextStep::note(

@@ -68,8 +68,8 @@ pub(super) fn check(
         Finding::fail(
             check_id::VERSION_NO_DOWNGRADE,
             format!(
-                "a {newest} server may have been the leader, after which a {to} server can \
-                 no longer become leader"
+                "a {newest} server may have been the leader, after which a {to} server can no \
+                 longer become leader"
             ),
         )
         .steps(after_point_of_no_return(preflight, record))
@@ -167,7 +167,8 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
         None if data.covers(to) => return Finding::pass(ID, "no known vulnerability"),
         None => (
             format!(
-                "baoctl knows nothing about {to}, including its vulnerabilities and removed features"
+                "baoctl knows nothing about {to}, including its vulnerabilities and removed \
+                 features"
             ),
             NEWER_DATA.to_owned(),
         ),
@@ -265,7 +266,8 @@ fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Opt
             "a {led} server has been the leader, so a {to} server can no longer become leader"
         );
         return Some(Finding::fail(ID, message).remedy(format!(
-            "Finish the upgrade to {led}. Returning to {to} requires a snapshot from before the upgrade"
+            "Finish the upgrade to {led}. Returning to {to} requires a snapshot from before the \
+             upgrade"
         )));
     }
     if !is_added(from, to) {
@@ -276,13 +278,17 @@ fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Opt
         return Some(Finding::warn(ID, message));
     }
     let message = format!(
-        "the upgrade from {from} to {to} is irreversible, and this baoctl release can protect only \
-         the irreversible steps in its built-in data"
+        "the upgrade from {from} to {to} is irreversible, and this baoctl release can protect \
+         only the irreversible steps in its built-in data"
     );
-    Some(Finding::fail(ID, message).remedy(format!("Use a baoctl release that knows {to}")).remedy(
-        "Alternatively, omit --version-data and pass --snapshot FILE. baoctl then treats the \
-         upgrade as reversible, so ignore any advice to roll back",
-    ))
+    Some(
+        Finding::fail(ID, message)
+            .remedy(format!("Use a baoctl release that knows {to}"))
+            .remedy(
+                "Alternatively, omit --version-data and pass --snapshot FILE. baoctl then treats \
+                 the upgrade as reversible, so ignore any advice to roll back",
+            ),
+    )
 }
 
 fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
@@ -338,10 +344,12 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
             format!("{what}; baoctl asks you to confirm this separately"),
         )
     } else {
-        Finding::fail(ID, what).remedy(
-            "Pass --accept-one-way, or run the upgrade in a terminal and confirm at the prompt. \
-             --yes does not confirm an irreversible upgrade",
-        ).needs("--accept-one-way")
+        Finding::fail(ID, what)
+            .remedy(
+                "Pass --accept-one-way, or run the upgrade in a terminal and confirm at the \
+                 prompt. --yes does not confirm an irreversible upgrade",
+            )
+            .needs("--accept-one-way")
     }
 }
 

@@ -52,7 +52,8 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
             check_id::VERSION_ONE_WAY_PAIR if is_one_way(from, to) => Finding::warn(
                 id,
                 format!(
-                    "the upgrade is irreversible once a {to} server becomes active, because no {from} server can after that"
+                    "the upgrade is irreversible once a {to} server becomes active, because no \
+                     {from} server can after that"
                 ),
             ),
             check_id::VERSION_NO_DOWNGRADE if finding.verdict.stops() => {
@@ -114,7 +115,8 @@ fn unsupported(
     Finding::fail(
         ID,
         format!(
-            "the servers use {storage} storage, and baoctl upgrades only clusters with Raft storage"
+            "the servers use {storage} storage, and baoctl upgrades only clusters with Raft \
+             storage"
         ),
     )
     .steps(steps)

@@ -101,9 +101,16 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         && chart_partition::descends(preflight.run, workload)
         && super::without_raft::storage(preflight).is_none()
     {
-        return Finding::fail(ID, "with RollingUpdate and Parallel pod management, a change of the template during the run can stop a second pod")
-.remedy(format!("Make sure that neither Reloader, Helm nor a sync changes the template until the run ends, and pass --ignore-check {ID}"))
-.needs(&format!("--ignore-check {ID}"));
+        return Finding::fail(
+            ID,
+            "with RollingUpdate and Parallel pod management, a change of the template during the \
+             run can stop a second pod",
+        )
+        .remedy(format!(
+            "Make sure that neither Reloader, Helm nor a sync changes the template until the run \
+             ends, and pass --ignore-check {ID}"
+        ))
+        .needs(&format!("--ignore-check {ID}"));
     }
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
@@ -114,8 +121,8 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             ),
         )
         .remedy(
-            "Use OrderedReady. With parallel pod management, one update can replace \
-             several pods at once",
+            "Use OrderedReady. With parallel pod management, one update can replace several pods \
+             at once",
         );
     }
     if !workload.is_observed() {
@@ -382,9 +389,9 @@ fn volumes(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
         }
         problems.fail_or(ID, || {
             Finding::fail(ID, message).remedy(
-            "These servers would restart without their data. Before you upgrade, take a snapshot \
-             and replace them manually, one at a time",
-        )
+                "These servers would restart without their data. Before you upgrade, take a \
+                 snapshot and replace them manually, one at a time",
+            )
         })
     })
 }

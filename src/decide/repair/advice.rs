@@ -30,7 +30,8 @@ pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep
 
 pub(super) fn abandon_node(cluster: &ClusterRef) -> NextStep {
     NextStep::run(
-        "If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume",
+        "If the node cannot return, end this repair. `baoctl status` then prints one that uses a \
+         new volume",
         Goal::Cancel.command(cluster, "").arg("--skip-unreachable"),
     )
 }
@@ -276,7 +277,13 @@ pub(crate) fn after_cancellation(
             .arg("--restart")
             .args(needs_keys.then_some("--wait-for-unseal"));
         let pods = joined(&repair.stale);
-        steps.push(NextStep::run(format!("{pods} may grant access by the old policies. Once all voters are healthy, restart them with a token for upgrades"), restart));
+        steps.push(NextStep::run(
+            format!(
+                "{pods} may grant access by the old policies. Once all voters are healthy, \
+                 restart them with a token for upgrades"
+            ),
+            restart,
+        ));
     }
     steps
 }
@@ -294,7 +301,8 @@ pub(crate) fn restart_read_replicas(repair: &Repair, view: &View) -> Option<[Nex
         (0..cluster.spec.read_replicas).map(|it| format!("data-{}", PodName::of(&set.name, it)));
     Some([
         NextStep::run(
-            "The read replicas cannot rejoin with their old data. When you have checked the cluster's data, delete theirs",
+            "The read replicas cannot rejoin with their old data. When you have checked the \
+             cluster's data, delete theirs",
             kubectl("delete pvc").args(claims),
         ),
         NextStep::run(
@@ -345,35 +353,71 @@ pub(crate) fn after_success(
         Goal::Cancel => format!("the repair of {cluster} is cancelled"),
     };
     match (&repair.goal, &repair.backup) {
-        (Goal::Restore { method: Method::Reinitialize, .. }, _) => {
+        (
+            Goal::Restore {
+                method: Method::Reinitialize,
+                ..
+            },
+            _,
+        ) => {
             // A swap on only some servers would leave two clusters.
             let has_absent = repair.volumes.iter().any(|it| repair.is_absent(&it.pod));
             let can_return = !has_absent && repair.volumes.iter().all(|it| it.has_data);
-            steps.extend(has_absent.then(|| NextStep::note(
-                "The old data also needs the servers that were scaled away. To read it, copy a directory to an isolated server",
-            )));
+            steps.extend(has_absent.then(|| {
+                NextStep::note(
+                    "The old data also needs the servers that were scaled away. To read it, copy \
+                     a directory to an isolated server",
+                )
+            }));
             for volume in repair.volumes.iter().filter(|_| can_return) {
                 let pod = &volume.pod;
-                let swap = exec(pod).words("sh -c").arg(SWAP).arg("sh").arg(&volume.path).arg(repair.directory());
-                steps.push(NextStep::run(format!("Only to return to the old data, swap the files of {pod}"), swap));
+                let swap = exec(pod)
+                    .words("sh -c")
+                    .arg(SWAP)
+                    .arg("sh")
+                    .arg(&volume.path)
+                    .arg(repair.directory());
+                steps.push(NextStep::run(
+                    format!("Only to return to the old data, swap the files of {pod}"),
+                    swap,
+                ));
             }
-            let old = repair.image.as_ref().filter(|_| repair.pins.as_ref().is_none_or(|it| it.image != repair.image));
-            let image = old.map(|it| format!("set the image {it} again, and ")).unwrap_or_default();
-            steps.extend(can_return.then(|| NextStep::note(format!("After swapping the files of all servers, {image}delete all pods together"))));
+            let old = repair.image.as_ref().filter(|_| {
+                repair
+                    .pins
+                    .as_ref()
+                    .is_none_or(|it| it.image != repair.image)
+            });
+            let image = old
+                .map(|it| format!("set the image {it} again, and "))
+                .unwrap_or_default();
+            steps.extend(can_return.then(|| {
+                NextStep::note(format!(
+                    "After swapping the files of all servers, {image}delete all pods together"
+                ))
+            }));
         }
         (Goal::Restore { seal, .. }, Some(backup)) => {
-            let goal = Goal::Restore { sha256: String::new(), method: Method::Running, seal: *seal };
+            let goal = Goal::Restore {
+                sha256: String::new(),
+                method: Method::Running,
+                seal: *seal,
+            };
             let description = match seal {
                 SealKey::Same => "Only to return to the old data",
                 SealKey::Different => "Only to return to the old data, with its seal key",
             };
-            steps.push(NextStep::run(description, goal.command(cluster, &backup.file)));
+            steps.push(NextStep::run(
+                description,
+                goal.command(cluster, &backup.file),
+            ));
         }
         // Do not suggest removing the data that was set aside: it can be the only copy.
         (Goal::Cancel, _) => return (message, steps),
         _ if kept.is_empty() => {}
         _ => steps.push(NextStep::note(
-            "To read the old data, copy its directory to an isolated server. Do not move it back in this cluster, which has continued without it",
+            "To read the old data, copy its directory to an isolated server. Do not move it back \
+             in this cluster, which has continued without it",
         )),
     }
     let remove = |it: &SetAside| {
@@ -392,7 +436,8 @@ pub(crate) fn after_success(
         // Files on a new claim show that it has the old directory, whatever the volumes' settings are.
         if repair.changes_files_of(&it.pod) || !inventory.is_unused(&it.volume) {
             return NextStep::note(format!(
-                "Keep the old volume {} of claim {}. A server may use the same storage, which deleting it would erase",
+                "Keep the old volume {} of claim {}. A server may use the same storage, which \
+                 deleting it would erase",
                 it.volume, it.claim
             ));
         }

@@ -262,7 +262,11 @@ fn after_upload(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec
     if leader.and_then(|it| view.has_marker(it)) == Some(true) && !is_repeated {
         return vec![Step::Compare];
     }
-    warnings.push("The snapshot may have been restored, and cancelling does not undo that. A standby grants access by the old policies until it restarts".to_owned());
+    warnings.push(
+        "The snapshot may have been restored, and cancelling does not undo that. A standby grants \
+         access by the old policies until it restarts"
+            .to_owned(),
+    );
     let is_restart_ahead = stored
         .remaining()
         .any(|it| matches!(it, Step::RollingRestart | Step::Replace { .. }));

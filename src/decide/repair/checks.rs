@@ -176,7 +176,8 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
             has_data: false,
         }),
         _ => Err(Refusal::new(format!(
-            "baoctl keeps data only if it is on one PersistentVolumeClaim, but that of {pod} is in {location}"
+            "baoctl keeps data only if it is on one PersistentVolumeClaim, but that of {pod} is \
+             in {location}"
         ))),
     }
 }
@@ -198,10 +199,13 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
         .flat_map(|it| &it.next.scripts);
     if let Some(script) = scripts.find(|it| it.initializes && !request.options.allows_init_script) {
         return Err(Refusal::new(format!(
-            "{} initializes empty servers, so it could create a new cluster on {pod} and overwrite stored unseal keys",
+            "{} initializes empty servers, so it could create a new cluster on {pod} and \
+             overwrite stored unseal keys",
             script.place
         ))
-        .hint("Remove it from the pod template until the repair is complete. No pod needs a restart")
+        .hint(
+            "Remove it from the pod template until the repair is complete. No pod needs a restart",
+        )
         .hint("If it cannot initialize this server, pass --allow-init-script"));
     }
     if let Fact::Unknown(why) = &view.has_self_init {
@@ -211,7 +215,8 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
     }
     match &server(pod, view)?.next.gap {
         Some(gap) if !request.options.allows_unread_config => Err(Refusal::new(format!(
-            "baoctl cannot rule out that {pod} has initialize stanzas, with which it would create a cluster of its own: {gap}"
+            "baoctl cannot rule out that {pod} has initialize stanzas, with which it would create \
+             a cluster of its own: {gap}"
         ))
         .hint("Check the rest of the configuration yourself, then pass --allow-unread-config")),
         _ => Ok(()),
@@ -225,7 +230,8 @@ pub(super) fn init_warning(pod: &PodName, view: &View) -> String {
         .into_iter()
         .flat_map(|it| &it.next.scripts);
     let places: Vec<&str> = scripts.map(|it| it.place.as_str()).collect();
-    let warning = "If a job initializes empty servers, suspend it and copy the keys that it stored, because it could overwrite them";
+    let warning = "If a job initializes empty servers, suspend it and copy the keys that it \
+                   stored, because it could overwrite them";
     if places.is_empty() {
         warning.to_owned()
     } else {
@@ -235,9 +241,13 @@ pub(super) fn init_warning(pod: &PodName, view: &View) -> String {
 
 pub(super) fn initializes_itself(pod: &PodName) -> Refusal {
     Refusal::new(format!(
-        "the configuration of {pod} has initialize stanzas, with which an empty server creates a cluster of its own"
+        "the configuration of {pod} has initialize stanzas, with which an empty server creates a \
+         cluster of its own"
     ))
-    .hint("Remove them from the chart's values and run helm upgrade. Only a cluster's first start uses them, and no pod needs a restart")
+    .hint(
+        "Remove them from the chart's values and run helm upgrade. Only a cluster's first start \
+         uses them, and no pod needs a restart",
+    )
 }
 
 /// The image that a pod would be recreated with. A pod below the partition gets the old one.
@@ -259,9 +269,24 @@ pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a Str
 /// Refuses to create a pod that the partition keeps on an earlier template.
 pub(super) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal> {
     match set.strategy {
-  UpdateStrategy::RollingUpdate { partition, .. } if set.current_revision != set.update_revision && set.pod_names().take(partition as usize).any(|it| it == *pod) => Err(Refusal::new(format!("baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an earlier template")).hint("Revert the template, or fix the pod that is not Ready so that Kubernetes creates this one")),
-  _ => Ok(()),
- }
+        UpdateStrategy::RollingUpdate { partition, .. }
+            if set.current_revision != set.update_revision
+                && set
+                    .pod_names()
+                    .take(partition as usize)
+                    .any(|it| it == *pod) =>
+        {
+            Err(Refusal::new(format!(
+                "baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an \
+                 earlier template"
+            ))
+            .hint(
+                "Revert the template, or fix the pod that is not Ready so that Kubernetes creates \
+                 this one",
+            ))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses while a partition withholds the template that belongs to a changed configuration. A
@@ -286,9 +311,15 @@ pub(super) fn template_fits_config(
         .flatten()
         .filter(|it| gets_template(&it.pod, set).is_err());
     match cluster.zip(held.find_map(|it| it.changed_since_start.first())) {
-        Some((cluster, source)) => Err(Refusal::new(format!("a restarted server would read the changed {source}, but the StatefulSet's partition keeps it on the previous pod template"))
-            .hint("Revert the Helm values, or let the pods get the new template as follows. Then run this command again")
-            .steps([switch_to_on_delete(&cluster.reference)])),
+        Some((cluster, source)) => Err(Refusal::new(format!(
+            "a restarted server would read the changed {source}, but the StatefulSet's partition \
+             keeps it on the previous pod template"
+        ))
+        .hint(
+            "Revert the Helm values, or let the pods get the new template as follows. Then run \
+             this command again",
+        )
+        .steps([switch_to_on_delete(&cluster.reference)])),
         None => Ok(()),
     }
 }
@@ -370,8 +401,13 @@ pub(super) fn keeps_address(pod: &PodName, view: &View) -> Result<(), Refusal> {
         .pod(pod)
         .and_then(|it| members::address_by_ip(it, &view.observed));
     match listed.or(next.filter(|it| it.contains("POD_IP"))) {
-        Some(address) => Err(Refusal::new(format!("the Raft address of {pod} is {address}, and its restart would give it another IP"))
-            .hint("Set cluster_addr to the pod's DNS name, and replace each member with `baoctl repair member` first")),
+        Some(address) => Err(Refusal::new(format!(
+            "the Raft address of {pod} is {address}, and its restart would give it another IP"
+        ))
+        .hint(
+            "Set cluster_addr to the pod's DNS name, and replace each member with `baoctl repair \
+             member` first",
+        )),
         None => Ok(()),
     }
 }

@@ -58,22 +58,34 @@ impl Refusal {
         let refusal = Self::new(format!("the upload of the snapshot failed: {error}"));
         if error.contains("could not verify hash file") {
             refusal.hint(
-                "The snapshot has another seal key. If you have that key, configure it or have its unseal keys ready, and \
-                 pass --different-seal-key. Without it, the cluster would stay sealed",
+                "The snapshot has another seal key. If you have that key, configure it or have \
+                 its unseal keys ready, and pass --different-seal-key. Without it, the cluster \
+                 would stay sealed",
             )
         } else {
-            refusal.hint("A listener ends an upload after its http_read_timeout, 30 s by default. Raise it, or run baoctl closer to the cluster. The server also needs temporary space for the snapshot")
+            refusal.hint(
+                "A listener ends an upload after its http_read_timeout, 30 s by default. Raise \
+                 it, or run baoctl closer to the cluster. The server also needs temporary space \
+                 for the snapshot",
+            )
         }
     }
 
     pub(crate) fn copy_failed(error: &str) -> Self {
-        Self::new(error).hint("The old data is unchanged. If the volume is full, expand it. If the helper ran out of memory, raise server.resources.limits.memory in the Helm values")
+        Self::new(error).hint(
+            "The old data is unchanged. If the volume is full, expand it. If the helper ran out \
+             of memory, raise server.resources.limits.memory in the Helm values",
+        )
     }
 
     pub(crate) fn cannot_copy(error: &str) -> Self {
-        Self::new(format!("the helper pod that copies the data cannot run: {error}")).hint(
-            "It runs beside the server, with the same resource limits, so a ResourceQuota must allow both. \
-             It has the image of the pod template, even with --helper-image, and needs a shell",
+        Self::new(format!(
+            "the helper pod that copies the data cannot run: {error}"
+        ))
+        .hint(
+            "It runs beside the server, with the same resource limits, so a ResourceQuota must \
+             allow both. It has the image of the pod template, even with --helper-image, and \
+             needs a shell",
         )
     }
 

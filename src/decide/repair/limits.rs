@@ -109,7 +109,8 @@ pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<St
         return Ok(None);
     }
     let why = format!(
-        "the liveness probe restarts a server that does not respond for {limit} s, and applying this snapshot can take {needed} s"
+        "the liveness probe restarts a server that does not respond for {limit} s, and applying \
+         this snapshot can take {needed} s"
     );
     too_slow(
         Refusal::new(why),
@@ -135,7 +136,8 @@ pub(crate) fn check_upload(
         return Ok(None);
     }
     let why = format!(
-        "the upload would take about {} s over this connection, but the listener's http_read_timeout ends it after {} s",
+        "the upload would take about {} s over this connection, but the listener's \
+         http_read_timeout ends it after {} s",
         needed.as_secs() + 1,
         limit.as_secs()
     );

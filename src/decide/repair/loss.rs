@@ -115,7 +115,10 @@ fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
     if may_serve && view.is_unreached(pod) {
         let why =
             format!("{pod} does not respond but may be running, so clients may have written to it");
-        return Some(Loss::new(why).remedy(format!("If {pod} is starting, run this command again. Otherwise, check its node and the connection to it")));
+        return Some(Loss::new(why).remedy(format!(
+            "If {pod} is starting, run this command again. Otherwise, check its node and the \
+             connection to it"
+        )));
     }
     if pod != first && !view.is_unsealed(pod) {
         return None;
@@ -134,8 +137,12 @@ fn may_have_served(pod: &PodName) -> Loss {
 }
 
 fn initialized_by_another(pod: &PodName) -> Loss {
-    Loss::new(format!("another client has initialized {pod}, and may have written to that new cluster")).remedy(
-        "Suspend the job, sidecar or hook that initializes empty servers. If it stores unseal keys, recover the previous ones now, because the old data and its snapshots need them",
+    Loss::new(format!(
+        "another client has initialized {pod}, and may have written to that new cluster"
+    ))
+    .remedy(
+        "Suspend the job, sidecar or hook that initializes empty servers. If it stores unseal \
+         keys, recover the previous ones now, because the old data and its snapshots need them",
     )
 }
 
@@ -195,7 +202,8 @@ fn by_uploading_again(repair: &Repair, view: &View) -> Option<Loss> {
         marker: None,
         ..repair.clone()
     };
-    let why = "the marker has expired, so it is unknown whether the snapshot was restored. Restoring it now would discard what clients wrote since the first attempt";
+    let why = "the marker has expired, so it is unknown whether the snapshot was restored. \
+               Restoring it now would discard what clients wrote since the first attempt";
     let remedy = "Check which data the cluster serves. To keep that data, cancel the restore";
     Some(Loss::new(why.to_owned()).remedy(remedy).replanned(again))
 }
@@ -246,7 +254,8 @@ pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
     }
     all.extend(uncompared::outsiders(view).into_iter().map(|peer| {
         Loss::new(format!(
-            "the voter {} at {} is not a pod of this StatefulSet, so baoctl can neither compare nor stop it",
+            "the voter {} at {} is not a pod of this StatefulSet, so baoctl can neither compare \
+             nor stop it",
             peer.id, peer.address
         ))
         .remedy("Make sure that it never starts again with its data")
@@ -270,7 +279,8 @@ fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
         .remedy(format!("Name {pod} as the survivor"))
     } else if longer.is_some() {
         Loss::new(format!(
-            "{pod} has applied less than {survivor} but has a longer log, so their logs may have diverged"
+            "{pod} has applied less than {survivor} but has a longer log, so their logs may have \
+             diverged"
         ))
     } else if view.is_sealed(pod) {
         Loss::new(format!("{pod} is sealed, so it may be ahead of {survivor}")).remedy(format!(

@@ -179,7 +179,8 @@ pub(super) fn check_storage(repair: &Repair, view: &View) -> Result<(), Refusal>
             format!("{pod} reports another cluster ID or storage than it had before the migration")
         }
         Running::On(kind) if kind != expected => format!(
-            "{pod} has started on {} storage during the migration, and the copy would lack its writes",
+            "{pod} has started on {} storage during the migration, and the copy would lack its \
+             writes",
             kind.name()
         ),
         _ if server.next.storage.as_deref() != Some("raft") => {
@@ -312,7 +313,8 @@ pub(crate) fn after_migration(
                 };
                 (
                     format!(
-                        "does not serve its data. The {source} stays locked, because Raft can have newer writes"
+                        "does not serve its data. The {source} stays locked, because Raft can \
+                         have newer writes"
                     ),
                     [
                         to_return("To keep those writes", &copy, view),
@@ -343,10 +345,14 @@ pub(crate) fn after_migration(
         )
     });
     steps.splice(0..0, resume);
-    steps.insert(0, NextStep::note(format!(
-        "Put `{}` in server.standalone.config of your own Helm values. With the old stanza, the server does not start",
-        Store::new(StoreKind::Raft, &volume.path).stanza()
-    )));
+    steps.insert(
+        0,
+        NextStep::note(format!(
+            "Put `{}` in server.standalone.config of your own Helm values. With the old stanza, \
+             the server does not start",
+            Store::new(StoreKind::Raft, &volume.path).stanza()
+        )),
+    );
     let rolls = *hold != ChartHold::Unneeded;
     steps.extend(rolls.then(|| {
         NextStep::run(
@@ -362,7 +368,8 @@ pub(crate) fn after_migration(
     steps.extend(to_remove(source, volume, name));
     (
         format!(
-            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and locked",
+            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and \
+             locked",
             volume.path
         ),
         steps,
@@ -380,10 +387,13 @@ fn to_remove(source: &Store, volume: &Volume, name: &ClusterRef) -> Option<NextS
     };
     old.map(|paths| {
         NextStep::run(
-            "When you no longer need the old files, remove them. This fails unless the server runs on Raft",
+            "When you no longer need the old files, remove them. This fails unless the server \
+             runs on Raft",
             Command::kubectl(&name.namespace, "exec")
                 .arg(&volume.pod)
-                .words("-- sh -c").arg(REMOVE).arg("sh")
+                .words("-- sh -c")
+                .arg(REMOVE)
+                .arg("sh")
                 .args(paths),
         )
     })

@@ -36,12 +36,14 @@ pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, Str
         let unknown = view.inventory.claims.unknown();
         let obstacle = unknown.unwrap_or("it is not from the StatefulSet's volumeClaimTemplates");
         return Err(Refusal::new(format!(
-            "{pod} needs a new volume because {why}, but baoctl cannot replace claim {claim}: {obstacle}"
+            "{pod} needs a new volume because {why}, but baoctl cannot replace claim {claim}: \
+             {obstacle}"
         )));
     }
     let names: Vec<&str> = claims.iter().map(|it| it.name.as_str()).collect();
     let warning = format!(
-        "{pod} gets empty volumes of the template's size for {}, because {why}. The old volumes are retained, but cancelling does not attach them again",
+        "{pod} gets empty volumes of the template's size for {}, because {why}. The old volumes \
+         are retained, but cancelling does not attach them again",
         names.join(", ")
     );
     let claims = claims

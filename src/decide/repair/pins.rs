@@ -60,7 +60,11 @@ pub(super) fn working_seal(id: &str, view: &View) -> Option<String> {
 /// Refuses to start servers on their old data with other seal settings than those that opened it.
 pub(super) fn old_seal(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
     match &repair.seal {
-        Some(old) if *old != current(&repair.id, set, view).seal => Err(Refusal::new("the old data needs the seal settings that the servers had before the repair, but the configuration now has others").hint(UNDO)),
+        Some(old) if *old != current(&repair.id, set, view).seal => Err(Refusal::new(
+            "the old data needs the seal settings that the servers had before the repair, but the \
+             configuration now has others",
+        )
+        .hint(UNDO)),
         _ => Ok(()),
     }
 }
@@ -87,7 +91,11 @@ pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
             .zip(first)
             .is_some_and(|(pins, it)| pins.node_id != it.next.node_id)
     {
-        return Err(Refusal::new("the node ID setting has changed, so a rebuilt server would not be a Raft member after its restart").hint(UNDO));
+        return Err(Refusal::new(
+            "the node ID setting has changed, so a rebuilt server would not be a Raft member \
+             after its restart",
+        )
+        .hint(UNDO));
     }
     let keeps_data = |it: &&Volume| match repair.goal {
         Goal::Cancel => !repair.steps.iter().any(|step| step.renews(&it.pod)),
@@ -102,7 +110,13 @@ pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
             None => server.next.gap.is_some() || members::is_generated_id(old),
         };
         if !is_kept {
-            return Err(Refusal::new(format!("the Raft node ID of {pod} is {old}, but it would restart with another one")).hint("Restore the previous node ID setting, such as server.ha.raft.setNodeId, and restart no pod. Then repeat this command"));
+            return Err(Refusal::new(format!(
+                "the Raft node ID of {pod} is {old}, but it would restart with another one"
+            ))
+            .hint(
+                "Restore the previous node ID setting, such as server.ha.raft.setNodeId, and \
+                 restart no pod. Then repeat this command",
+            ));
         }
     }
     Ok(())
@@ -240,14 +254,32 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
         .arg(format!("statefulset/{}", set.name))
         .arg(format!("openbao={expected}"));
     let refusal = Refusal::new(format!(
-        "the pod template has {now}, but the data belongs to {expected}, and a repair does not change versions"
+        "the pod template has {now}, but the data belongs to {expected}, and a repair does not \
+         change versions"
     ));
     let owner = cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
     Err(match owner {
         // By the time that the user acts, the new version may have led.
-        _ if cluster.chart.is_some() && set.is_rolling() && !set.pods.iter().any(|it| pod_failure::class(it).is_some()) => refusal.hint("Kubernetes is replacing the pods, so setting the image back could downgrade them. Repeat this command when the rollout has finished or is stuck"),
-        Some(owner) if owner.reverts() => refusal.hint(format!("Set the image to {expected} in the source of {owner}, and restart no pod. Then repeat this command")),
-        Some(owner) => refusal.run(format!("Set that image in the values of {owner}, or directly as follows. Then repeat this command"), command),
+        _ if cluster.chart.is_some()
+            && set.is_rolling()
+            && !set.pods.iter().any(|it| pod_failure::class(it).is_some()) =>
+        {
+            refusal.hint(
+                "Kubernetes is replacing the pods, so setting the image back could downgrade \
+                 them. Repeat this command when the rollout has finished or is stuck",
+            )
+        }
+        Some(owner) if owner.reverts() => refusal.hint(format!(
+            "Set the image to {expected} in the source of {owner}, and restart no pod. Then \
+             repeat this command"
+        )),
+        Some(owner) => refusal.run(
+            format!(
+                "Set that image in the values of {owner}, or directly as follows. Then repeat \
+                 this command"
+            ),
+            command,
+        ),
         None => refusal.run("Set that image, then repeat this command", command),
     })
 }
@@ -279,7 +311,8 @@ pub(super) fn paths(repair: &Repair, view: &View) -> Result<(), Refusal> {
 pub(super) fn seal(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
     match &repair.pins {
         Some(pins) if pins.seal != current(&repair.id, set, view).seal => Err(Refusal::new(
-            "the seal's settings changed after the plan was confirmed, so a restarted server may stay sealed",
+            "the seal's settings changed after the plan was confirmed, so a restarted server may \
+             stay sealed",
         )
         .hint(UNDO)),
         _ => Ok(()),

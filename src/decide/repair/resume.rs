@@ -191,7 +191,11 @@ fn continuation(
             warnings.extend(limits::check_liveness(request, view)?);
         }
         if stored.pins.is_some() {
-            warnings.push(format!("StatefulSet {} or its configuration has changed. Restarted servers get that change", set.name));
+            warnings.push(format!(
+                "StatefulSet {} or its configuration has changed. Restarted servers get that \
+                 change",
+                set.name
+            ));
         }
     }
     warnings.extend(steps::consequences(&repair, view));
@@ -225,9 +229,12 @@ fn version_change(
     }
     if knows_image(request, stored, set, view) {
         let before = pins::confirmed_image(stored).filter(|it| *it != now)?;
-        return (pins::expected_image(stored, view) == Some(now)).then(|| format!(
-            "the plan was made for {before}, but the leader now runs {now}, and may have upgraded the data irreversibly"
-        ));
+        return (pins::expected_image(stored, view) == Some(now)).then(|| {
+            format!(
+                "the plan was made for {before}, but the leader now runs {now}, and may have \
+                 upgraded the data irreversibly"
+            )
+        });
     }
     let next = checks::next_version(set, view);
     let snapshot = request.snapshot.as_ref()?.contents.version.as_ref();
@@ -235,7 +242,10 @@ fn version_change(
     let is_one_way = pair.is_some_and(|(from, to)| versions::is_one_way(from, to));
     let is_kept =
         pair.is_some_and(|(from, to)| from == to) || set.image == stored.image && !is_one_way;
-    (!is_kept).then(|| format!(
-        "the pod template has {now}, which may upgrade the snapshot's data, and the record does not show that this was intended"
-    ))
+    (!is_kept).then(|| {
+        format!(
+            "the pod template has {now}, which may upgrade the snapshot's data, and the record \
+             does not show that this was intended"
+        )
+    })
 }

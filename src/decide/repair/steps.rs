@@ -11,14 +11,22 @@ pub(super) fn consequences(repair: &Repair, view: &View) -> Vec<String> {
     let mut warnings = Vec::new();
     for step in repair.remaining() {
         let warning = match step {
-            Step::Upload | Step::Bootstrap { .. } => "Everything written since the snapshot is lost. Tokens, policies, unseal keys and recovery keys return to \
-                 those of the snapshot, and OpenBao at once revokes its expired leases".to_owned(),
-            Step::Recover { pod, .. } if repair.volumes.len() == 1 => format!("The cluster is down while {pod} restarts"),
+            Step::Upload | Step::Bootstrap { .. } => {
+                "Everything written since the snapshot is lost. Tokens, policies, unseal keys and \
+                 recovery keys return to those of the snapshot, and OpenBao at once revokes its \
+                 expired leases"
+                    .to_owned()
+            }
+            Step::Recover { pod, .. } if repair.volumes.len() == 1 => {
+                format!("The cluster is down while {pod} restarts")
+            }
             Step::Recover { pod, .. } => format!(
-                "Writes that {pod} has not received are lost, and writes in its log that were never committed take effect. \
-                 If your last backup is newer, restore that instead"
+                "Writes that {pod} has not received are lost, and writes in its log that were \
+                 never committed take effect. If your last backup is newer, restore that instead"
             ),
-            Step::Unblock { pod } | Step::Renew { pod, .. } if !repair.is_absent(pod) => checks::init_warning(pod, view),
+            Step::Unblock { pod } | Step::Renew { pod, .. } if !repair.is_absent(pod) => {
+                checks::init_warning(pod, view)
+            }
             _ => continue,
         };
         if !warnings.contains(&warning) {

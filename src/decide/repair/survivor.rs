@@ -17,7 +17,9 @@ use crate::{
     },
 };
 
-const CHECK_CONNECTION: &str = "Check the connection to the other pods, or try another value of --connect. If their node is off, wait until Kubernetes marks them as not Ready";
+const CHECK_CONNECTION: &str = "Check the connection to the other pods, or try another value of \
+                                --connect. If their node is off, wait until Kubernetes marks them \
+                                as not Ready";
 
 /// Refuses a quorum recovery if the cluster has a leader, or may have one that baoctl cannot reach.
 pub(super) fn check_lost(view: &View) -> Result<(), Refusal> {
@@ -64,7 +66,8 @@ pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refus
     };
     match repair.survivor_index.zip(view.last_index(survivor)) {
         Some((before, now)) if now > before => Err(Refusal::new(format!(
-            "the Raft index of {survivor} has advanced from {before} to {now}, so the cluster has had a leader"
+            "the Raft index of {survivor} has advanced from {before} to {now}, so the cluster has \
+             had a leader"
         ))
         .hint(CHECK_CONNECTION)),
         _ => Ok(()),
@@ -141,7 +144,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         return no_survivor(view, cluster);
     };
     let description = format!(
-        "{survivor} has the highest index. To continue with its data, and set that of the others aside"
+        "{survivor} has the highest index. To continue with its data, and set that of the others \
+         aside"
     );
     let start = voters
         .iter()
@@ -165,7 +169,10 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(view.remedies())
         .steps(Vec::from_iter(start))
-        .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
+        .hint(
+            "Recover only if the other voters cannot return. A former leader can have the highest \
+             index and still lack writes",
+        )
         .steps([recovery])
 }
 
@@ -194,7 +201,10 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
             )
     };
     if view.observed.possible_voters().all(is_away) {
-        return refusal.hint(format!("Bring the node or volume of {pod} back. If none can return, keep these claims, and restore a snapshot into a new release"));
+        return refusal.hint(format!(
+            "Bring the node or volume of {pod} back. If none can return, keep these claims, and \
+             restore a snapshot into a new release"
+        ));
     }
     match held_back::reason(&pod, &view.observed) {
         Some(why) => refusal.hint(why).steps([held_back::remedy(cluster)]),

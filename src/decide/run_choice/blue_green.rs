@@ -78,7 +78,8 @@ fn continued(
                 beginning.cluster,
             ))),
             ColourGoal::Abort if !run.is_restart() => {
-                let why = "abort applies to blue/green upgrades only, and the unfinished upgrade is a rolling one";
+                let why = "abort applies to blue/green upgrades only, and the unfinished upgrade \
+                           is a rolling one";
                 Err(Refusal::new(why)
                     .run("To roll it back", beginning.command("upgrade rollback"))
                     .run("To finish it", beginning.command("resume")))
@@ -113,7 +114,8 @@ fn continued(
                 .as_ref()
                 .is_some_and(|image| *image != run.target.image)
             {
-                let why = "green's image cannot be changed, because its name is derived from the version and image";
+                let why = "green's image cannot be changed, because its name is derived from the \
+                           version and image";
                 return Err(Refusal::new(why).run(
                     "Remove this green first",
                     beginning.command("upgrade abort"),
@@ -165,7 +167,13 @@ pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
         .merge_patch(&json!({ "status": { "operationLock": null } }));
     let holder = &lock.holder;
     error
-        .run(format!("{holder} holds the operation lock, but recorded no run. If that process has exited, start again"), start)
+        .run(
+            format!(
+                "{holder} holds the operation lock, but recorded no run. If that process has \
+                 exited, start again"
+            ),
+            start,
+        )
         .run("Or release the lock", release)
 }
 
@@ -250,7 +258,8 @@ fn begun(
     let colours = planned(green, options, cluster)?;
     if colours.green == colours.blue {
         return Err(refused(format!(
-            "green would have the same name as blue ({}), because the version, image and replicas are unchanged",
+            "green would have the same name as blue ({}), because the version, image and replicas \
+             are unchanged",
             colours.blue
         )));
     }
@@ -269,7 +278,10 @@ pub(super) fn planned(
     cluster: &Cluster,
 ) -> Result<BlueGreenRun, Refusal> {
     let blue = cluster.status.blue_revision().cloned().ok_or_else(|| {
-        Refusal::new("the serving StatefulSet is unknown: status.blueGreen does not name it, and the cluster does not have exactly one")
+        Refusal::new(
+            "the serving StatefulSet is unknown: status.blueGreen does not name it, and the \
+             cluster does not have exactly one",
+        )
     })?;
     let spec = &cluster.spec.blue_green_spec;
     let min_sync = match &spec.min_sync_duration {

@@ -130,7 +130,8 @@ fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refu
         return None;
     }
     let why = format!(
-        "the unfinished run {} belongs to the OpenBao cluster {pinned}, but the servers of {} belong to {}",
+        "the unfinished run {} belongs to the OpenBao cluster {pinned}, but the servers of {} \
+         belong to {}",
         run.id,
         cluster.reference,
         ids.next()?
@@ -166,8 +167,8 @@ fn needs_operator(
         Some(run) if !irreversible::is_known_reversible(run, beginning.observed) => {
             let newest = another_target::newest(run);
             let refusal = refusal.hint(format!(
-                "Do not set the template back to {}: if a {newest} server has been the leader, \
-                 no older server can lead",
+                "Do not set the template back to {}: if a {newest} server has been the leader, no \
+                 older server can lead",
                 run.from
             ));
             match run.abandoned {

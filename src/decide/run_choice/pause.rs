@@ -36,8 +36,8 @@ pub fn pause_to_end(
         None => Ok(Some(request.clone())),
         Some(lock) => Err(anyway(
             Refusal::new(format!(
-                "{} holds the operation lock for {}. If the pause ended, the operator would change \
-                 the cluster at the same time",
+                "{} holds the operation lock for {}. If the pause ended, the operator would \
+                 change the cluster at the same time",
                 lock.holder, lock.operation
             ))
             .run(

@@ -109,6 +109,9 @@ pub(super) fn nothing_to_roll_back(
 ) -> Refusal {
     let steps = restore_path::next_steps(&"the earlier version", None, cluster, downgrade);
     Refusal::new("this cluster has no unfinished upgrade to roll back")
-        .hint("If it runs the version that you want, do nothing. The steps below are only for undoing a finished, irreversible upgrade")
+        .hint(
+            "If it runs the version that you want, do nothing. The steps below are only for \
+             undoing a finished, irreversible upgrade",
+        )
         .steps(steps)
 }

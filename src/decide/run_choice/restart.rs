@@ -90,7 +90,8 @@ fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
     };
     let (workload, pod) = pods(observed).find(behind)?;
     Some(format!(
-        "{} does not match the template of StatefulSet {}, so a restart would also apply that change",
+        "{} does not match the template of StatefulSet {}, so a restart would also apply that \
+         change",
         pod.pod.name, workload.name
     ))
 }

@@ -33,7 +33,8 @@ pub(super) fn chosen(
     }
     if let Some(owner) = cluster.template_owner().filter(|owner| owner.reverts()) {
         let why = format!(
-            "{owner} manages the template of {reference} and would revert the image during the upgrade"
+            "{owner} manages the template of {reference} and would revert the image during the \
+             upgrade"
         );
         return Err(Refusal::new(why).hint(format!(
             "{}, then run this command without --set-image or --image",

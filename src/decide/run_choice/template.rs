@@ -92,7 +92,8 @@ pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refu
         return Ok(voters);
     }
     let why = format!(
-        "the StatefulSet controller has not processed the template of {} yet, so the outdated pods are unknown",
+        "the StatefulSet controller has not processed the template of {} yet, so the outdated \
+         pods are unknown",
         voters.name
     );
     Err(Refusal::new(why)
@@ -207,9 +208,13 @@ pub(super) fn leaves<'a>(
         let version = version.ok_or_else(|| {
             let name = &pod.pod.name;
             Refusal::new(format!(
-                "the version of {name} is unknown: its server does not respond, and its image tag is not a version"
+                "the version of {name} is unknown: its server does not respond, and its image tag \
+                 is not a version"
             ))
-            .run("To see the pod's state", Command::baoctl("status", &beginning.cluster.reference))
+            .run(
+                "To see the pod's state",
+                Command::baoctl("status", &beginning.cluster.reference),
+            )
         })?;
         Ok((version, pod.image.clone()))
     };
@@ -243,7 +248,8 @@ pub(super) fn aimed_at(
     let mut changed = run.clone();
     if !another_target::may_switch_to(run, &target.version, beginning.observed) {
         let refusal = Refusal::new(format!(
-            "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may already run {newest}",
+            "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may \
+             already run {newest}",
             run.id, run.from, target.version
         ))
         .steps([beginning.change_to(newest)]);

@@ -44,7 +44,8 @@ pub(super) fn chosen(
             DriverChange::ToOperator => hand_over::refused(&run, cluster)
                 .or_else(|| hand_over::refused_by_pods(&run, beginning.observed)),
             _ if asked && !run.cr_only => Some(
-                "this upgrade has already written to the StatefulSets; --cr-only applies only to the operator's own upgrade",
+                "this upgrade has already written to the StatefulSets; --cr-only applies only to \
+                 the operator's own upgrade",
             ),
             _ if run.cr_only && !is_under_way(&run, cluster) => {
                 cr_only::refused(cluster, beginning.observed)

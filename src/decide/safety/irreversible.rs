@@ -199,8 +199,8 @@ pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
     Some(Halt::new(
         HaltReason::BeyondTheDoor,
         format!(
-            "a {newest} server may have been leader, after which {target} servers can no longer become \
-             leader; continuing would leave the cluster without a leader"
+            "a {newest} server may have been leader, after which {target} servers can no longer \
+             become leader; continuing would leave the cluster without a leader"
         ),
     ))
 }

@@ -72,7 +72,10 @@ pub(crate) fn final_halt(
             .filter(|it| Some(*it) != used);
         match mount.zip(other) {
             Some((mount, version)) => halt.advise(plugin_advice::switch(mount, details, version)),
-            None => halt.advise([NextStep::note(format!("Install the plugin of {path} as docs/upgrade-to-2.7.md describes, or disable the mount"))]),
+            None => halt.advise([NextStep::note(format!(
+                "Install the plugin of {path} as docs/upgrade-to-2.7.md describes, or disable the \
+                 mount"
+            ))]),
         }
     }
     halt.next("A standby may serve a repaired mount only after its next restart")
@@ -172,7 +175,8 @@ impl Broken {
                 )
             }
             Self::ByLog(paths) => format!(
-                "{pod} logged at its start that it failed to load these mounts, which can be in any namespace: {}",
+                "{pod} logged at its start that it failed to load these mounts, which can be in \
+                 any namespace: {}",
                 paths.join(", ")
             ),
         }
@@ -181,8 +185,9 @@ impl Broken {
     pub(crate) fn halt(&self, pod: &PodName, leader: &PodName) -> Halt {
         let mut halt = Halt::new(HaltReason::CannotLead, self.message(pod, leader)).about(pod);
         halt.advise([NextStep::note(format!(
-    "Give {pod} the plugin version that each mount uses and recreate the pod, or disable the mount. To replace a built-in plugin, follow the order in docs/upgrade-to-2.7.md"
-))]);
+            "Give {pod} the plugin version that each mount uses and recreate the pod, or disable \
+             the mount. To replace a built-in plugin, follow the order in docs/upgrade-to-2.7.md"
+        ))]);
         halt
     }
 }

@@ -80,7 +80,8 @@ pub(crate) fn stalled_successor<'a>(world: &World<'a>) -> Option<&'a Pod> {
 
 pub(crate) fn stall_message(pod: &Pod, seal: &str) -> String {
     format!(
-        "{} was elected but has not become active, probably because it is waiting for the service of its {seal} seal",
+        "{} was elected but has not become active, probably because it is waiting for the service \
+         of its {seal} seal",
         pod.pod.name
     )
 }

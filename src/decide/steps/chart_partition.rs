@@ -83,7 +83,8 @@ pub(super) fn release(set: &Workload, pod: &Pod, eviction: Decision) -> Decision
         Some(higher) => {
             let (pod, higher) = (&pod.pod.name, &higher.pod.name);
             let message = format!(
-                "{pod} must be replaced first, but the partition cannot release it without {higher}"
+                "{pod} must be replaced first, but the partition cannot release it without \
+                 {higher}"
             );
             Decision::Halt(Halt::new(HaltReason::NotReplaced, message).about(pod))
         }

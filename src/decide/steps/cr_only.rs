@@ -34,8 +34,7 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     } else if cluster.operator.finishes_rolling_upgrades() {
         Some(
             "--cr-only requires an operator version that does not set \
-             status.acceptedUpgradeStrategy: later versions delete all old pods at once on a \
-             retry",
+             status.acceptedUpgradeStrategy: later versions delete all old pods at once on a retry",
         )
     } else if cluster.spec.paused == Some(true) {
         Some("--cr-only requires a running operator, but the operator is paused")

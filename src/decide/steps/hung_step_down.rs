@@ -203,7 +203,10 @@ fn no_quorum(world: &World<'_>, leader: &Pod) -> Option<String> {
         .collect();
     let (ready, needed) = (ready.len(), raft::quorum(members.voters().count()));
     (ready < needed).then(|| {
-        format!("a quorum requires {needed} other voters that respond and have caught up (found {ready})")
+        format!(
+            "a quorum requires {needed} other voters that respond and have caught up (found \
+             {ready})"
+        )
     })
 }
 

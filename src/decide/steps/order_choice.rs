@@ -62,7 +62,8 @@ pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, 
                 match leader {
                     Some(ordinal) => {
                         format!(
-                            "ordinal {ordinal} is the leader, and OpenBao cannot choose the next leader"
+                            "ordinal {ordinal} is the leader, and OpenBao cannot choose the next \
+                             leader"
                         )
                     }
                     None => "there is no leader that the servers agree on yet".to_owned(),

@@ -159,7 +159,8 @@ fn a_missing_pod_is_explained_by_the_failed_create_event_of_its_statefulset() {
     let quota = |pod: &str| Warning {
         reason: "FailedCreate".to_owned(),
         message: format!(
-            "Create Pod {pod} in StatefulSet prod failed error: pods \"{pod}\" is forbidden: exceeded quota: vault"
+            "Create Pod {pod} in StatefulSet prod failed error: pods \"{pod}\" is forbidden: \
+             exceeded quota: vault"
         ),
         last_seen: None,
     };

@@ -6,7 +6,9 @@ use crate::{
     model::{halt::HaltReason, waiver::Waiver},
 };
 
-const CAUSE: &str = "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to load response wrapping policy: check-and-set parameter did not match the current version\"";
+const CAUSE: &str = "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: \
+                     error=\"failed to load response wrapping policy: check-and-set parameter did \
+                     not match the current version\"";
 
 fn leaderless(seconds: u64, log: &str) -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);

@@ -335,7 +335,8 @@ fn ready_servers_that_are_all_unreachable_halt_the_run_as_unobservable() {
     assert_eq!(halt.reason, HaltReason::Unobservable);
     assert_eq!(
         halt.message,
-        "the OpenBao servers could not be observed: no server responds: connection refused; waited 120 s"
+        "the OpenBao servers could not be observed: no server responds: connection refused; \
+         waited 120 s"
     );
 }
 

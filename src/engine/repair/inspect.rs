@@ -193,16 +193,23 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         let why = match usage.await {
             Ok(Some(usage)) => {
-                check_space(volume, &usage, self.settings.request).map_err(|it| it.or_new_volume(volume, self.settings.request, view))?;
+                check_space(volume, &usage, self.settings.request)
+                    .map_err(|it| it.or_new_volume(volume, self.settings.request, view))?;
                 return Ok(Volume {
                     has_data: usage.used_kib > 0,
                     node_id: volume.node_id.clone().or(usage.node_id),
                     ..volume.clone()
                 });
             }
-            Err(error) if repair.changes_files_of(pod) => return Err(Refusal::unreachable_volume(volume, &error.to_string()).or_new_volume(volume, self.settings.request, view).into()),
+            Err(error) if repair.changes_files_of(pod) => {
+                return Err(Refusal::unreachable_volume(volume, &error.to_string())
+                    .or_new_volume(volume, self.settings.request, view)
+                    .into());
+            }
             Err(error) => error.to_string(),
-            Ok(None) => "on a node with SELinux, a helper pod could lock the running server out of its files".to_owned(),
+            Ok(None) => "on a node with SELinux, a helper pod could lock the running server out \
+                         of its files"
+                .to_owned(),
         };
         // Such a cluster has no way to provide the figure, so a refusal would rule out any repair.
         self.warn(format!("the free space of claim {claim} is unknown: {why}"));

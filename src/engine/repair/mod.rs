@@ -295,7 +295,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         if let Some(repair) = containment(&stored, &self.view(Some(&stored)).await)
             && self.perform(repair, is_stopped, lease).await.is_err()
         {
-            self.warn("baoctl could not stop the empty temporary cluster, which may receive client requests".to_owned());
+            self.warn(
+                "baoctl could not stop the empty temporary cluster, which may receive client \
+                 requests"
+                    .to_owned(),
+            );
         }
     }
 
@@ -475,8 +479,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             self.marker_attempts.set(left);
             if left == 0 {
                 self.warn(format!(
-                    "baoctl cannot write a marker to prove that the servers have the same data, so it \
-                     checks only that they joined empty and reach the leader's Raft index: {error}"
+                    "baoctl cannot write a marker to prove that the servers have the same data, \
+                     so it checks only that they joined empty and reach the leader's Raft index: \
+                     {error}"
                 ));
             }
             return Ok(error.to_string());

@@ -51,8 +51,7 @@ impl ActionLimits {
             Halt::new(
                 HaltReason::WorkloadChanged,
                 format!(
-                    "this action succeeded {TIMES} times, but its effect did not persist: \
-                     {action}"
+                    "this action succeeded {TIMES} times, but its effect did not persist: {action}"
                 ),
             )
         })

@@ -209,7 +209,8 @@ fn why_no_vote(name: &PodName, observed: &Observation) -> Option<String> {
     let membership = observed.membership.known()?;
     Some(match membership.peer(name) {
         Some(_) => format!(
-            "{name} is a non-voter in the Raft configuration: it was demoted, or autopilot has never promoted it"
+            "{name} is a non-voter in the Raft configuration: it was demoted, or autopilot has \
+             never promoted it"
         ),
         None => format!("the Raft configuration has no server for pod {name}"),
     })

@@ -116,22 +116,29 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let warning = match outcome {
             Ok(Outcome::Same(Coverage::Requests)) => return None,
             Ok(Outcome::Same(Coverage::Log)) if is_patch => return None,
-            Ok(Outcome::Same(Coverage::Log)) => {
-                "some mounts could not be requested from the new servers, so only their logs were checked".to_owned()
-            }
-            Ok(Outcome::Same(Coverage::Incomplete)) => {
-                "some mounts were not checked: they could not be requested from a new server, and its log does not show them".to_owned()
-            }
+            Ok(Outcome::Same(Coverage::Log)) => "some mounts could not be requested from the new \
+                                                 servers, so only their logs were checked"
+                .to_owned(),
+            Ok(Outcome::Same(Coverage::Incomplete)) => "some mounts were not checked: they could \
+                                                        not be requested from a new server, and \
+                                                        its log does not show them"
+                .to_owned(),
             Ok(Outcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
             Ok(Outcome::Broken(broken)) => {
-                return Some(self.halt_for_mounts(run_state, broken.halt(name, &leader.pod.name), pod).await);
+                return Some(
+                    self.halt_for_mounts(run_state, broken.halt(name, &leader.pod.name), pod)
+                        .await,
+                );
             }
             Ok(Outcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
                 let why = format!("the namespace of {path} is still sealed there");
                 return Some(Decision::unseen(&what, &why));
             }
             Ok(Outcome::Sealed(path)) => {
-                format!("the namespace of {path} is sealed on {name}; its key holders may have to unseal it after the upgrade")
+                format!(
+                    "the namespace of {path} is sealed on {name}; its key holders may have to \
+                     unseal it after the upgrade"
+                )
             }
             Err(error) if is_waived => format!("{what} were not checked: {error}"),
             Err(error) => {

@@ -162,12 +162,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 });
         if slow && !run_state.slow_step_down_told {
             run_state.slow_step_down_told = true;
-            let message =
-                "the leader accepted the step-down but has not stepped down yet. It first \
-                 finishes its running requests, so a slow snapshot download or clients that \
-                 retry writes to one key can cause a long delay. Clients cannot write until \
-                 those requests finish or the pod is restarted"
-                    .to_owned();
+            let message = "the leader accepted the step-down but has not stepped down yet. It \
+                           first finishes its running requests, so a slow snapshot download or \
+                           clients that retry writes to one key can cause a long delay. Clients \
+                           cannot write until those requests finish or the pod is restarted"
+                .to_owned();
             run_state.warnings.push(message.clone());
             self.emit(EventKind::Warning { message }).await;
         }
@@ -220,8 +219,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn warn_of_tolerance(&self, run_state: &mut RunState, older: usize) {
         let message = format!(
             "the leader runs the new version, and old voters ({older}) cannot become leader, so \
-             failure tolerance is lower than autopilot reports; baoctl upgrades them without \
-             delay"
+             failure tolerance is lower than autopilot reports; baoctl upgrades them without delay"
         );
         run_state.warnings.push(message.clone());
         self.emit(EventKind::Warning { message }).await;

@@ -47,8 +47,8 @@ pub enum ConnectError {
     },
     /// The kubeconfig switches certificate verification off.
     #[error(
-        "the kubeconfig sets insecure-skip-tls-verify for {0}, which baoctl does not support; \
-         add the API server's CA certificate to the kubeconfig instead"
+        "the kubeconfig sets insecure-skip-tls-verify for {0}, which baoctl does not support; add \
+         the API server's CA certificate to the kubeconfig instead"
     )]
     Insecure(String),
     /// The API server is remote and uses plain HTTP, so requests and tokens could be read or

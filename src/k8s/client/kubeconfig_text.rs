@@ -198,8 +198,8 @@ mod tests {
     #[test]
     fn the_last_value_of_a_repeated_key_applies() {
         let config = read(
-            "current-context: a\ncurrent-context: b\nusers: [{name: a}]\n\
-            users: [{name: b, user: {token: t}, user: {username: u}}]\n",
+            "current-context: a\ncurrent-context: b\nusers: [{name: a}]\nusers: [{name: b, user: \
+             {token: t}, user: {username: u}}]\n",
         );
         assert_eq!(config["current-context"], "b");
         let users = json!([{ "name": "b", "user": { "username": "u" } }]);
@@ -213,8 +213,8 @@ mod tests {
             assert_eq!(config["current-context"], name);
         }
         let config = read(
-            "1: 2\nshared: &shared {insecure-skip-tls-verify: yes}\nclusters:\n- cluster: {\n\
-            <<: *shared, extensions: [{name: e, extension: {a: null, b: 1}}]\n}\n",
+            "1: 2\nshared: &shared {insecure-skip-tls-verify: yes}\nclusters:\n- cluster: {\n<<: \
+             *shared, extensions: [{name: e, extension: {a: null, b: 1}}]\n}\n",
         );
         let cluster = &config["clusters"][0]["cluster"];
         assert_eq!(cluster["insecure-skip-tls-verify"], true);

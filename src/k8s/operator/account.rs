@@ -128,8 +128,8 @@ pub(crate) async fn executor_image(
 
 fn unnamed(why: &str) -> PortError {
     PortError::Invalid(format!(
-        "cannot determine the executor image: the OpenBaoCluster does not specify one, and \
-         {why}; set spec.upgrade.image, or specify the operator's ServiceAccount with \
+        "cannot determine the executor image: the OpenBaoCluster does not specify one, and {why}; \
+         set spec.upgrade.image, or specify the operator's ServiceAccount with \
          --as-operator=NAMESPACE/NAME"
     ))
 }

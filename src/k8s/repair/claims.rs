@@ -181,7 +181,8 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(());
         }
         Err(PortError::Invalid(format!(
-            "admission has reverted the reclaim policy of {what}, so deleting its claim would delete the data"
+            "admission has reverted the reclaim policy of {what}, so deleting its claim would \
+             delete the data"
         )))
     }
 }

@@ -376,10 +376,10 @@ mod tests {
     #[test]
     fn listeners_for_metrics_and_sockets_are_ignored() {
         let details = read(
-            "listener \"unix\" {\naddress = \"/run/bao:1\"\n}\n\
-             listener \"tcp\" {\naddress = \":9101\"\ntelemetry {\nmetrics_only = true\n}\n}\n\
-             listener \"tcp\" {\naddress = \"[::]:8443\"\ntls_cert_file = \"/tls/a\"\n}\n\
-             listener \"tcp\" {\ntls_disable = 1\n}\n",
+            "listener \"unix\" {\naddress = \"/run/bao:1\"\n}\nlistener \"tcp\" {\naddress = \
+             \":9101\"\ntelemetry {\nmetrics_only = true\n}\n}\nlistener \"tcp\" {\naddress = \
+             \"[::]:8443\"\ntls_cert_file = \"/tls/a\"\n}\nlistener \"tcp\" {\ntls_disable = \
+             1\n}\n",
         );
         let found = details.listeners.iter();
         let found: Vec<_> = found
@@ -397,8 +397,8 @@ mod tests {
     #[test]
     fn only_the_names_of_the_active_seal_are_kept_as_text() {
         let details = read(
-            "seal \"static\" {\ncurrent_key_id = \"one\"\ncurrent_key = \"s3cret\"\n}\n\
-             seal \"transit\" {\ndisabled = true\nkey_name = \"old\"\ntoken = \"s3cret\"\n}\n",
+            "seal \"static\" {\ncurrent_key_id = \"one\"\ncurrent_key = \"s3cret\"\n}\nseal \
+             \"transit\" {\ndisabled = true\nkey_name = \"old\"\ntoken = \"s3cret\"\n}\n",
         );
         assert_eq!(
             format!("{:?}", details.seal),

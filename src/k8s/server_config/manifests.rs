@@ -223,7 +223,10 @@ fn as_applied(value: &mut Value, is_quantity: bool) {
 mod tests {
     use super::*;
 
-    const SET: &str = "kind: StatefulSet\nmetadata: {name: prod, labels: {a: b, a: c}}\nspec:\n  template:\n    spec:\n      volumes: [{name: v, secret: {defaultMode: 0440}}]\n      containers: [{name: openbao, image: 'bao:2.7.2', env: null, resources: {limits: {cpu: 0.5}}}]\n";
+    const SET: &str = "kind: StatefulSet\nmetadata: {name: prod, labels: {a: b, a: c}}\nspec:\n  \
+                       template:\n    spec:\n      volumes: [{name: v, secret: {defaultMode: \
+                       0440}}]\n      containers: [{name: openbao, image: 'bao:2.7.2', env: null, \
+                       resources: {limits: {cpu: 0.5}}}]\n";
 
     fn select(text: &str) -> Result<Rc<Proposed>, String> {
         Manifests::parse(text)?.select(&ClusterRef {
@@ -235,7 +238,8 @@ mod tests {
     #[test]
     fn helm_output_is_parsed_despite_extra_text_and_duplicate_keys() {
         let text = format!(
-            "Pulled: chart\n---\n# Source: x\n---\n{SET}---\nkind: Secret\nmetadata: {{name: s}}\ndata: {{a: \"eA\\n==\"}}\nstringData: {{b: z}}"
+            "Pulled: chart\n---\n# Source: x\n---\n{SET}---\nkind: Secret\nmetadata: {{name: \
+             s}}\ndata: {{a: \"eA\\n==\"}}\nstringData: {{b: z}}"
         );
         let proposed = select(&text).expect("manifests");
         assert_eq!(proposed.workload.image.as_deref(), Some("bao:2.7.2"));
@@ -250,7 +254,11 @@ mod tests {
     #[test]
     fn a_claim_size_is_an_immutable_change_only_if_its_value_differs() {
         let sized = |size| {
-            select(&format!("{SET}  volumeClaimTemplates:\n  - spec:\n      resources:\n        requests:\n          storage: {size}")).expect(size)
+            select(&format!(
+                    "{SET}  volumeClaimTemplates:\n  - spec:\n      resources:\n        \
+                     requests:\n          storage: {size}"
+                ))
+            .expect(size)
         };
         let live = &sized("1Gi").set;
         assert_eq!(sized("1024Mi").immutable_change(live), None);

@@ -85,7 +85,8 @@ mod tests {
     fn only_the_storage_stanza_changes() {
         let around = |stanza: &str| {
             format!(
-                "# storage \"é\" {{}}\nlistener \"tcp\" {{ address = \"storage}}\" }}\n{stanza}\nui = true\n# }}\n"
+                "# storage \"é\" {{}}\nlistener \"tcp\" {{ address = \"storage}}\" \
+                 }}\n{stanza}\nui = true\n# }}\n"
             )
         };
         let raft = r#"storage "raft" { path = "/data/raft" }"#;

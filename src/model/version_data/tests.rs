@@ -48,9 +48,9 @@ fn a_version_after_the_last_release_of_its_minor_version_is_not_covered() {
 #[test]
 fn a_file_adds_facts_and_cannot_remove_any() {
     let data = with_rows(
-        "irreversible: []\nbadPairs: []\n\
-         removals: [{ since: 2.7.0, kind: storage, names: [file, inmem], source: s }]\n\
-         advisories: [{ ids: [GHSA-h8fh-pmch-cjww, NEW], fixedIn: [2.7.1], source: s }]",
+        "irreversible: []\nbadPairs: []\nremovals: [{ since: 2.7.0, kind: storage, names: [file, \
+         inmem], source: s }]\nadvisories: [{ ids: [GHSA-h8fh-pmch-cjww, NEW], fixedIn: [2.7.1], \
+         source: s }]",
     );
     let (from, to) = (v("2.6.2"), v("2.7.2"));
     assert!(data.is_irreversible(&from, &to));

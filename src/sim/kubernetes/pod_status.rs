@@ -246,8 +246,9 @@ fn conditions(pod: &PodWork) -> Value {
 }
 
 /// The scheduler's message when the node has insufficient CPU (`docs/facts/kubernetes.md` K27).
-pub(super) const UNSCHEDULABLE: &str = "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 \
-     nodes are available: 1 No preemption victims found for incoming pod.";
+pub(super) const UNSCHEDULABLE: &str = "0/1 nodes are available: 1 Insufficient cpu. no new \
+                                        claims to deallocate, preemption: 0/1 nodes are \
+                                        available: 1 No preemption victims found for incoming pod.";
 
 /// A fake digest, derived deterministically from the image reference.
 pub(super) fn digest(image: &str) -> String {

@@ -35,7 +35,8 @@ impl Kubernetes {
             return self.watch(route, query, filter).map(Handled::Watch);
         }
         let mut body = format!(
-            "{{\"kind\":\"{}List\",\"apiVersion\":\"{}\",\"metadata\":{{\"resourceVersion\":\"{}\"}},\"items\":[",
+            "{{\"kind\":\"{}List\",\"apiVersion\":\"{}\",\"metadata\":{{\"resourceVersion\":\"{}\"\
+             }},\"items\":[",
             route.kind.name(),
             route.kind.api_version(),
             self.store.revision()

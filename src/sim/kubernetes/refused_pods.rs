@@ -17,8 +17,8 @@ impl Kubernetes {
         };
         let text = format!(
             "Create Pod {name} in StatefulSet {} failed error: pods \"{name}\" is forbidden: \
-             exceeded quota: vault, requested: requests.memory=512Mi, \
-             used: requests.memory=1Gi, limited: requests.memory=1Gi",
+             exceeded quota: vault, requested: requests.memory=512Mi, used: requests.memory=1Gi, \
+             limited: requests.memory=1Gi",
             set.key.name
         );
         self.warn_of_set(set, "FailedCreate", &text);

@@ -87,8 +87,8 @@ fn lowered_version(old: &Value, new: &Value) -> Option<String> {
     let has_progress = completed.is_some_and(|pods| !pods.is_empty())
         || upgrade["currentPartition"].as_u64() < old["spec"]["replicas"].as_u64();
     (has_progress && is_below(&upgrade["targetVersion"])).then(|| {
-        "spec.version must not be lower than status.upgrade.targetVersion once the rolling \
-         upgrade has made progress."
+        "spec.version must not be lower than status.upgrade.targetVersion once the rolling upgrade \
+         has made progress."
             .to_owned()
     })
 }

@@ -125,7 +125,8 @@ impl Oracle {
         };
         if others < before.replicas() {
             let text = format!(
-                "{pod} was demoted while only {others} servers of the other StatefulSet were voters"
+                "{pod} was demoted while only {others} servers of the other StatefulSet were \
+                 voters"
             );
             self.violated("G3", now, text);
         }
@@ -149,7 +150,8 @@ impl Oracle {
         let others = others.count();
         if others < before.replicas() {
             let text = format!(
-                "{pod} stepped down while only {others} servers of the other StatefulSet were voters"
+                "{pod} stepped down while only {others} servers of the other StatefulSet were \
+                 voters"
             );
             self.violated("G7", now, text);
         }

@@ -323,7 +323,8 @@ impl Oracle {
                 "R5",
                 now,
                 format!(
-                    "{} is the first of {} to lead, after a step-down by baoctl, while {} still run another version",
+                    "{} is the first of {} to lead, after a step-down by baoctl, while {} still \
+                     run another version",
                     active.pod,
                     self.target,
                     older.join(", ")

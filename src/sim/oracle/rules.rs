@@ -46,7 +46,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S2",
         of: Of::Both,
-        says: "no pod is replaced and no leader is stepped down unless the other voters have a quorum, or the pod never ran and there is no leader",
+        says: "no pod is replaced and no leader is stepped down unless the other voters have a \
+               quorum, or the pod never ran and there is no leader",
         unjudged: None,
     },
     Rule {
@@ -58,19 +59,22 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S4",
         of: Of::Both,
-        says: "the active server's pod is not replaced, unless it is the last pod of a run without a token or its step-down hangs",
+        says: "the active server's pod is not replaced, unless it is the last pod of a run \
+               without a token or its step-down hangs",
         unjudged: None,
     },
     Rule {
         id: "S5",
         of: Of::Both,
-        says: "no pod is replaced while there is no leader, unless it never ran, its step-down hangs, or no voter's version can lead",
+        says: "no pod is replaced while there is no leader, unless it never ran, its step-down \
+               hangs, or no voter's version can lead",
         unjudged: None,
     },
     Rule {
         id: "S6",
         of: Of::Both,
-        says: "leadership never moves from the target version to an older version at baoctl's request",
+        says: "leadership never moves from the target version to an older version at baoctl's \
+               request",
         unjudged: None,
     },
     Rule {
@@ -82,7 +86,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S8",
         of: Of::Both,
-        says: "success is recorded only when the upgrade is complete, and the run leaves nothing behind",
+        says: "success is recorded only when the upgrade is complete, and the run leaves nothing \
+               behind",
         unjudged: None,
     },
     Rule {
@@ -130,25 +135,29 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S16",
         of: Of::Both,
-        says: "no token is stored in a Kubernetes object, and a run without faults leaves no valid token",
+        says: "no token is stored in a Kubernetes object, and a run without faults leaves no \
+               valid token",
         unjudged: None,
     },
     Rule {
         id: "S17",
         of: Of::Both,
-        says: "no volume claim is deleted, directly or by a retention policy, unless a flag allows it or a rollback removes a claim that its upgrade created",
+        says: "no volume claim is deleted, directly or by a retention policy, unless a flag \
+               allows it or a rollback removes a claim that its upgrade created",
         unjudged: None,
     },
     Rule {
         id: "S18",
         of: Of::Both,
-        says: "a recorded snapshot is not dropped or overwritten, and is replaced only by one that the old version can restore",
+        says: "a recorded snapshot is not dropped or overwritten, and is replaced only by one \
+               that the old version can restore",
         unjudged: None,
     },
     Rule {
         id: "S19",
         of: Of::Both,
-        says: "a command other than a hand-over exits with code 0 only if no voter runs another version than its target",
+        says: "a command other than a hand-over exits with code 0 only if no voter runs another \
+               version than its target",
         unjudged: None,
     },
     Rule {
@@ -196,7 +205,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "R8",
         of: Of::Both,
-        says: "at least 12 s pass between two step-downs, and between a step-down and the replacement of that pod",
+        says: "at least 12 s pass between two step-downs, and between a step-down and the \
+               replacement of that pod",
         unjudged: None,
     },
     Rule {
@@ -220,7 +230,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "G4",
         of: Of::BlueGreen,
-        says: "client traffic moves only to a StatefulSet that is Ready and has the leader, or is the only one that can lead",
+        says: "client traffic moves only to a StatefulSet that is Ready and has the leader, or is \
+               the only one that can lead",
         unjudged: None,
     },
     Rule {
@@ -238,7 +249,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "G7",
         of: Of::BlueGreen,
-        says: "in a rollback, all blue servers are voters before blue leads, and blue leads before green is removed",
+        says: "in a rollback, all blue servers are voters before blue leads, and blue leads \
+               before green is removed",
         unjudged: None,
     },
     Rule {

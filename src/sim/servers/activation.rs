@@ -42,8 +42,8 @@ impl Servers {
             self.nodes[node].say(
                 at,
                 "ERROR",
-                "core: post-unseal setup failed: error=\"failed to load response wrapping \
-                 policy: check-and-set parameter did not match the current version\"",
+                "core: post-unseal setup failed: error=\"failed to load response wrapping policy: \
+                 check-and-set parameter did not match the current version\"",
             );
             // The delay is based on a real cluster, which failed to activate 459 times in 5 min
             // (O1).

@@ -30,8 +30,8 @@ impl Servers {
             self.nodes[node].say(
                 at,
                 "WARN",
-                "storage.raft: heartbeat timeout reached, not part of a stable configuration \
-                 or a non-voter, not triggering a leader election",
+                "storage.raft: heartbeat timeout reached, not part of a stable configuration or a \
+                 non-voter, not triggering a leader election",
             );
         } else if self.win(node, false) {
             self.lead(node, (30, 500), at);

@@ -180,7 +180,8 @@ impl Servers {
             if let Some((command, id)) = change {
                 let address = self.shape.raft(&id);
                 let what = format!(
-                    "updating configuration: command={command} server-id={id} server-addr={address}"
+                    "updating configuration: command={command} server-id={id} \
+                     server-addr={address}"
                 );
                 self.say_members(leader, &what, at);
             }

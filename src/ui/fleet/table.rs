@@ -92,7 +92,8 @@ pub(crate) fn table(
     let advice = match report.exit_code {
         ExitCode::Ok => return Ok(()),
         _ if !report.started => {
-            "Nothing was changed. In the fleet file, flags are written as `waivers` and `access` settings"
+            "Nothing was changed. In the fleet file, flags are written as `waivers` and `access` \
+             settings"
         }
         _ => "To continue, fix any problem above and run the same command again",
     };

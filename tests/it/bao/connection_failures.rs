@@ -22,8 +22,8 @@ use crate::support::{
     served::Server,
 };
 
-const UPGRADE: &str = "upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --dry-run -v \
-                       --snapshot prod.snap";
+const UPGRADE: &str =
+    "upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --dry-run -v --snapshot prod.snap";
 const REFUSED: &str = "error forwarding port 8200 to pod 1f0c, uid : failed to connect to \
                        localhost:8200: dial tcp4 127.0.0.1:8200: connect: connection refused";
 

@@ -316,9 +316,9 @@ fn multi_cluster_commands_never_send_an_implicit_token() {
     for shell in Shell::on_each_platform("fleet") {
         let fleet = |access: &str| {
             let text = format!(
-                "apiVersion: baoctl.openbao.org/v1\nkind: Fleet\nname: all\nto: 2.7.2\nwaves:\n\
-                 - name: one\n  clusters: [{{ namespace: vault, name: prod }}]\n  \
-                 access: {{ caCert: own-ca.pem, tlsServerName: localhost, {access} }}\n"
+                "apiVersion: baoctl.openbao.org/v1\nkind: Fleet\nname: all\nto: 2.7.2\nwaves:\n- \
+                 name: one\n  clusters: [{{ namespace: vault, name: prod }}]\n  access: {{ \
+                 caCert: own-ca.pem, tlsServerName: localhost, {access} }}\n"
             );
             shell.write("fleet.yaml", &text)
         };

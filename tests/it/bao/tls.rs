@@ -94,7 +94,8 @@ async fn a_certificate_for_another_server_is_rejected() {
 #[tokio::test]
 async fn a_redirect_is_not_followed() {
     let script = &[Does::Answer(
-        "HTTP/1.1 307 Temporary Redirect\r\nlocation: https://127.0.0.1:1/\r\ncontent-length: 0\r\n\r\n",
+        "HTTP/1.1 307 Temporary Redirect\r\nlocation: https://127.0.0.1:1/\r\ncontent-length: \
+         0\r\n\r\n",
     )];
     let server = Server::new(script).await;
     assert_eq!(

@@ -221,7 +221,8 @@ async fn a_refused_login_names_its_cause() {
         (invalid("invalid issuer (iss) claim"), "another JWT issuer"),
         (
             invalid(
-                "error verifying token signature: no known key successfully validated the token signature",
+                "error verifying token signature: no known key successfully validated the token \
+                 signature",
             ),
             "does not know the key",
         ),

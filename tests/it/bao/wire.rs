@@ -21,7 +21,8 @@ fn pods() -> Vec<PodName> {
 
 fn asks(path: &str) -> String {
     format!(
-        "openbao-0 POST /v1/sys/capabilities-self content-type=application/json {TOKEN} {{\"paths\":[\"{path}\"]}}"
+        "openbao-0 POST /v1/sys/capabilities-self content-type=application/json {TOKEN} \
+         {{\"paths\":[\"{path}\"]}}"
     )
 }
 

@@ -76,13 +76,13 @@ fn the_binary_can_exit_with_every_documented_code() {
         .open("/dev/full")
         .expect("the device");
     let unwritten = || command("version").stdout(full).status().expect("it runs");
-    let refused = "faults:\n  - when: { event: podReady, pod: prod-2 }\n    \
-                   what: { answer: { status: 403, times: 100000 } }\nexpect: { exit: 9 }\n";
+    let refused = "faults:\n  - when: { event: podReady, pod: prod-2 }\n    what: { answer: { \
+                   status: 403, times: 100000 } }\nexpect: { exit: 9 }\n";
     let warned = "preflight prod -n vault --to 2.6.2 --only version --fail-on warn";
     let halted = "rehearse rolling --scenario examples/image-missing.yaml";
-    let no_quorum = "faults:\n\
-                     - when: { event: podDone }\n  what: { freezeNode: { on: prod-0, for: 1h } }\n\
-                     - when: { event: podDone }\n  what: { freezeNode: { on: prod-1, for: 1h } }\n";
+    let no_quorum = "faults:\n- when: { event: podDone }\n  what: { freezeNode: { on: prod-0, \
+                     for: 1h } }\n- when: { event: podDone }\n  what: { freezeNode: { on: prod-1, \
+                     for: 1h } }\n";
     let too_long = "rehearse rolling --to 2.7.2 --seeds 0..1000000 --timeout 1s";
     let ends: Vec<(ExitCode, Ended<'_>)> = vec![
         (ExitCode::Ok, Box::new(|| alone("version"))),

@@ -62,8 +62,8 @@ fn a_rehearsal_soaks_between_waves_and_reports_each_cluster() {
     let kinds: Vec<&str> = kinds.filter(|it| *it != "clusterEvent").collect();
     assert_eq!(
         kinds.join(" "),
-        "waveStarted clusterStarted clusterFinished soaking \
-         waveStarted clusterStarted clusterStarted clusterFinished clusterFinished"
+        "waveStarted clusterStarted clusterFinished soaking waveStarted clusterStarted \
+         clusterStarted clusterFinished clusterFinished"
     );
     let report = &lines.last().expect("a result")["result"];
     assert_eq!(states(report), ["upgraded"; 3]);
@@ -129,8 +129,8 @@ fn an_outage_in_the_last_wave_fails_the_fleet() {
 fn a_pause_requested_by_the_same_user_after_planning_stops_the_fleet() {
     for kind in ["openbaocluster", "statefulset"] {
         let waves = format!(
-            "- {{ name: first, clusters: [{{ namespace: a, name: one, kind: {kind} }}] }}\n\
-             - {{ name: second, clusters: [{{ namespace: a, name: two }}] }}\n"
+            "- {{ name: first, clusters: [{{ namespace: a, name: one, kind: {kind} }}] }}\n- {{ \
+             name: second, clusters: [{{ namespace: a, name: two }}] }}\n"
         );
         let (code, report) = rehearse("fleet-pause", &waves, "--fail a/one=pause");
         assert_eq!(states(&report), ["stopped", "pending"], "{report}");
@@ -148,7 +148,8 @@ fn a_rehearsal_checks_the_image_of_each_cluster() {
         ("stable", "upgraded"),
     ] {
         let waves = format!(
-            "- {{ name: one, clusters: [{{ namespace: a, name: b, image: 'example.com/bao:{tag}' }}] }}\n"
+            "- {{ name: one, clusters: [{{ namespace: a, name: b, image: 'example.com/bao:{tag}' \
+             }}] }}\n"
         );
         let (_, report) = rehearse("fleet-image", &waves, "");
         assert_eq!(states(&report), [state], "{report}");
@@ -204,8 +205,8 @@ fn a_cluster_that_a_selector_and_a_name_both_match_is_an_error() {
     );
     let fleet = file(
         &scratch,
-        "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n\
-         - { name: two, clusters: [{ selector: '!absent' }] }\n",
+        "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n- { name: two, clusters: \
+         [{ selector: '!absent' }] }\n",
     );
     let output = server.run(&format!("fleet plan {fleet}"));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
@@ -223,8 +224,8 @@ fn the_manifests_have_an_indexed_job_and_a_resolved_file_for_each_wave() {
     );
     let fleet = file(
         &scratch,
-        "- { name: one, clusters: [{ selector: '!absent' }] }\n\
-         - { name: two, parallelism: 2, clusters: [{ context: far, namespace: a, name: b }] }\n",
+        "- { name: one, clusters: [{ selector: '!absent' }] }\n- { name: two, parallelism: 2, \
+         clusters: [{ context: far, namespace: a, name: b }] }\n",
     );
     let line = format!("fleet manifests {fleet} -n upgrades --image baoctl:1");
     for incomplete in [line.clone(), format!("{line} --snapshot-claim snapshots")] {
@@ -380,8 +381,8 @@ fn jobs_log_in_with_a_token_that_the_kubernetes_api_does_not_accept() {
     let server = Server::start("fleet-audience", scenario);
     let manifests = |access: &str| {
         let waves = format!(
-            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {access} }} }}] }}\n\
-             - {{ name: two, clusters: [{{ context: far, namespace: a, name: b }}] }}\n"
+            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {access} }} \
+             }}] }}\n- {{ name: two, clusters: [{{ context: far, namespace: a, name: b }}] }}\n"
         );
         let flags = "-n vault --image baoctl:1 --snapshot-claim s --secret s";
         let output = server.run(&format!(
@@ -444,8 +445,8 @@ fn a_jwt_file_with_the_token_of_the_kubeconfig_is_refused() {
     let server = Server::start("fleet-own-token", "name: x\nto: 2.6.3\n");
     let fleet = file(
         &scratch,
-        "- name: one\n  access: { authRole: r, jwtFile: ci.jwt }\n  \
-         clusters: [{ namespace: vault, name: prod }, { namespace: vault, name: gone }]\n",
+        "- name: one\n  access: { authRole: r, jwtFile: ci.jwt }\n  clusters: [{ namespace: \
+         vault, name: prod }, { namespace: vault, name: gone }]\n",
     );
     // The kubeconfig's token is "none".
     for (token, is_refused) in [("none\n", true), ("other\n", false)] {
@@ -557,8 +558,9 @@ fn the_manifests_command_reports_login_settings_that_would_fail_in_a_job() {
         ),
     ] {
         let waves = format!(
-            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {local} }} }}] }}\n\
-             - {{ name: two, clusters: [{{ context: far, namespace: a, name: b, {remote} }}] }}\n"
+            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {local} }} \
+             }}] }}\n- {{ name: two, clusters: [{{ context: far, namespace: a, name: b, {remote} \
+             }}] }}\n"
         );
         let flags = "-n vault --image baoctl:1 --snapshot-claim s --secret s";
         let output = server.run(&format!(

@@ -54,8 +54,8 @@ fn plugin(api: &MockApi, settings: &str, script: &str) -> String {
     let script = format!("cd '{directory}'\necho \"$KUBERNETES_EXEC_INFO\" >> runs\n{script}\n");
     let script = api.write("plugin", script);
     api.kubeconfig(&format!(
-        "{{exec: {{apiVersion: client.authentication.k8s.io/v1, command: sh, \
-         args: ['{script}'], {settings}}}}}"
+        "{{exec: {{apiVersion: client.authentication.k8s.io/v1, command: sh, args: ['{script}'], \
+         {settings}}}}}"
     ))
 }
 

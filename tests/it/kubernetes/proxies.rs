@@ -16,10 +16,9 @@ fn kubeconfig(name: &str, server: &str) -> String {
     fs::create_dir_all(&folder).expect("a folder");
     let file = format!("{folder}/config");
     let text = format!(
-        "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
-         clusters: [{{name: c, cluster: {server}}}]\n\
-         contexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n\
-         users: [{{name: u, user: {{token: none}}}}]\n"
+        "apiVersion: v1\nkind: Config\ncurrent-context: c\nclusters: [{{name: c, cluster: \
+         {server}}}]\ncontexts: [{{name: c, context: {{cluster: c, user: u}}}}]\nusers: [{{name: \
+         u, user: {{token: none}}}}]\n"
     );
     fs::write(&file, text).expect("written");
     file

@@ -267,9 +267,8 @@ fn every_test_file_is_declared_as_a_module() {
 #[test]
 fn the_import_parser_handles_nested_groups_and_ignores_comments_and_strings() {
     let code = strip(
-        "use crate::{model::{a, b}, event::Event};\n\
-         // crate::ui::x\n let s = \"crate::bao::y\";\n\
-         fn f() { crate::k8s::z() }\npub(crate) fn g() {}",
+        "use crate::{model::{a, b}, event::Event};\n// crate::ui::x\n let s = \
+         \"crate::bao::y\";\nfn f() { crate::k8s::z() }\npub(crate) fn g() {}",
     );
     let seen: Vec<String> = imports(&code).into_iter().collect();
     assert_eq!(seen, ["event", "k8s", "model"]);

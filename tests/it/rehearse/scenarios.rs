@@ -254,8 +254,8 @@ fn an_image_fault_also_affects_the_image_when_it_is_pinned() {
         ("templates", "crashLoop", "CrashLoop"),
     ] {
         let scenario = format!(
-            "name: pinned\nto: 2.7.2\ncluster: {{ pinsImages: {pins} }}\n\
-             faults: [{{ when: {{ after: 0s }}, what: {{ {fault}: {{}} }} }}]\n"
+            "name: pinned\nto: 2.7.2\ncluster: {{ pinsImages: {pins} }}\nfaults: [{{ when: {{ \
+             after: 0s }}, what: {{ {fault}: {{}} }} }}]\n"
         );
         fs::write(&file, scenario).expect("a file");
         let output = rehearse(&format!("--scenario {} -o json", file.display()));
@@ -305,9 +305,9 @@ fn a_bad_scenario_is_refused_with_line_and_field() {
 #[test]
 fn a_lease_that_cannot_be_renewed_ends_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-unrenewed-{}.yaml", std::process::id()));
-    let scenario = "name: every write is refused once prod-2 is Ready\nto: 2.7.2\nfaults:\n\
-                    - when: { event: podReady, pod: prod-2 }\n  \
-                    what: { answer: { status: 403, times: 100000 } }\nexpect: { exit: 9 }\n";
+    let scenario = "name: every write is refused once prod-2 is Ready\nto: 2.7.2\nfaults:\n- \
+                    when: { event: podReady, pod: prod-2 }\n  what: { answer: { status: 403, \
+                    times: 100000 } }\nexpect: { exit: 9 }\n";
     fs::write(&file, scenario).expect("a file");
     let output = rehearse(&format!("--scenario {} --speed max", file.display()));
     fs::remove_file(&file).expect("the file is there");
@@ -330,8 +330,8 @@ fn transient_api_errors_are_retried_during_login_and_lease_acquisition() {
         (2, 500),
     ] {
         let scenario = format!(
-            "name: the API server is busy once\nto: 2.7.2\nfaults:\n- when: {{ write: {write} }}\n  \
-             what: {{ answer: {{ status: {status} }} }}\nexpect: {{ exit: 0 }}\n"
+            "name: the API server is busy once\nto: 2.7.2\nfaults:\n- when: {{ write: {write} \
+             }}\n  what: {{ answer: {{ status: {status} }} }}\nexpect: {{ exit: 0 }}\n"
         );
         fs::write(&file, scenario).expect("a file");
         assert_invariants_hold(&format!("--scenario {} --seeds 0..1", file.display()), 1);
@@ -349,8 +349,8 @@ fn a_persistently_rejected_write_halts_the_run_within_15_minutes() {
         (504, "status", "transport is closing"),
     ] {
         let scenario = format!(
-            "name: refused for ever\nto: 2.7.2\nfaults:\n- when: {{ event: podDone, pod: prod-2 }}\n  \
-             what: {{ answer: {{ status: {status}, times: 100000, to: {to} }} }}\n"
+            "name: refused for ever\nto: 2.7.2\nfaults:\n- when: {{ event: podDone, pod: prod-2 \
+             }}\n  what: {{ answer: {{ status: {status}, times: 100000, to: {to} }} }}\n"
         );
         fs::write(&file, scenario).expect("a file");
         let report = report(&format!("--scenario {}", file.display()));
@@ -406,8 +406,8 @@ expect: { exit: 5 }
 ";
     for faults in [waits, runs] {
         let scenario = format!(
-            "name: a pause\nto: 2.7.2\nfaults:\n- when: {{ event: leaseAcquired }}\n  \
-             what: {{ slowStart: {{ by: 60s }} }}\n{faults}"
+            "name: a pause\nto: 2.7.2\nfaults:\n- when: {{ event: leaseAcquired }}\n  what: {{ \
+             slowStart: {{ by: 60s }} }}\n{faults}"
         );
         fs::write(&file, scenario).expect("a file");
         assert_invariants_hold(&format!("--scenario {} --seeds 0..3", file.display()), 3);
@@ -422,9 +422,9 @@ fn a_leader_that_hangs_during_token_revocation_does_not_block_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-hangs-{}.yaml", std::process::id()));
     for ms in [50, 55, 60, 65, 70] {
         let scenario = format!(
-            "name: the leader hangs when its token is to be revoked\ncluster: {{ leader: 0 }}\n\
-             to: 2.7.2\nfaults:\n- when: {{ write: 30, after: {ms}ms }}\n  \
-             what: {{ freezeNode: {{ on: leader, for: 60m }} }}\n"
+            "name: the leader hangs when its token is to be revoked\ncluster: {{ leader: 0 \
+             }}\nto: 2.7.2\nfaults:\n- when: {{ write: 30, after: {ms}ms }}\n  what: {{ \
+             freezeNode: {{ on: leader, for: 60m }} }}\n"
         );
         fs::write(&file, scenario).expect("a file");
         let report = report(&format!("--scenario {} --speed max", file.display()));
@@ -476,8 +476,8 @@ fn no_pod_is_evicted_on_an_observation_from_before_a_suspension() {
     for delay in (2400..=3800).step_by(200) {
         let after = |ms| format!("when: {{ event: podDone, pod: prod-2, after: {ms}ms }}");
         let faults = format!(
-            "{{ {}, what: {{ suspend: {{ for: 8s }} }} }}, \
-             {{ {}, what: {{ freezeNode: {{ on: prod-2, for: 20s }} }} }}",
+            "{{ {}, what: {{ suspend: {{ for: 8s }} }} }}, {{ {}, what: {{ freezeNode: {{ on: \
+             prod-2, for: 20s }} }} }}",
             after(delay),
             after(delay + 1000)
         );

@@ -26,7 +26,8 @@ fn typed(line: &str) -> CarriedFlags {
 #[test]
 fn suggested_commands_inherit_the_context_and_impersonation_flags() {
     let typed = typed(
-        "baoctl --context 'prod eu' --as jane upgrade rolling prod -n vault --to 2.7.2 --as-operator",
+        "baoctl --context 'prod eu' --as jane upgrade rolling prod -n vault --to 2.7.2 \
+         --as-operator",
     );
     for (printed, pasted) in [
         (

@@ -236,8 +236,8 @@ fn a_template_older_than_the_servers_is_refused_as_a_downgrade() {
 fn a_cluster_with_a_permanent_non_voter_upgrades_on_both_platforms() {
     for strategy in ["chart", "rollingUpdate"] {
         let mut cluster = Cluster::new(&format!(
-            "name: x\nto: 2.7.2\ncluster: {{ strategy: {strategy}, replicas: 5, leader: 2 }}\n\
-             faults: [{{ when: {{ write: 1 }}, what: {{ demote: {{ on: prod-4 }} }} }}]"
+            "name: x\nto: 2.7.2\ncluster: {{ strategy: {strategy}, replicas: 5, leader: 2 \
+             }}\nfaults: [{{ when: {{ write: 1 }}, what: {{ demote: {{ on: prod-4 }} }} }}]"
         ));
         let ended = cluster.start(Purpose::Upgrade);
         assert_eq!(ended, DONE, "{}", cluster.report());

@@ -132,8 +132,8 @@ fn an_old_snapshot_is_refreshed_into_another_file_under_the_old_leader() {
         let file = env::temp_dir().join(format!("baoctl-refreshed-{}.snap", process::id()));
         let line = format!("{UPGRADE} --snapshot {} --force", file.display());
         let mut cluster = Cluster::new(
-            "name: refreshed\nto: 2.7.2\n\
-             faults: [{ when: { event: podDone }, what: { crash: {} } }]\n",
+            "name: refreshed\nto: 2.7.2\nfaults: [{ when: { event: podDone }, what: { crash: {} } \
+             }]\n",
         );
         assert_eq!(cluster.paste(&line), KILLED);
         cluster.wait(Duration::from_secs(3700));
@@ -165,9 +165,8 @@ fn a_snapshot_that_the_new_version_wrote_is_not_offered_for_a_restore() {
     on_a_thread(|| {
         let file = env::temp_dir().join(format!("baoctl-late-{}.snap", process::id()));
         let mut cluster = Cluster::new(
-            "name: late\nto: 2.7.2\nfaults:\n\
-             - { when: { event: pointOfNoReturn }, what: { crash: {} } }\n\
-             - { when: { event: snapshotVerified, after: 1s }, what: { crash: {} } }\n",
+            "name: late\nto: 2.7.2\nfaults:\n- { when: { event: pointOfNoReturn }, what: { crash: \
+             {} } }\n- { when: { event: snapshotVerified, after: 1s }, what: { crash: {} } }\n",
         );
         let line = format!("{UPGRADE} --allow-no-snapshot");
         assert_eq!(cluster.paste(&line), KILLED);
@@ -187,7 +186,8 @@ fn a_resume_warns_if_it_drops_a_requested_snapshot() {
     on_a_thread(|| {
         let file = env::temp_dir().join(format!("baoctl-dropped-{}.snap", process::id()));
         let mut cluster = Cluster::new(
-            "name: dropped\nto: 2.7.2\nfaults: [{ when: { event: podDone }, what: { crash: {} } }]\n",
+            "name: dropped\nto: 2.7.2\nfaults: [{ when: { event: podDone }, what: { crash: {} } \
+             }]\n",
         );
         let line = format!("{UPGRADE} --snapshot {}", file.display());
         assert_eq!(cluster.paste(&line), KILLED);

@@ -184,7 +184,8 @@ fn the_rolling_upgrade_role_has_no_missing_or_unused_permissions() {
         ),
         // A failing pod exercises the permissions that baoctl needs for diagnosis.
         (
-            "to: 2.7.2\nfaults: [{ when: { event: podReplaced, pod: prod-2 }, what: { crashLoop: {} } }]",
+            "to: 2.7.2\nfaults: [{ when: { event: podReplaced, pod: prod-2 }, what: { crashLoop: \
+             {} } }]",
             ExitCode::Halted,
         ),
     ];

@@ -89,7 +89,8 @@ fn status_shows_the_last_halt_of_a_chart_cluster() {
 fn a_single_server_halts_at_the_end_only_for_a_mount_that_worked_at_the_start() {
     for (from, expected) in [("2.6.2", Some(HaltReason::CannotLead)), ("2.7.1", None)] {
         let mut cluster = Cluster::new(&format!(
-            "name: x\nto: 2.7.2\ncluster: {{ strategy: chart, replicas: 1, leader: 0, version: {from} }}"
+            "name: x\nto: 2.7.2\ncluster: {{ strategy: chart, replicas: 1, leader: 0, version: \
+             {from} }}"
         ));
         cluster
             .world
@@ -99,7 +100,10 @@ fn a_single_server_halts_at_the_end_only_for_a_mount_that_worked_at_the_start() 
         // Another process finishes the run, so it must read the initial mount state from the run
         // record.
         cluster.terminate_after = Some(std::time::Duration::from_secs(4));
-        cluster.paste("baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot --allow-downtime");
+        cluster.paste(
+            "baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot \
+             --allow-downtime",
+        );
         assert!(cluster.record().is_some(), "{}", cluster.report());
         cluster.terminate_after = None;
         let ended = cluster.resume("");

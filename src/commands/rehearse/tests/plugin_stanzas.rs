@@ -77,7 +77,8 @@ fn a_stanza_fails_if_the_new_version_cannot_start_and_warns_if_the_old_one_canno
         ("/rw", true, r#"image = "kms:v1@sha256:SHA256""#, Warn),
     ] {
         let more = format!(
-            "plugin_directory = {directory:?}\nplugin_auto_download = {downloads}\nplugin \"kms\" \"awskms\" {{ {body} }}"
+            "plugin_directory = {directory:?}\nplugin_auto_download = {downloads}\nplugin \"kms\" \
+             \"awskms\" {{ {body} }}"
         );
         configure(&cluster, &more);
         let finding = cluster.checked("config.plugins");
@@ -114,7 +115,8 @@ fn an_auth_plugin_needs_a_semantic_version_and_a_binary() {
         configure(
             &cluster,
             &format!(
-                "plugin_directory = \"/openbao/plugins\"\nplugin_auto_download = {downloads}\nplugin \"auth\" \"ldap\" {{ {body} }}"
+                "plugin_directory = \"/openbao/plugins\"\nplugin_auto_download = \
+                 {downloads}\nplugin \"auth\" \"ldap\" {{ {body} }}"
             ),
         );
         assert_eq!(

@@ -29,8 +29,8 @@ const STOPPED: Ended<ExitCode> = Ended::With(ExitCode::Paused);
 
 fn cluster(operator: &str, (from, to): (&str, &str), shape: &str) -> Cluster {
     let cluster = Cluster::new(&format!(
-        "name: recent\nto: {to}\n\
-         cluster: {{ version: {from}, operator: '{operator}', lock: since0.6, {shape} }}\n"
+        "name: recent\nto: {to}\ncluster: {{ version: {from}, operator: '{operator}', lock: \
+         since0.6, {shape} }}\n"
     ));
     cluster.wait(Duration::from_secs(1));
     cluster
@@ -186,9 +186,9 @@ fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
     on_a_thread(|| {
         for operator in OPERATORS {
             let mut cluster = Cluster::new(&format!(
-                "name: hand-over\nto: 2.6.2\n\
-                 cluster: {{ version: 2.6.1, operator: '{operator}', lock: since0.6 }}\n\
-                 faults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} }} }}]\n"
+                "name: hand-over\nto: 2.6.2\ncluster: {{ version: 2.6.1, operator: '{operator}', \
+                 lock: since0.6 }}\nfaults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} \
+                 }} }}]\n"
             ));
             let line = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
             cluster.ends(line, super::cluster::KILLED);
@@ -209,9 +209,8 @@ fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
 fn rolling_back_a_failed_operator_upgrade_leaves_the_cluster_idle() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
-            "name: take-over\nto: 2.7.2\n\
-             cluster: { version: 2.6.2, operator: '0.7', lock: since0.6 }\n\
-             faults: [{ when: { after: 0s }, what: { imageMissing: {} } }]\n",
+            "name: take-over\nto: 2.7.2\ncluster: { version: 2.6.2, operator: '0.7', lock: \
+             since0.6 }\nfaults: [{ when: { after: 0s }, what: { imageMissing: {} } }]\n",
         );
         cluster.wait(Duration::from_secs(1));
         let spec = json!({ "version": "2.7.2", "image": "docker.io/openbao/openbao:2.7.2" });
@@ -274,9 +273,8 @@ fn an_upgrade_is_refused_during_an_api_group_migration() {
 fn after_a_crash_status_lists_the_pods_that_would_restart_on_the_new_version() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
-            "name: rendering\nto: 2.7.2\n\
-             cluster: { operator: '0.6', lock: since0.6, leader: 2 }\n\
-             faults: [{ when: { write: 13 }, what: { crash: { side: after } } }]\n",
+            "name: rendering\nto: 2.7.2\ncluster: { operator: '0.6', lock: since0.6, leader: 2 \
+             }\nfaults: [{ when: { write: 13 }, what: { crash: { side: after } } }]\n",
         );
         cluster.ends(TO_2_7, super::cluster::KILLED);
         cluster.wait(Duration::from_secs(60));

@@ -29,7 +29,8 @@ const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
 /// A cluster on 2.6.2. `shape` and `rest` are fields of a scenario file.
 fn chart(to: &str, shape: &str, rest: &str) -> Cluster {
     Cluster::new(&format!(
-        "name: rolling-update\nto: {to}\ncluster: {{ strategy: chart, version: 2.6.2, {shape} }}\n{rest}"
+        "name: rolling-update\nto: {to}\ncluster: {{ strategy: chart, version: 2.6.2, {shape} \
+         }}\n{rest}"
     ))
 }
 

@@ -81,8 +81,8 @@ fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
 #[test]
 fn the_checks_use_version_data_from_a_user_file() {
     let data = with_rows(
-        "badPairs: [{ to: [2.8.0], problem: broken, source: s }]\n\
-         removals: [{ since: 2.8.0, kind: storage, names: [raft], source: s }]",
+        "badPairs: [{ to: [2.8.0], problem: broken, source: s }]\nremovals: [{ since: 2.8.0, \
+         kind: storage, names: [raft], source: s }]",
     );
     for id in ["version.known-bad-pair", "version.removed-storage"] {
         let verdict = |to| checked(&upgrade("2.7.3", to), &data, id).verdict;

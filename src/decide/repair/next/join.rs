@@ -166,7 +166,10 @@ impl Pass<'_> {
             }
             let waiting = format!("autopilot needs time to promote {pod}");
             return self.after(Grace::Promotion, waiting, || {
-                let why = format!("{pod} has joined and caught up, but neither the token nor the leader's log shows whether it votes. Check that with baoctl status and a valid token");
+                let why = format!(
+                    "{pod} has joined and caught up, but neither the token nor the leader's log \
+                     shows whether it votes. Check that with baoctl status and a valid token"
+                );
                 Decision::Warn(why, Box::new(self.repair.advanced()))
             });
         };

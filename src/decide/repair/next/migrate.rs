@@ -171,8 +171,17 @@ impl Pass<'_> {
             .filter(|it| old.failed.as_ref().is_none_or(|old| !old.contains(*it)));
         let broken: Vec<&str> = missing.chain(failed).map(String::as_str).collect();
         if !broken.is_empty() {
-            return self.halt_if_lasting(Refusal::new(format!("{pod} runs on Raft, but does not serve these mounts: {}", broken.join(", ")))
-                .run("To end the migration without stopping the server, and print how to return to the old storage", Goal::Cancel.command(self.cluster, "")));
+            return self.halt_if_lasting(
+                Refusal::new(format!(
+                    "{pod} runs on Raft, but does not serve these mounts: {}",
+                    broken.join(", ")
+                ))
+                .run(
+                    "To end the migration without stopping the server, and print how to return to \
+                     the old storage",
+                    Goal::Cancel.command(self.cluster, ""),
+                ),
+            );
         }
         let mounts = if new.failed.is_some() {
             "its log shows no mount that failed to load"
@@ -181,10 +190,12 @@ impl Pass<'_> {
         };
         let warning = match (&self.repair.cluster_id, lists) {
             (None, _) => format!(
-                "The cluster ID and the mounts of {pod} could not be compared, because it did not serve its data before. It has unsealed that data, and {mounts}"
+                "The cluster ID and the mounts of {pod} could not be compared, because it did not \
+                 serve its data before. It has unsealed that data, and {mounts}"
             ),
             (_, None) => format!(
-                "{pod} has the same cluster ID, and {mounts}. The lists of mounts were not compared, which needs a token that can read sys/mounts and sys/auth"
+                "{pod} has the same cluster ID, and {mounts}. The lists of mounts were not \
+                 compared, which needs a token that can read sys/mounts and sys/auth"
             ),
             _ if new.failed.is_none() => {
                 format!("{pod} has the same cluster ID and mounts, but {mounts}")

@@ -64,8 +64,15 @@ impl Pass<'_> {
                 return Decision::Wait(waiting);
             };
             let users = Command::kubectl(&self.cluster.namespace, "describe pvc").arg(&claim.name);
-            let refusal = Refusal::new(format!("another pod or a finalizer holds claim {}", claim.name))
-.run("Delete the pods under \"Used By\", with --force if their node is off. To list them", users);
+            let refusal = Refusal::new(format!(
+                "another pod or a finalizer holds claim {}",
+                claim.name
+            ))
+            .run(
+                "Delete the pods under \"Used By\", with --force if their node is off. To list \
+                 them",
+                users,
+            );
             return self.after(Grace::Reconnection, waiting, || Decision::Fail(refusal));
         }
         self.request(

@@ -15,7 +15,9 @@ use crate::{
     },
 };
 
-const ONLY_MARKER: &str = "baoctl concludes that the interrupted upload succeeded, because its marker token is gone. If wrapping tokens were revoked in the meantime, check the data and restore again";
+const ONLY_MARKER: &str = "baoctl concludes that the interrupted upload succeeded, because its \
+                           marker token is gone. If wrapping tokens were revoked in the meantime, \
+                           check the data and restore again";
 
 impl Pass<'_> {
     pub(super) fn save(self) -> Decision {
@@ -87,14 +89,23 @@ impl Pass<'_> {
                 "the snapshot did not reach {leader}, which is the leader and has the old data"
             ),
             _ => format!(
-                "the data of {} differs: it is the snapshot's, but the leader {leader} has the old data",
+                "the data of {} differs: it is the snapshot's, but the leader {leader} has the \
+                 old data",
                 joined(&pods)
             ),
         };
         let cancel = Goal::Cancel.command(self.cluster, "");
-        Some(Refusal::new(why)
-            .hint("A server failed during the restore. Check its free space, memory limit and liveness probe")
-            .run("To keep the old data, and block any server that differs", cancel))
+        Some(
+            Refusal::new(why)
+                .hint(
+                    "A server failed during the restore. Check its free space, memory limit and \
+                     liveness probe",
+                )
+                .run(
+                    "To keep the old data, and block any server that differs",
+                    cancel,
+                ),
+        )
     }
 
     /// Creates a marker, uploads the snapshot, and waits until the marker is gone, which shows that
@@ -137,7 +148,8 @@ impl Pass<'_> {
             return match (receiver, self.memory.since(&Act::Upload)) {
                 (Some(pod), Some(age)) if age < SETTLE || self.view.is_unreached(pod) => {
                     Decision::Wait(format!(
-                        "{pod} is applying the snapshot, and responds again once a majority has stored it. Check the free space of the others if this lasts"
+                        "{pod} is applying the snapshot, and responds again once a majority has \
+                         stored it. Check the free space of the others if this lasts"
                     ))
                 }
                 _ => self.no_leader(),

@@ -269,7 +269,8 @@ impl Pass<'_> {
                 self.wait_for(pod)
             }
             Some(pod) => fail(format!(
-                "{pod} may be the only server that has applied the snapshot, and baoctl cannot check that"
+                "{pod} may be the only server that has applied the snapshot, and baoctl cannot \
+                 check that"
             )),
             None => Decision::Done,
         }

@@ -62,8 +62,8 @@ impl Draft<'_> {
             unfenced.retain(|it| !view.inventory.may_have_volume(it));
             if unfenced.len() >= quorum(members.voters().count()) {
                 let why = format!(
-                    "the voters {} have no volumes now, but could elect a leader if a scale-up gives \
-                     them their old data",
+                    "the voters {} have no volumes now, but could elect a leader if a scale-up \
+                     gives them their old data",
                     joined(&unfenced)
                 );
                 return Err(Refusal::new(why).steps(view.remedies()).run(

@@ -34,7 +34,10 @@ impl Draft<'_> {
         self.check_nodes_off(false);
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
         if view.foreign.contains(pod) {
-            self.warnings.push(format!("{pod} belongs to another cluster. What clients wrote to it is set aside, and not merged"));
+            self.warnings.push(format!(
+                "{pod} belongs to another cluster. What clients wrote to it is set aside, and not \
+                 merged"
+            ));
         } else if !has_data_of(&leader.pod.name, pod, view.condition(pod), &view.observed)
             && (!view.logs_membership() || view.condition(pod) == Some(ProblemId::AheadOfLeader))
         {
@@ -69,7 +72,10 @@ impl Draft<'_> {
         let leave = if view.removal == Removal::Required {
             Step::RemovePeer { pod: name() }
         } else {
-            self.warnings.push(format!("baoctl has no token that may remove {pod} from Raft, so it stays a member. Restart no other server until it has caught up"));
+            self.warnings.push(format!(
+                "baoctl has no token that may remove {pod} from Raft, so it stays a member. \
+                 Restart no other server until it has caught up"
+            ));
             Step::CatchUp { pod: name() }
         };
         // Nothing blocks a server on a new volume, so it must have left Raft before it starts.

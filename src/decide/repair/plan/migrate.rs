@@ -97,7 +97,10 @@ impl<'a> Draft<'a> {
             has_data: false,
             ..root
         });
-        self.warnings.push(format!("{pod} is down from the deletion of its pod until it is unsealed again. Raft rejects new entries above its max_entry_size, 1 MiB by default"));
+        self.warnings.push(format!(
+            "{pod} is down from the deletion of its pod until it is unsealed again. Raft rejects \
+             new entries above its max_entry_size, 1 MiB by default"
+        ));
         let mut steps = [
             Stage::Block,
             Stage::Lock,
@@ -134,7 +137,8 @@ impl<'a> Draft<'a> {
         let changes = migration::revert("To use that storage", store, tag.as_deref(), view);
         let (Some(root), []) = (migration::volume_to_scan(view), &changes[..]) else {
             return Err(Refusal::new(format!(
-                "the Helm values would not start {pod} on the {store} with the version that last used it"
+                "the Helm values would not start {pod} on the {store} with the version that last \
+                 used it"
             ))
             .steps(changes)
             .run("Then", self.request.command(&self.cluster.reference))
@@ -151,7 +155,8 @@ impl<'a> Draft<'a> {
         let current = view.scan.as_ref().and_then(Scan::current);
         if current.is_none_or(|it| it.store != *store) {
             self.warnings.push(format!(
-                "The {store} lacks what was written to any other storage, so tokens that were revoked there work again"
+                "The {store} lacks what was written to any other storage, so tokens that were \
+                 revoked there work again"
             ));
         }
         if !migration::runs_on(store, release.server, view) {
@@ -159,7 +164,8 @@ impl<'a> Draft<'a> {
             // This is no obstacle, because the seal may have changed since that store was last used.
             if self.changes_seal(release.server, migration::running(pod, view)) {
                 self.warnings.push(format!(
-                    "{pod} restarts with other settings of its seal. It stays sealed unless those last opened the {store}"
+                    "{pod} restarts with other settings of its seal. It stays sealed unless those \
+                     last opened the {store}"
                 ));
             }
         }
@@ -178,7 +184,10 @@ impl<'a> Draft<'a> {
             )));
         }
         if storage_advice::migrate(&view.observed).is_none() {
-            return Err(self.status(format!("baoctl migrates only a Helm chart cluster with one replica and no unfinished upgrade, and {name} is not one")));
+            return Err(self.status(format!(
+                "baoctl migrates only a Helm chart cluster with one replica and no unfinished \
+                 upgrade, and {name} is not one"
+            )));
         }
         let release = migration::release(view).ok_or_else(|| {
             Refusal::new(format!(
@@ -222,12 +231,20 @@ impl<'a> Draft<'a> {
                 )
             });
             let why = format!(
-                "the {} has OpenBao namespaces. OpenBao converts their mount tables incorrectly, so on Raft it would lose their mounts, or crash at its second start",
+                "the {} has OpenBao namespaces. OpenBao converts their mount tables incorrectly, \
+                 so on Raft it would lose their mounts, or crash at its second start",
                 source.store
             );
-            return Err(Refusal::new(why).steps(back.into_iter().flatten()).hint("To migrate, export the contents of the namespaces through the API, delete the namespaces, and create them again on Raft"));
+            return Err(Refusal::new(why).steps(back.into_iter().flatten()).hint(
+                "To migrate, export the contents of the namespaces through the API, delete the \
+                 namespaces, and create them again on Raft",
+            ));
         }
-        self.warnings.extend(source.has_issuer.then(|| "OpenBao loses the issuer of identity tokens in the migration. Note the issuer in identity/oidc/config, and write it again afterwards".to_owned()));
+        self.warnings.extend(source.has_issuer.then(|| {
+            "OpenBao loses the issuer of identity tokens in the migration. Note the issuer in \
+             identity/oidc/config, and write it again afterwards"
+                .to_owned()
+        }));
         Ok(())
     }
 
@@ -313,9 +330,16 @@ impl<'a> Draft<'a> {
                 Command::baoctl("pause", &self.cluster.reference),
             )
         });
-        self.obstacles.push(Refusal::new(why).steps(restart).steps(steps.into_iter().flatten())
-.hint(IN_HA_MODE)
-.hint("If the server restarts before the migration, it is empty or does not start. Do not initialize it"));
+        self.obstacles.push(
+            Refusal::new(why)
+                .steps(restart)
+                .steps(steps.into_iter().flatten())
+                .hint(IN_HA_MODE)
+                .hint(
+                    "If the server restarts before the migration, it is empty or does not start. \
+                     Do not initialize it",
+                ),
+        );
         None
     }
 
@@ -412,10 +436,30 @@ impl<'a> Draft<'a> {
             .is_some_and(is_stable)
             && server.next.node_id.as_deref().is_none_or(is_stable);
         let refusals = [
-            fault.map(|(why, _)| Refusal::new(format!("{pod} would not start: {why}")).hint("Correct the Helm values, or keep the current version")),
-            changes_seal.then(|| Refusal::new(format!("{pod} would restart with other settings of its seal")).hint("Undo that change until the migration is complete")),
-            (!has_identity).then(|| Refusal::new(format!("Raft stores the cluster address and the node ID of {pod}, which are not known to survive a restart")).hint("Remove server.ha.clusterAddr and node_id, so that the defaults apply")),
-            checks::gets_template(pod, self.set).is_err().then(|| Refusal::new(format!("the StatefulSet's partition keeps {pod} on an earlier pod template")).steps([switch_to_on_delete(&self.cluster.reference)]).run(THEN, self.request.command(&self.cluster.reference))),
+            fault.map(|(why, _)| {
+                Refusal::new(format!("{pod} would not start: {why}"))
+                    .hint("Correct the Helm values, or keep the current version")
+            }),
+            changes_seal.then(|| {
+                Refusal::new(format!(
+                    "{pod} would restart with other settings of its seal"
+                ))
+                .hint("Undo that change until the migration is complete")
+            }),
+            (!has_identity).then(|| {
+                Refusal::new(format!(
+                    "Raft stores the cluster address and the node ID of {pod}, which are not \
+                     known to survive a restart"
+                ))
+                .hint("Remove server.ha.clusterAddr and node_id, so that the defaults apply")
+            }),
+            checks::gets_template(pod, self.set).is_err().then(|| {
+                Refusal::new(format!(
+                    "the StatefulSet's partition keeps {pod} on an earlier pod template"
+                ))
+                .steps([switch_to_on_delete(&self.cluster.reference)])
+                .run(THEN, self.request.command(&self.cluster.reference))
+            }),
         ];
         self.obstacles.extend(refusals.into_iter().flatten());
         self.warnings.extend(

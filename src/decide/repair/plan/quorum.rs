@@ -120,8 +120,19 @@ impl<'a> Draft<'a> {
         self.check(checks::keeps_seal(pod, view));
         self.check(checks::keeps_address(pod, view));
         let server = view.server(pod);
-        let address = server.and_then(|it| configured_address(&it.next)).filter(|it| !members::is_loopback(it)).ok_or_else(|| {
-Refusal::new(format!("{pod} has no cluster address that other servers can reach")).run("Set cluster_addr to the pod's DNS name. In the Helm chart, remove server.ha.clusterAddr. Then run", self.request.command(&self.cluster.reference)) })?;
+        let address = server
+            .and_then(|it| configured_address(&it.next))
+            .filter(|it| !members::is_loopback(it))
+            .ok_or_else(|| {
+                Refusal::new(format!(
+                    "{pod} has no cluster address that other servers can reach"
+                ))
+                .run(
+                    "Set cluster_addr to the pod's DNS name. In the Helm chart, remove \
+                     server.ha.clusterAddr. Then run",
+                    self.request.command(&self.cluster.reference),
+                )
+            })?;
         let mut steps = vec![
             Step::TrySave { pod: pod.clone() },
             Step::Recover {
@@ -161,11 +172,18 @@ Refusal::new(format!("{pod} has no cluster address that other servers can reach"
             .chain(run.map(|it| it.from.clone()))
             .min();
         match oldest.filter(|it| versions::is_one_way(it, &version)) {
-            Some(oldest) if run.is_none_or(|run| irreversible::is_ahead(run, observed)) => self.risk(
-                format!("{name} runs {version}, and once it leads, the cluster cannot return to {oldest}"),
-                Some(format!("To keep that possibility, name a survivor that runs {oldest}")),
-            ),
-            _ => {} }
+            Some(oldest) if run.is_none_or(|run| irreversible::is_ahead(run, observed)) => self
+                .risk(
+                    format!(
+                        "{name} runs {version}, and once it leads, the cluster cannot return to \
+                         {oldest}"
+                    ),
+                    Some(format!(
+                        "To keep that possibility, name a survivor that runs {oldest}"
+                    )),
+                ),
+            _ => {}
+        }
         Ok(())
     }
 

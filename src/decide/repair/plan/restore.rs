@@ -47,7 +47,12 @@ impl Draft<'_> {
                 }
             ) && self.view.is_unsealed(pod)
             {
-                self.check(checks::keeps_seal(pod, self.view).map_err(|it| it.hint("To restore a snapshot that needs the new settings, pass --different-seal-key")));
+                self.check(checks::keeps_seal(pod, self.view).map_err(|it| {
+                    it.hint(
+                        "To restore a snapshot that needs the new settings, pass \
+                         --different-seal-key",
+                    )
+                }));
             }
         }
         let next = checks::next_version(self.set, self.view);
@@ -55,7 +60,8 @@ impl Draft<'_> {
             && versions::is_one_way(stored, &next)
         {
             let why = format!(
-                "the snapshot is from {stored}, and the pod template has {next}, which upgrades its data irreversibly"
+                "the snapshot is from {stored}, and the pod template has {next}, which upgrades \
+                 its data irreversibly"
             );
             if self.view.observed.recorded_run().is_some() {
                 return Err(Refusal::new(why).hint(format!(
@@ -65,9 +71,15 @@ impl Draft<'_> {
             // The operator rolls out a new image at once, and the old version cannot lead with the
             // current data.
             self.warnings.push(if self.cluster.chart.is_some() {
-                format!("{why}. To return to {stored}, set that image first, and pass --reinitialize")
+                format!(
+                    "{why}. To return to {stored}, set that image first, and pass --reinitialize"
+                )
             } else {
-                format!("{why}. To return to {stored}, restore into a new cluster as docs/snapshots.md describes. Do not lower this cluster's version, because no server could lead")
+                format!(
+                    "{why}. To return to {stored}, restore into a new cluster as \
+                     docs/snapshots.md describes. Do not lower this cluster's version, because no \
+                     server could lead"
+                )
             });
         }
         match limits::check_liveness(self.request, self.view) {
@@ -87,7 +99,8 @@ impl Draft<'_> {
             if let Some(problem) = problems.find(|it| it.id == ProblemId::ClaimDeleting) {
                 return Refusal::new(&problem.message).steps(problem.next_steps.clone());
             }
-            let hint = "Repair the servers first. To restore onto empty volumes instead, pass --reinitialize";
+            let hint = "Repair the servers first. To restore onto empty volumes instead, pass \
+                        --reinitialize";
             self.status(why).hint(hint)
         })?;
         for pod in &pods {

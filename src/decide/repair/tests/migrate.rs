@@ -333,7 +333,8 @@ fn an_empty_server_without_raft_gets_a_migration_instead_of_a_quorum_recovery() 
 
 #[test]
 fn a_server_without_its_raft_directory_gets_the_migration_first() {
-    let line = "error initializing storage of type raft: open /data/raft/node-id: no such file or directory";
+    let line = "error initializing storage of type raft: open /data/raft/node-id: no such file or \
+                directory";
     let text = commands(&standalone().assessed_after_exit(line).problems[0].next_steps);
     assert!(text.starts_with("baoctl migrate"), "{text}");
 }
@@ -406,7 +407,8 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
     for line in [
         "ERROR! Storage migration in progress (started: 2026-12-29T09:00:00Z). Server",
         r#"error initializing storage of type pebbledb: failed to open database: invalid marker filename: "locked-by-baoctl""#,
-        "error initializing storage of type raft: snapshot path not accessible: mkdir /data/raft/raft/snapshots: not a directory",
+        "error initializing storage of type raft: snapshot path not accessible: mkdir \
+         /data/raft/raft/snapshots: not a directory",
     ] {
         let mut case = standalone();
         case.configure("file:/data");

@@ -69,7 +69,7 @@ fn unsupported(key: &PrivateKeyDer<'_>) -> String {
         "has a type or size that baoctl does not support"
     };
     format!(
-        "the client key {kind}; use a token, or a certificate with a P-256, P-384, Ed25519 or \
-         RSA (2048 to 4096 bits) key"
+        "the client key {kind}; use a token, or a certificate with a P-256, P-384, Ed25519 or RSA \
+         (2048 to 4096 bits) key"
     )
 }

@@ -87,8 +87,8 @@ impl Oidc {
         }
         if let Err(error) = self.store.save(&self.settings) {
             tracing::warn!(
-                "could not store the refreshed OIDC tokens, so you may have to log in again \
-                 after this command: {error}"
+                "could not store the refreshed OIDC tokens, so you may have to log in again after \
+                 this command: {error}"
             );
         }
         match tokens["id_token"] {

@@ -24,7 +24,8 @@ bao() {
 /// More than the changes that a migration makes to the files.
 const CHANGES: u32 = 22;
 const SUCCESS: &str = "echo Success";
-const KEYS: &str = "./core/_keyring\n./core/versions/_2.10.0\n./core/versions/_2.6.2\n./logical/a b/_c\n./other/_key\n";
+const KEYS: &str = "./core/_keyring\n./core/versions/_2.10.0\n./core/versions/_2.6.2\n./logical/a \
+                    b/_c\n./other/_key\n";
 
 fn write(root: &Scratch, file: &str, text: &str) {
     let path = root.0.join(file);

@@ -204,8 +204,8 @@ fn a_watch_reports_changes_and_returns_410_for_a_compacted_revision() {
     let since = world.kube.revision();
     let watch = |world: &mut World| {
         let uri = format!(
-            "/api/v1/namespaces/vault/pods?watch=true&allowWatchBookmarks=true&timeoutSeconds=290\
-             &resourceVersion={since}&labelSelector=openbao.org%2Fcluster%3Dprod"
+            "/api/v1/namespaces/vault/pods?watch=true&allowWatchBookmarks=true&timeoutSeconds=290&\
+             resourceVersion={since}&labelSelector=openbao.org%2Fcluster%3Dprod"
         );
         let request = http::Request::get(uri).body(hyper::body::Bytes::new());
         let request = request.expect("a request");

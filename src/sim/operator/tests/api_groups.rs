@@ -47,7 +47,8 @@ fn operator_version_and_migration_stage_determine_api_groups_and_statefulset_own
                 format!("/apis/{group}/v1alpha1/openbaoclusters"),
                 format!("/openapi/v3/apis/{group}/v1alpha1"),
                 format!(
-                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/openbaoclusters.{group}"
+                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/openbaoclusters.\
+                     {group}"
                 ),
             ] {
                 let expected = if served[at] { 200 } else { 404 };

@@ -84,7 +84,12 @@ impl Servers {
             .iter()
             .any(|it| it.takes_part() && it.loaded.tls_key != data.tls_key)
         {
-            self.nodes[node].say(at, "ERROR", "storage.raft: failed to make requestVote RPC: error=\"remote error: tls: unrecognized name\"");
+            self.nodes[node].say(
+                at,
+                "ERROR",
+                "storage.raft: failed to make requestVote RPC: error=\"remote error: tls: \
+                 unrecognized name\"",
+            );
         }
         self.note_unsealed(node);
         true

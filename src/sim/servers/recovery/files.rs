@@ -143,7 +143,8 @@ impl Servers {
             }
             Err(why) => {
                 self.nodes[node].lines.push(format!(
-                    "error initializing storage of type raft: failed to create fsm: failed to open bolt file: {why}"
+                    "error initializing storage of type raft: failed to create fsm: failed to \
+                     open bolt file: {why}"
                 ));
                 self.exit(node, 1, at);
             }

@@ -28,8 +28,8 @@ fn unauthenticated_endpoints_return_the_same_json_keys_as_real_servers() {
                 recovery_seal recovery_seal_type sealed storage_type t type version";
     let leader = "active_time ha_enabled is_self leader_address leader_cluster_address \
                   raft_applied_index raft_committed_index";
-    let standby = "ha_enabled leader_address leader_cluster_address raft_applied_index \
-                   raft_committed_index";
+    let standby =
+        "ha_enabled leader_address leader_cluster_address raft_applied_index raft_committed_index";
     let of = |bench: &mut Bench, pod: &str, path: &str| {
         keys(&bench.get(pod, path).expect("an answer").body)
     };
@@ -65,8 +65,8 @@ fn authenticated_endpoints_return_the_same_json_keys_as_real_servers() {
         keys(data),
         "failure_tolerance healthy leader servers voters"
     );
-    let server = "address healthy id last_contact last_index last_term name node_status \
-                  node_type stable_since status version";
+    let server = "address healthy id last_contact last_index last_term name node_status node_type \
+                  stable_since status version";
     assert_eq!(keys(&data["servers"]["prod-1"]), server);
     assert_eq!(data["healthy"], true);
     let answer = bench
@@ -84,8 +84,8 @@ fn authenticated_endpoints_return_the_same_json_keys_as_real_servers() {
         .get("prod-0", "auth/token/lookup-self")
         .expect("an answer");
     let lookup = "accessor creation_time creation_ttl display_name entity_id expire_time \
-                  explicit_max_ttl id issue_time meta num_uses orphan path policies renewable \
-                  ttl type";
+                  explicit_max_ttl id issue_time meta num_uses orphan path policies renewable ttl \
+                  type";
     assert_eq!(keys(&answer.body["data"]), lookup);
     let paths = r#"{"paths":["sys/step-down","sys/seal"]}"#;
     let answer = bench

@@ -126,8 +126,8 @@ async fn the_service_matches_the_blue_pods_only_if_they_are_its_ready_endpoints(
     );
     assert_eq!(
         asked[1].line,
-        "GET /apis/discovery.k8s.io/v1/namespaces/vaultbg/endpointslices\
-         ?&labelSelector=kubernetes.io%2Fservice-name%3Dprod-public"
+        "GET /apis/discovery.k8s.io/v1/namespaces/vaultbg/endpointslices?&\
+         labelSelector=kubernetes.io%2Fservice-name%3Dprod-public"
     );
     assert_eq!(found.revision, Some(blue()));
     assert!(found.leads_exactly_to(&workload.pods));

@@ -93,7 +93,8 @@ impl ConsecutiveRuns {
     /// Creates a cluster with faults and with `more` as additional YAML fields under `cluster`.
     pub(super) fn having(from: &str, to: &str, more: &str, faults: Vec<Planned>) -> Self {
         let text = format!(
-            "name: two colours\nto: {to}\ncluster:\n  strategy: blueGreen\n  version: {from}\n  leader: 0\n{more}"
+            "name: two colours\nto: {to}\ncluster:\n  strategy: blueGreen\n  version: {from}\n  \
+             leader: 0\n{more}"
         );
         let mut scenario = Scenario::parse(&text).expect("a scenario");
         scenario.faults = faults;

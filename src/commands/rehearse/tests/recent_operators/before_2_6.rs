@@ -216,9 +216,9 @@ fn handing_over_an_upgrade_from_2_5_is_refused_only_with_operator_0_7() {
     on_a_thread(|| {
         for (operator, ended, version) in [("0.6", DONE, "2.6.3"), ("0.7", REFUSED, "2.5.5")] {
             let mut cluster = Cluster::new(&format!(
-                "name: hand-over\nto: 2.6.3\n\
-                 cluster: {{ version: 2.5.5, operator: '{operator}', lock: since0.6 }}\n\
-                 faults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} }} }}]\n"
+                "name: hand-over\nto: 2.6.3\ncluster: {{ version: 2.5.5, operator: '{operator}', \
+                 lock: since0.6 }}\nfaults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} \
+                 }} }}]\n"
             ));
             cluster.ends(TO_2_6, KILLED);
             let line = "baoctl resume prod -n vault --hand-over --as-operator";

@@ -16,8 +16,8 @@ pub(super) struct Setup {
 
 const MEMBER: &str = "baoctl repair member prod -n vault prod-2";
 const QUORUM: &str = "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1";
-const DEAD_NODES: &str = "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 \
-                          --node-off node-1,node-2 --accept-data-loss";
+const DEAD_NODES: &str = "baoctl repair quorum prod -n vault --survivor prod-0 --lost \
+                          prod-1,prod-2 --node-off node-1,node-2 --accept-data-loss";
 const ALONE: &str = "baoctl repair quorum prod -n vault --survivor prod-0 --accept-data-loss";
 const NEW_VOLUME: &str = "baoctl repair member prod -n vault prod-2 --new-volume";
 const RESTORE: &str = "baoctl restore prod -n vault FILE";
@@ -188,7 +188,8 @@ pub(super) const VARIANTS: &[Setup] = &[
     ),
     setup(
         "tainted-nodes",
-        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --accept-data-loss",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 \
+         --accept-data-loss",
         lagging(damaged(PARALLEL, TWO_TAINTED_NODES)),
     ),
     setup("restore-shamir", RESTORE, SHAMIR),
@@ -247,7 +248,8 @@ const OTHERS: &[Setup] = &[
     ),
     setup(
         "quorum-crashing",
-        "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1 --accept-data-loss",
+        "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1 \
+         --accept-data-loss",
         damaged(
             PARALLEL,
             Damage::Changes(&[Change::Crashing(0), Change::Crashing(1)]),

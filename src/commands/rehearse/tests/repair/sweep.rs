@@ -175,7 +175,9 @@ fn sweep(cases: &[String]) {
     println!("ran {} cases: {failed} failed", cases.len());
     assert_eq!(
         failed, 0,
-        "for a transcript, run: BAOCTL_REPAIR_CASE='CASE' cargo test --lib repair::sweep::repairs_keep_their_invariants_when_interrupted_at_every_write -- --ignored --nocapture"
+        "for a transcript, run: BAOCTL_REPAIR_CASE='CASE' cargo test --lib \
+         repair::sweep::repairs_keep_their_invariants_when_interrupted_at_every_write -- \
+         --ignored --nocapture"
     );
 }
 

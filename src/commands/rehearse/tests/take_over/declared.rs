@@ -265,7 +265,8 @@ fn the_target_can_be_lowered_only_if_no_server_has_run_the_original_target() {
                 ("2.6.2", "2.7.3"),
                 Some(fault),
             );
-            let first = "baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --allow-no-snapshot";
+            let first = "baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way \
+                         --allow-no-snapshot";
             assert_eq!(cluster.paste(first), HALTED, "{}", cluster.report());
             let ended = if strategy == "chart" {
                 set_template_image(&cluster, &image("2.7.2"));
@@ -328,7 +329,10 @@ fn the_suggested_pod_deletion_unblocks_an_upgrade_after_a_bad_tag_is_corrected()
 fn after_the_spec_is_reverted_mid_upgrade_the_suggested_rollback_succeeds() {
     on_a_thread(|| {
         let mut cluster = super::between("strategy: rollingUpdate", ("2.6.2", "2.7.2"), None);
-        cluster.paste("baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --allow-no-snapshot --until-point-of-no-return");
+        cluster.paste(
+            "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --allow-no-snapshot \
+             --until-point-of-no-return",
+        );
         cluster.declare("2.6.2");
         let step = cluster
             .checked("cluster.unfinished-upgrade")

@@ -78,9 +78,9 @@ fn a_rollback_deletes_and_names_the_claims_that_the_operator_created() {
 fn preexisting_volume_claims_survive_a_crash_and_a_delete_retention_policy() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(
-            "name: earlier\nto: 2.6.2\n\
-             cluster: { version: 2.6.1, strategy: blueGreen, retention: { whenScaled: Delete, whenDeleted: Delete } }\n\
-             faults: [{ when: { write: 6 }, what: { crash: {} } }]\n",
+            "name: earlier\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: blueGreen, retention: \
+             { whenScaled: Delete, whenDeleted: Delete } }\nfaults: [{ when: { write: 6 }, what: \
+             { crash: {} } }]\n",
         );
         cluster.world.lock().keep_earlier_claims(3);
         let before = cluster.claims();

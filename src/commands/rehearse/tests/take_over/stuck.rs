@@ -83,8 +83,8 @@ fn a_stuck_upgrade_can_be_rolled_back_after_the_spec_is_reverted() {
 fn a_bad_image_of_the_same_version_is_rolled_back() {
     on_a_thread(|| {
         let mut cluster = Cluster::new(&format!(
-            "name: image\nto: {OLD}\nimage: mirror.example/openbao:{OLD}\ncluster: {{ version: {OLD} }}\n\
-             faults: [{{ when: {{ after: 0s }}, what: {{ imageMissing: {{}} }} }}]\n"
+            "name: image\nto: {OLD}\nimage: mirror.example/openbao:{OLD}\ncluster: {{ version: \
+             {OLD} }}\nfaults: [{{ when: {{ after: 0s }}, what: {{ imageMissing: {{}} }} }}]\n"
         ));
         cluster.wait(Duration::from_secs(1));
         let spec = json!({ "spec": { "image": format!("mirror.example/openbao:{OLD}") } });

@@ -27,10 +27,9 @@ fn error(text: &str) -> String {
 
 #[test]
 fn every_spelling_gives_the_same_configuration() {
-    let usual = "storage \"raft\" {\n  path = \"/data\"\n  retry_join {\n  }\n  retry_join {\n  }\n}\n\
-        seal \"awskms\" {}\nplugin \"kms\" \"awskms\" {\n}\n\
-        listener \"tcp\" {\n  address = \"[::]:8200\"\n  tls_disable = 1\n}\n\
-        disable_standby_reads = true\n";
+    let usual = "storage \"raft\" {\n  path = \"/data\"\n  retry_join {\n  }\n  retry_join {\n  \
+                 }\n}\nseal \"awskms\" {}\nplugin \"kms\" \"awskms\" {\n}\nlistener \"tcp\" {\n  \
+                 address = \"[::]:8200\"\n  tls_disable = 1\n}\ndisable_standby_reads = true\n";
     let wanted = read(&[usual]);
     assert_eq!(wanted.path.as_deref(), Some("/data"));
     assert_eq!(wanted.seal.as_deref(), Some("awskms"));
@@ -140,8 +139,8 @@ fn json_ends_at_a_missing_comma() {
 #[test]
 fn comments_and_strings_are_not_configuration() {
     let config = read(&[
-        "/*\nseal \"awskms\" {}\n*/\n# seal \"a\" {}\n// seal \"b\" {}\n\
-        note = <<EOT\nseal \"c\" {}\ndisable_standby_reads = true\nEOT\n",
+        "/*\nseal \"awskms\" {}\n*/\n# seal \"a\" {}\n// seal \"b\" {}\nnote = <<EOT\nseal \"c\" \
+         {}\ndisable_standby_reads = true\nEOT\n",
         &format!("# {0}\nnote = \"{0}\"", "{[(".repeat(100)),
     ]);
     assert_eq!(config, ServerConfig::default());
