@@ -155,37 +155,6 @@ impl Given {
 }
 
 impl AccessArgs {
-    /// The flags that reproduce these settings in another command, each with its value.
-    pub(crate) fn flags(&self) -> Vec<Vec<String>> {
-        let path = |file: &Option<PathBuf>| file.as_ref().map(|it| it.display().to_string());
-        let mount = self.given.auth_mount || self.auth_mount != MOUNT;
-        let audience = self.given.jwt_audience || self.jwt_audience != AUDIENCE;
-        let connect = Some(self.connect).filter(|it| *it != ConnectChoice::Auto);
-        let connect = connect.and_then(|it| it.to_possible_value());
-        let values = [
-            ("--token-file", path(&self.token_file)),
-            ("--auth-mount", mount.then(|| self.auth_mount.clone())),
-            (
-                "--jwt-audience",
-                audience.then(|| self.jwt_audience.clone()),
-            ),
-            ("--auth-role", self.auth_role.clone()),
-            ("--service-account", self.service_account.clone()),
-            ("--jwt-file", path(&self.jwt_file)),
-            ("--ca-cert", path(&self.ca_cert)),
-            ("--tls-server-name", self.tls_server_name.clone()),
-            ("--client-cert", path(&self.client_cert)),
-            ("--client-key", path(&self.client_key)),
-            ("--connect", connect.map(|it| it.get_name().to_owned())),
-        ];
-        let flags = values.into_iter();
-        let flags = flags.filter_map(|(name, value)| Some(vec![name.to_owned(), value?]));
-        let plain_http = || vec!["--allow-plain-http".to_owned()];
-        flags
-            .chain(self.allow_plain_http.then(plain_http))
-            .collect()
-    }
-
     /// Returns the names of the login flags that the user set.
     pub(crate) fn login_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
         given([

@@ -23,6 +23,7 @@ pub mod status;
 pub mod support_bundle;
 pub mod target;
 pub(crate) mod trial;
+pub(crate) mod typed;
 pub mod upgrade;
 pub(crate) mod verify;
 pub(crate) mod version_data;
@@ -54,6 +55,7 @@ use self::{
     support_bundle::SupportBundleArgs,
     target::TargetArgs,
     trial::TrialArgs,
+    typed::Typed,
     upgrade::UpgradeCommand,
     version_data::VersionDataArgs,
 };
@@ -97,12 +99,13 @@ pub struct Cli {
 /// the API.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CliSupplement {
+    pub(crate) typed: Typed,
     pub(crate) status: StatusSupplement,
     pub(crate) version_data: VersionDataArgs,
     /// The trial's flags of `preflight` and `rbac`.
     pub(crate) trial: TrialArgs,
-    /// The value of `preflight --filename`.
-    pub(crate) manifests: Option<PathBuf>,
+    /// The values of `preflight --filename`.
+    pub(crate) manifests: Vec<PathBuf>,
     /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
     /// Whether `rbac --self-init` was given.
@@ -145,7 +148,8 @@ impl Cli {
     /// `CliSupplement`.
     pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
-        let mut command = help::shorten(without_variables(Self::command(), is_empty));
+        let command = typed::with_overrides(without_variables(Self::command(), is_empty));
+        let mut command = help::shorten(command);
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
         if let Some(program) = &plugin {
             command = program::called(command, program).bin_name(program);
@@ -156,17 +160,26 @@ impl Cli {
         let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
-        let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
+        let has_namespace = matches.value_source("namespace") == Some(ValueSource::CommandLine);
         if let Some(mut cli) =
             RecoveryCli::of(&matches).map_err(|error| error.format(&mut command))?
         {
             cli.target.plugin = plugin;
             let written = cli.command.connection_mut().0.as_mut();
-            let settled = cli.target.settle_cluster(written, typed);
+            let settled = cli.target.settle_cluster(written, has_namespace);
             settled.map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
+            cli.typed = Typed::of(&matches, &cli.target);
             return Ok(Parsed::Recovery(cli));
         }
+        let mut cli =
+            Self::of_matches(matches.clone()).map_err(|error| error.format(&mut command))?;
+        cli.target.plugin = plugin;
+        cli.target
+            .settle_cluster(cli.command.cluster_mut(), has_namespace)
+            .and_then(|()| cli.check_fleet_scope(is_empty))
+            .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
         let supplement = CliSupplement {
+            typed: Typed::of(&matches, &cli.target),
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
             trial: TrialArgs::of(&matches),
@@ -178,12 +191,6 @@ impl Cli {
                 .subcommand_matches("pause")
                 .is_some_and(|it| it.get_flag("require_hold")),
         };
-        let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
-        cli.target.plugin = plugin;
-        cli.target
-            .settle_cluster(cli.command.cluster_mut(), typed)
-            .and_then(|()| cli.check_fleet_scope(is_empty))
-            .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
         Ok(Parsed::Released(cli, supplement))
     }
 
@@ -300,7 +307,12 @@ pub enum Command {
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
-    #[command(after_help = help::RBAC_EXAMPLES, arg = rbac::rolling_update_flag(), arg = rbac::self_init_flag(), arg = TrialArgs::waiver("Omit the permission to create the pod of a throwaway server"))]
+    #[command(
+        after_help = help::RBAC_EXAMPLES,
+        arg = rbac::rolling_update_flag(),
+        arg = rbac::self_init_flag(),
+        arg = TrialArgs::waiver("Omit the permission to create the pod of a throwaway server")
+    )]
     Rbac(RbacArgs),
     /// Print a shell completion script
     #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]

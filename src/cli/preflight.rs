@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, ArgMatches, Args, ValueEnum, value_parser};
+use clap::{Arg, ArgAction, ArgMatches, Args, ValueEnum, value_parser};
 
 use crate::model::version::Version;
 
@@ -75,17 +75,20 @@ pub(super) fn manifests_flag() -> Arg {
         .short('f')
         .long(FILENAME)
         .value_name("FILE")
+        .action(ArgAction::Append)
         .value_parser(value_parser!(PathBuf))
         .conflicts_with_all(["image", "list_checks", "list_targets"])
         .help_heading(None::<&str>)
-        .help("Check the output of `helm template` instead of the current template; - reads stdin")
+        .help(
+            "Check the output of `helm template` instead of the current template. FILE can be a \
+             directory, or - for stdin; can be repeated",
+        )
 }
 
-pub(super) fn manifests(matches: &ArgMatches) -> Option<PathBuf> {
-    matches
-        .subcommand_matches("preflight")?
-        .get_one(FILENAME)
-        .cloned()
+pub(super) fn manifests(matches: &ArgMatches) -> Vec<PathBuf> {
+    let preflight = matches.subcommand_matches("preflight");
+    let paths = preflight.and_then(|it| it.get_many(FILENAME));
+    paths.into_iter().flatten().cloned().collect()
 }
 
 /// The value of `--strategy`.

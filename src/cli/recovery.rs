@@ -14,6 +14,7 @@ use super::{
     duration, help,
     output::OutputArgs,
     target::TargetArgs,
+    typed::Typed,
 };
 use crate::model::{
     names::PodName,
@@ -27,12 +28,19 @@ pub(crate) struct RecoveryCli {
     pub(crate) target: TargetArgs,
     pub(crate) output: OutputArgs,
     pub(crate) command: RecoveryCommand,
+    pub(crate) typed: Typed,
 }
 
 #[derive(Debug, Clone, Subcommand)]
 pub(crate) enum RecoveryCommand {
     /// Save or verify a snapshot of a cluster's data
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 500, after_help = help::SNAPSHOT_EXAMPLES)]
+    #[command(
+        subcommand,
+        subcommand_required = true,
+        arg_required_else_help = true,
+        display_order = 500,
+        after_help = help::SNAPSHOT_EXAMPLES
+    )]
     Snapshot(SnapshotCommand),
     /// Replace a cluster's data with a snapshot
     ///
@@ -48,7 +56,13 @@ pub(crate) enum RecoveryCommand {
     )]
     Restore(Box<RestoreArgs>),
     /// Replace a damaged member, or recover from lost quorum
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 502, after_help = help::REPAIR_EXAMPLES)]
+    #[command(
+        subcommand,
+        subcommand_required = true,
+        arg_required_else_help = true,
+        display_order = 502,
+        after_help = help::REPAIR_EXAMPLES
+    )]
     Repair(Box<RepairCommand>),
     /// Move a standalone server from file or pebbledb storage to Raft
     ///
@@ -57,7 +71,11 @@ pub(crate) enum RecoveryCommand {
     /// storage is kept, and locked so that no server starts on it. If the migration is interrupted,
     /// run the same command again.
     #[command(display_order = 503, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
-    #[command(mut_arg("accept_new_version", |it| it.help("Start the server with another version than the one that last used its data").long_help(None).hide_short_help(false)))]
+    #[command(mut_arg("accept_new_version", |it| {
+        it.help("Start the server with another version than the one that last used its data")
+            .long_help(None)
+            .hide_short_help(false)
+    }))]
     Migrate(Box<MigrateArgs>),
 }
 
@@ -535,6 +553,7 @@ impl RecoveryCli {
             target: TargetArgs::from_arg_matches(matches)?,
             output: OutputArgs::from_arg_matches(matches)?,
             command,
+            typed: Typed::default(),
         }))
     }
 }

@@ -167,7 +167,10 @@ pub struct RehearseArgs {
     /// Generate a different cluster for each seed: 1, 3, 5 or 7 voters, any leader, any order, a
     /// reversible or irreversible upgrade, different operator generations, and sometimes a rollback,
     /// a take-over, --snapshot or --verify
-    #[arg(long, conflicts_with_all = ["scenario", "from", "replicas", "leader", "order", "from_cluster", "back", "crashes", "unpauses", "standstills", "save"])]
+    #[arg(long, conflicts_with_all = [
+        "scenario", "from", "replicas", "leader", "order", "from_cluster", "back", "crashes",
+        "unpauses", "standstills", "save",
+    ])]
     pub any_cluster: bool,
     /// Random faults to inject: none, some or all
     ///

@@ -8,7 +8,7 @@ use super::connect::session::Session;
 use crate::{
     bao::Transport,
     decide::{
-        assessment::lagging,
+        assessment::{Context, lagging},
         facts::{cluster_ids, server_log, storage_type},
     },
     engine,
@@ -25,6 +25,7 @@ use crate::{
         repair::Repair,
         server_config::Server,
         survey::Survey,
+        template_revision::TemplateRevision,
         workload::Pod,
     },
     ports::{
@@ -46,6 +47,9 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     let repair = Box::pin(unfinished_repair(session, observed)).await;
     let shares = async |pod: &Pod| session.nodes.read_key_shares(pod).await;
     Evidence {
+        revisions: Box::pin(revisions(session, observed, &evidence))
+            .await
+            .unwrap_or_default(),
         namespaces: Box::pin(namespace_seals(session, observed)).await,
         inventory: Box::pin(inventory(session, observed)).await,
         markers: Box::pin(markers(session, observed, repair.as_ref()))
@@ -64,6 +68,20 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     }
 }
 
+/// Reads the history of the pod template, if that can show which newer version has led.
+async fn revisions<T, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    evidence: &Evidence,
+) -> Option<Vec<TemplateRevision>> {
+    Context { observed, evidence }.newer_leader()?;
+    let kubernetes = &session.kubernetes;
+    let read = kubernetes.kube.read_revisions(observed.voters.known()?);
+    within(&kubernetes.clock, kubernetes.request_timeout, read)
+        .await
+        .ok()
+}
+
 pub(super) async fn inventory<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
@@ -78,10 +96,7 @@ pub(super) async fn chart_storage<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> Option<Vec<Server>> {
-    let (ports, cluster) = (
-        session.ports(),
-        observed.cluster.known().filter(|it| it.chart.is_some())?,
-    );
+    let (ports, cluster) = (session.ports(), observed.user_managed()?);
     // Only the container knows the directory that it used before the ConfigMap changed. If a
     // server does not respond, its node may be down, and the read would only delay the diagnosis.
     let inspection = if observed

@@ -31,10 +31,10 @@ use std::{ffi::OsString, future::Future, io};
 
 use self::{
     output::{
-        carried_flags::CarriedFlags,
         error_document::{Kind, misuse},
         reports,
         screen::{machine, of as screen_of},
+        suggestions::Suggestions,
     },
     preflight::check_ids,
     process::memory,
@@ -47,6 +47,7 @@ use crate::{
         recovery::{RecoveryCli, Task},
         rehearse::RehearseCommand,
         reports::ReportArgs,
+        typed::Typed,
     },
     error::Error,
     logging,
@@ -75,7 +76,11 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
 /// Runs a parsed command line and returns the exit code.
 #[must_use]
 pub fn run(cli: &Cli) -> ExitCode {
-    run_with(cli, &CliSupplement::default())
+    let supplement = CliSupplement {
+        typed: Typed::of_cli(cli),
+        ..CliSupplement::default()
+    };
+    run_with(cli, &supplement)
 }
 
 /// Sets up the screen and logging. Also returns whether the log file could be opened.
@@ -93,16 +98,9 @@ fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
 fn run_recovery(cli: &RecoveryCli) -> ExitCode {
     let (screen, opened) = start(&cli.output);
     let (target, task) = (&cli.target, cli.command.task());
-    let flags = match &task {
-        Task::Save(it) => CarriedFlags::of(target, None, Some(&it.access)),
-        Task::WriteValues(it, _) => CarriedFlags::of(target, None, Some(&it.arguments.access)),
-        Task::Verify(_) => CarriedFlags::of(target, None, None),
-        Task::Repair { arguments: it, .. } => {
-            CarriedFlags::of(target, Some(&it.lock), Some(&it.access))
-        }
-    };
+    let flags = Suggestions::of(&cli.typed);
     let run = || match task {
-        Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments)),
+        Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments, &flags)),
         Task::WriteValues(arguments, file) => wait_for(Box::pin(storage_values::write(
             target, screen, arguments, file,
         ))),
@@ -113,7 +111,7 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
             options,
             arguments,
         } => wait_for(Box::pin(repair::run(
-            target, screen, cluster, requested, options, arguments,
+            cli, screen, cluster, requested, options, arguments,
         ))),
     };
     opened
@@ -131,7 +129,7 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
         .and_then(|()| files.map_or(Ok(()), reports::check));
     let data_file = supplement.version_data.file.as_deref();
     let data_file = data_file.or_else(|| cli.command.version_data());
-    let flags = CarriedFlags::typed(cli).with_version_data(data_file);
+    let flags = Suggestions::of(&supplement.typed);
     let command = (&flags, Kind::of(&cli.command));
     if let Err(error) = ready {
         return fail(command, screen, &error, None);
@@ -150,9 +148,9 @@ fn dispatch(
 ) -> Result<ExitCode, Error> {
     let target = &cli.target;
     let run_upgrade = |request| {
-        let versions = versions.clone();
         wait_for(upgrade::run(Request {
-            versions,
+            versions: versions.clone(),
+            typed: supplement.typed.clone(),
             ..request
         }))
     };
@@ -180,16 +178,12 @@ fn dispatch(
             screen,
             cli.output.quiet,
             arguments,
-            (supplement.manifests.as_deref(), supplement.trial),
+            supplement,
             versions,
         )),
-        Command::Status(arguments) => wait_for(status::run(
-            target,
-            screen,
-            arguments,
-            supplement.status,
-            versions,
-        )),
+        Command::Status(arguments) => {
+            wait_for(status::run(target, screen, arguments, supplement, versions))
+        }
         Command::SupportBundle(arguments) => {
             wait_for(support_bundle::run(target, screen, arguments))
         }
@@ -246,7 +240,7 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
 /// output format is machine-readable, also prints the error in the kind of document that the
 /// command normally prints.
 fn fail(
-    (flags, kind): (&CarriedFlags, Kind),
+    (flags, kind): (&Suggestions, Kind),
     screen: Screen,
     error: &Error,
     files: Option<&ReportArgs>,

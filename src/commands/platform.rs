@@ -20,8 +20,6 @@ pub(crate) struct Conventions {
     /// `--to` is omitted. Returns `None` for a chart cluster, whose pod template defines the
     /// target.
     pub(crate) declared_version: fn(&Cluster) -> Option<Version>,
-    /// Whether an admission policy may deny writes to the cluster's pods.
-    pub(crate) has_admission_lock: bool,
     /// Whether the user configures the listeners. If so, baoctl must read their port and scheme
     /// from the server configuration.
     pub(crate) has_own_listeners: bool,
@@ -73,7 +71,6 @@ pub(crate) const OPERATOR: &Conventions = &Conventions {
     kind: ClusterKind::OpenBaoCluster,
     api_groups: |cluster| vec![cluster.operator.group],
     declared_version: |cluster| cluster.spec.version.parse().ok(),
-    has_admission_lock: true,
     has_own_listeners: false,
     ca: CaLookup::OperatorSecret,
     login: LoginDefaults {
@@ -97,7 +94,6 @@ pub(crate) const CHART: &Conventions = &Conventions {
     kind: ClusterKind::StatefulSet,
     api_groups: |_| ApiGroup::ALL.to_vec(),
     declared_version: |_| None,
-    has_admission_lock: false,
     has_own_listeners: true,
     ca: CaLookup::Environment,
     login: LoginDefaults {

@@ -3,8 +3,7 @@
 use std::io::{self, Write};
 
 use super::{
-    connect::session::KubeSession, output::carried_flags::CarriedFlags, platform::Conventions,
-    shown,
+    connect::session::KubeSession, output::suggestions::Suggestions, platform::Conventions, shown,
 };
 use crate::{
     cli::{
@@ -154,7 +153,7 @@ pub(super) async fn self_init(
         audience: access::AUDIENCE,
         subject: format!("system:serviceaccount:{}:{account}", cluster.namespace),
     };
-    let steps = CarriedFlags::of(target, None, None).steps(&login_steps(&cluster, &account));
+    let steps = Suggestions::of_target(target).steps(&login_steps(&cluster, &account));
     let mut text = Vec::new();
     match screen.format {
         Format::Human | Format::Yaml => self_init::yaml(&mut text, &login, &steps)?,

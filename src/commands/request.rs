@@ -1,7 +1,10 @@
 //! The input of an upgrade, from a command line or from an entry of a fleet file.
 
 use crate::{
-    cli::{change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, upgrade::UpgradeCommand},
+    cli::{
+        change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, typed::Typed,
+        upgrade::UpgradeCommand,
+    },
     decide::run_choice::{ColourGoal, ColourOptions, Goal},
     model::{
         intent::{DriverChange, OrderChoice},
@@ -14,6 +17,7 @@ use crate::{
 /// The input of an upgrade or a resume.
 pub(super) struct Request {
     pub(super) target: TargetArgs,
+    pub(super) typed: Typed,
     pub(super) screen: Screen,
     pub(super) cluster: Option<String>,
     pub(super) goal: Goal,
@@ -84,6 +88,7 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
     };
     Request {
         target: target.clone(),
+        typed: Typed::of_upgrade(target, upgrade),
         screen,
         cluster: cluster.clone(),
         goal,
@@ -108,6 +113,7 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
 pub(super) fn of_resume(target: &TargetArgs, screen: Screen, typed: &ResumeArgs) -> Request {
     Request {
         target: target.clone(),
+        typed: Typed::of_resume(target, typed),
         screen,
         cluster: typed.cluster.clone(),
         goal: Goal::Resume {

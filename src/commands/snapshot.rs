@@ -1,6 +1,12 @@
 //! `baoctl snapshot save` and `baoctl snapshot verify`.
 
-use std::{fs::File, io, os::fd::AsFd as _, path::Path, time::Duration};
+use std::{
+    fs::File,
+    io::{self, Read},
+    os::fd::AsFd as _,
+    path::Path,
+    time::Duration,
+};
 
 use futures::future::{Either, select};
 use jiff::Timestamp;
@@ -13,7 +19,7 @@ use super::{
         session::{KubeSession, Session},
     },
     evidence,
-    output::carried_flags::CarriedFlags,
+    output::suggestions::Suggestions,
     process::signals,
     shown, snapshot_format, snapshot_trial, status, wait_for,
 };
@@ -23,7 +29,10 @@ use crate::{
         recovery::{SaveArgs, VerifyArgs},
         target::TargetArgs,
     },
-    decide::facts::{cluster_ids, server_log},
+    decide::{
+        diagnosis::login_advice,
+        facts::{cluster_ids, server_log},
+    },
     error::Error,
     model::{
         command::Command,
@@ -47,6 +56,7 @@ pub(super) async fn save(
     target: &TargetArgs,
     screen: Screen,
     arguments: &SaveArgs,
+    suggestions: &Suggestions,
 ) -> Result<ExitCode, Error> {
     let file = arguments.operands.value();
     check_destination(
@@ -69,10 +79,12 @@ pub(super) async fn save(
     if arguments.force {
         session.nodes.allow_overwriting();
     }
+    // The operator creates the account of the default login only for its first upgrade.
+    session.kubernetes.kube.allow_account_creation();
     let work = Box::pin(async {
         let result = Box::pin(download(&session, screen, file)).await?;
-        let flags = CarriedFlags::of(target, None, Some(&arguments.access));
-        let document = flags
+        let document = suggestions
+            .clone()
             .on(session.cluster.platform())
             .document(Document::UpgradeResult(Box::new(result)));
         shown(screen.present(&document), ExitCode::Ok)
@@ -178,7 +190,9 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     };
     let snapshot = saved.map_err(|error| {
         let why = error.to_string();
+        let login = session.nodes.login_failure();
         failed(Error::from(error).exit_code(), why)
+            .steps(login.iter().flat_map(login_advice::steps))
     })?;
     let mut result = result(
         &format!("saved and verified a snapshot of {name} in"),
@@ -229,7 +243,7 @@ pub(super) fn verify(
         File::open(file)
     };
     let mut skeleton = None;
-    let inspect = |file: &File| {
+    let inspect = |file: &mut dyn Read| {
         if !arguments.trial {
             return bao::inspect(file);
         }
@@ -263,7 +277,7 @@ pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
 fn verified(
     opened: io::Result<File>,
     file: &Path,
-    inspect: impl FnOnce(&File) -> Result<(Verified, Contents), ArchiveError>,
+    inspect: impl FnOnce(&mut dyn Read) -> Result<(Verified, Contents), ArchiveError>,
 ) -> Result<(File, Snapshot), Error> {
     let name = file.display();
     let unreadable = |error: io::Error| {
@@ -271,17 +285,24 @@ fn verified(
     };
     let opened = opened.map_err(unreadable)?;
     let modified = opened.metadata().and_then(|it| it.modified()).ok();
-    let (verified, contents) = inspect(&opened).map_err(|error| match error {
-        ArchiveError::File(error) => unreadable(error),
-        error => snapshot_format::explained(&opened, file).unwrap_or_else(|| {
-            Error::new(
-                ExitCode::PreflightFailed,
-                format!("{name} is not a complete snapshot"),
-            )
-            .because(error)
-            .hint("Do not rely on this file. Use another snapshot, or save a new one")
-        }),
-    })?;
+    // A pipe cannot be read again to find out what it held.
+    let mut start = Vec::new();
+    let read = (&opened)
+        .take(snapshot_format::START)
+        .read_to_end(&mut start);
+    read.map_err(unreadable)?;
+    let (verified, contents) =
+        inspect(&mut start.as_slice().chain(&opened)).map_err(|error| match error {
+            ArchiveError::File(error) => unreadable(error),
+            error => snapshot_format::explained(&start, &opened, file).unwrap_or_else(|| {
+                Error::new(
+                    ExitCode::PreflightFailed,
+                    format!("{name} is not a complete snapshot"),
+                )
+                .because(error)
+                .hint("Do not rely on this file. Use another snapshot, or save a new one")
+            }),
+        })?;
     let record = SnapshotRecord {
         file: name.to_string(),
         index: verified.index,

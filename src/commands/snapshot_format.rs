@@ -17,6 +17,9 @@ use crate::{
     model::{command::Command, exit_code::ExitCode},
 };
 
+/// How many bytes are enough to recognize a format, even if it is compressed.
+pub(super) const START: u64 = 64 * 1024;
+
 /// The first bytes of the formats in which backups are often stored, or which a failed download leaves.
 const SIGNATURES: [(&[u8], &str); 11] = [
     (b"\x28\xb5\x2f\xfd", "zstd data; decompress it first"),
@@ -43,53 +46,47 @@ fn is_other_tar(mut data: impl Read) -> bool {
         && !header.starts_with(b"meta.json")
 }
 
-/// Returns an error that names the file's format, if that is known and the file can be read again.
-pub(super) fn explained(mut file: &File, path: &Path) -> Option<Error> {
-    let path = if path.as_os_str() == "-" {
-        Path::new("FILE")
+/// Returns an error that names the file's format, if that is known. `start` is its first bytes.
+pub(super) fn explained(start: &[u8], mut file: &File, path: &Path) -> Option<Error> {
+    let is_stdin = path.as_os_str() == "-";
+    let name = if is_stdin {
+        "the input".to_owned()
     } else {
-        path
+        path.display().to_string()
     };
-    let name = path.display();
     let refused = |why: String| Error::new(ExitCode::PreflightFailed, why);
-    let convertible = |how: &str, program: &str| {
-        // With `set -C`, the shell overwrites no file.
-        let script = format!(r#"set -C; {program} <"$1" >"$2""#);
-        let command = Command::new("sh", "-c")
-            .arg(script)
-            .arg("sh")
-            .arg(&name)
-            .arg(format!("{name}.converted.snap"));
-        refused(format!(
-            "{name} holds an intact snapshot that was {how}, which OpenBao does not accept"
-        ))
-        .run("To convert it", command)
-    };
-    let mut start = Vec::new();
-    file.rewind().ok()?;
-    file.take(32).read_to_end(&mut start).ok()?;
-    file.rewind().ok()?;
-    let is_archive =
-        is_other_tar(file) || file.rewind().is_ok() && is_other_tar(GzDecoder::new(file));
-    file.rewind().ok()?;
-    if is_archive {
-        Some(refused(format!(
-            "{name} is not a snapshot, and looks like a tar archive; extract the snapshot first"
-        )))
-    } else if start.starts_with(b"\x1f\x8b") {
-        bao::verify(GzDecoder::new(file)).ok()?;
-        Some(convertible("compressed again", "gunzip"))
-    } else if start.starts_with(b"meta.json") {
-        bao::verify(GzEncoder::new(file, Compression::none())).ok()?;
-        Some(convertible("decompressed", "gzip"))
+    let unlike = |what: &str| refused(format!("{name} is not a snapshot, and looks like {what}"));
+    let mut inner = [0; 2];
+    let (how, program) = if is_other_tar(start) || is_other_tar(GzDecoder::new(start)) {
+        return Some(unlike("a tar archive; extract the snapshot first"));
     } else if start.is_empty() {
-        Some(refused(format!("{name} is empty")))
+        return Some(refused(format!("{name} is empty")));
+    } else if start.starts_with(b"meta.json") {
+        ("decompressed", "gzip")
+    } else if GzDecoder::new(start).read_exact(&mut inner).is_ok() && inner == *b"\x1f\x8b" {
+        ("compressed again", "gunzip")
     } else {
-        let (_, what) = SIGNATURES
+        let found = SIGNATURES
             .iter()
-            .find(|(signature, _)| start.starts_with(signature))?;
-        Some(refused(format!(
-            "{name} is not a snapshot, and looks like {what}"
-        )))
+            .find(|(signature, _)| start.starts_with(signature));
+        return found.map(|(_, what)| unlike(what));
+    };
+    if is_stdin || file.rewind().is_err() {
+        let why =
+            format!("{name} looks like a snapshot that was {how}, which OpenBao does not accept");
+        return Some(refused(why).hint(format!("Pipe it through {program} first")));
     }
+    match program {
+        "gzip" => bao::verify(GzEncoder::new(file, Compression::none())).ok()?,
+        _ => bao::verify(GzDecoder::new(file)).ok()?,
+    };
+    // With `set -C`, the shell overwrites no file.
+    let command = Command::new("sh", "-c")
+        .arg(format!(r#"set -C; {program} <"$1" >"$2""#))
+        .arg("sh")
+        .arg(&name)
+        .arg(format!("{name}.converted.snap"));
+    let why =
+        format!("{name} holds an intact snapshot that was {how}, which OpenBao does not accept");
+    Some(refused(why).run("To convert it", command))
 }

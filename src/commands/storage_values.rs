@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{connect::session::KubeSession, output::carried_flags::CarriedFlags, shown};
+use super::{connect::session::KubeSession, output::suggestions::Suggestions, shown};
 use crate::{
     cli::{recovery::MigrateArgs, target::TargetArgs},
     decide::facts::storage_advice,
@@ -40,7 +40,7 @@ pub(super) async fn write(
         .workload(&cluster, Pool::Voters, Freshness::Fresh)
         .await?
     {
-        Some(set) if cluster.chart.is_some() => {
+        Some(set) if cluster.platform().has_user_template() => {
             kube.servers(&cluster, &set, Inspection::Objects).await?
         }
         _ => Vec::new(),
@@ -76,7 +76,7 @@ pub(super) async fn write(
         file.display()
     ));
     result.cluster = Some(cluster.reference.clone());
-    let document = CarriedFlags::of(target, None, None)
+    let document = Suggestions::of_target(target)
         .on(cluster.platform())
         .document(Document::UpgradeResult(Box::new(result)));
     shown(screen.present(&document), ExitCode::Ok)

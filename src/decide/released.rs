@@ -45,7 +45,7 @@ use crate::model::{
 
 pub mod advice {
     use super::*;
-    use crate::decide::diagnosis::advice::Halted;
+    use crate::decide::diagnosis::{advice::Halted, halt_cause};
 
     /// The next steps after a halt, one line each. `image_in_question` means that the image may be
     /// the cause: nothing points to another container or to the server's environment.
@@ -65,7 +65,11 @@ pub mod advice {
             run,
             observed,
         };
-        next_step::lines(&halted.next_steps(start_timeout))
+        let evidence = crate::model::assessment::Evidence::default();
+        let diagnosis = Some(halt)
+            .filter(|it| halt_cause::is_about_servers(it))
+            .map(|it| halt_cause::diagnose(&mut it.clone(), observed, &evidence));
+        next_step::lines(&halted.after(diagnosis.unwrap_or_default(), start_timeout))
     }
 }
 

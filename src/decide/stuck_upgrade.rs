@@ -146,6 +146,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
                 "{newest} may have led, and then no older server can lead. Set the template's \
                  image to {newest} again, then run"
             );
+            // `status` replaces this step if the logs prove that the newer version has led.
             return vec![NextStep::run(
                 description,
                 run.resume_command(&cluster.reference),

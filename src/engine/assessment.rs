@@ -9,7 +9,7 @@ use super::{Kube, Ports};
 use crate::{
     decide::{
         assessment::{lagging, shows_symptom},
-        facts::{cluster_ids, leadership},
+        facts::{cluster_ids, leadership, pod_failure::to_blame},
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
@@ -57,7 +57,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.
     let logs = pods().filter(|pod| shows_symptom(pod, observed, &evidence));
-    let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, None).await.log) });
+    let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, to_blame(pod)).await) });
     let is_split = cluster_ids::groups(observed).len() > 1;
     let unconfirmed =
         leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
@@ -66,12 +66,16 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));
-    evidence.logs = logs.into_iter().collect();
+    for (pod, found) in logs {
+        evidence.logs.insert(pod.clone(), found.log);
+        evidence.warnings.insert(pod, found.events);
+    }
     evidence.member_lists = lists.into_iter().collect();
     evidence
 }
 
-/// Finds the servers that came back with the temporary cluster of a restore, while another one leads.
+/// Finds the servers that came back with the temporary cluster of a restore, while another one is
+/// unsealed.
 pub(crate) async fn temporary_servers(
     observed: &Observation,
     repair: Option<&Repair>,
@@ -79,7 +83,8 @@ pub(crate) async fn temporary_servers(
     key_shares: impl AsyncFn(&Pod) -> Result<u32, PortError>,
 ) -> Vec<PodName> {
     // During that restore, a server can report the temporary shares although it has the snapshot.
-    if !leadership::is_claimed(observed) || repair.is_some_and(Repair::reinitializes) {
+    let has_other = observed.nodes.values().any(NodeView::is_unsealed);
+    if !has_other || repair.is_some_and(Repair::reinitializes) {
         return Vec::new();
     }
     let pods = observed.workloads().flat_map(|set| &set.pods);

@@ -151,6 +151,7 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
         }),
         earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
         failed_mounts: Vec::deserialize(&stored["failedMounts"]).ok(),
+        uses_step_down_job: stored["usesStepDownJob"].as_bool(),
         last_halt: LastHalt::deserialize(&stored["lastHalt"])
             .ok()
             .map(|halt| LastHalt {
@@ -171,6 +172,9 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if let Some(paths) = &supplement.failed_mounts {
         value["failedMounts"] = json!(paths);
+    }
+    if let Some(uses_job) = supplement.uses_step_down_job {
+        value["usesStepDownJob"] = json!(uses_job);
     }
     if let Some(halt) = &supplement.last_halt {
         value["lastHalt"] = json!(halt);

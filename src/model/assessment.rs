@@ -6,8 +6,8 @@ use serde::{Serialize, Serializer};
 
 use super::{
     backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
-    names::PodName, next_step::NextStep, raft::Membership, repair::Repair, server_config,
-    version::Version,
+    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, repair::Repair,
+    server_config, template_revision::TemplateRevision, version::Version, warning::Warning,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -30,6 +30,17 @@ pub(crate) struct Assessment {
     /// The members that the servers logged last, if no leader reports them. The list can be outdated.
     #[serde(skip)]
     pub(crate) logged_members: Option<Membership>,
+    #[serde(skip)]
+    pub(crate) newer_leader: Option<NewerLeader>,
+}
+
+/// The logs show that a newer version has led.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct NewerLeader {
+    /// A version that can no longer lead.
+    pub(crate) locks_out: Version,
+    /// The newer version, if the cluster's objects still name it.
+    pub(crate) version: Option<Version>,
 }
 
 impl Assessment {
@@ -109,6 +120,9 @@ pub(crate) struct Problem {
     pub(crate) may_clear: bool,
     /// What to do, in order.
     pub(crate) next_steps: Vec<NextStep>,
+    /// The cause that the server's log shows, and its description.
+    #[serde(skip)]
+    pub(crate) logged: Option<(LogCause, &'static str)>,
 }
 
 impl Problem {
@@ -122,7 +136,17 @@ impl Problem {
             evidence: Vec::new(),
             may_clear: entry.may_clear,
             next_steps: Vec::new(),
+            logged: None,
         }
+    }
+
+    /// Whether this is a server that exits on the lock of a migration.
+    pub(crate) fn is_locked(&self) -> bool {
+        self.cause() == Some(LogCause::Locked)
+    }
+
+    pub(crate) fn cause(&self) -> Option<LogCause> {
+        self.logged.map(|(cause, _)| cause)
     }
 
     pub(crate) fn evidence(mut self, lines: impl IntoIterator<Item = String>) -> Self {
@@ -248,7 +272,7 @@ problems! {
         "A server does not respond, and its node is not Ready or no longer exists.",
         "Wait for the node, or power it off and [move the server](repair.md#lost-nodes) with its volume. If the volume cannot move, give the server [a new one](repair.md#use-a-new-volume).";
     VolumeUnavailable "volume-unavailable" Error true,
-        "No available node can attach or mount a server's volume.",
+        "No available node can attach or mount a server's volume, or the volume rejects writes.",
         "Check the volume and its node. If it is lost, give the server [a new volume](repair.md#use-a-new-volume).";
     Withheld "withheld" Error true,
         "There is no leader, and the StatefulSet does not create a pod that has a claim, because a lower pod is not Ready.",
@@ -283,6 +307,9 @@ problems! {
     RolloutHeld "rollout-held" Warning false,
         "baoctl holds the rollout of a chart cluster, which also blocks restarts for a new certificate.",
         "Run the upgrade, or end the pause.";
+    WrongLabel "wrong-label" Warning true,
+        "The label `openbao-active` of a pod contradicts its server, so the active Service sends clients to a standby, or to no server.",
+        "Correct the label. If it becomes wrong again, check `service_registration` and the pod's permission to patch itself.";
     NonVoter "non-voter" Warning true,
         "A server of the voters' StatefulSet has no vote, and is not a permanent non-voter beside three voters.",
         "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";
@@ -304,8 +331,12 @@ impl Serialize for ProblemId {
 /// requests. Any of them may be missing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
-    /// The logs of the servers that show a symptom.
+    /// The logs of the servers that show a symptom, or of the container that keeps one from starting.
     pub(crate) logs: BTreeMap<PodName, Vec<String>>,
+    /// What Kubernetes has reported about those pods, newest first.
+    pub(crate) warnings: BTreeMap<PodName, Vec<Warning>>,
+    /// The history of the voters' pod template. It is read only if a newer version has led.
+    pub(crate) revisions: Vec<TemplateRevision>,
     /// The log lines that list Raft members, if the servers belong to several clusters or no
     /// majority of the pods confirms a leader.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,

@@ -4,7 +4,22 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::record::RunRecord;
+use super::{command::Command, record::RunRecord};
+
+/// The label that names the chart and its version.
+pub(crate) const CHART_LABEL: &str = "helm.sh/chart";
+
+/// The command that applies a release again with its current values. `chart` is the value of
+/// [`CHART_LABEL`]. Without a version, Helm would also upgrade the chart, and with it the default image.
+pub(crate) fn helm_upgrade(release: &str, namespace: &str, chart: Option<&str>) -> Command {
+    let version = chart.and_then(|it| it.strip_prefix("openbao-"));
+    Command::new(Command::HELM, "upgrade")
+        .arg(release)
+        .arg("CHART")
+        .flag("-n", namespace)
+        .flag("--version", version.unwrap_or("VERSION").replace('_', "+"))
+        .arg("--reuse-values")
+}
 
 /// The details of a Helm chart cluster, which has no `OpenBaoCluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

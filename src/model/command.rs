@@ -116,6 +116,20 @@ impl Command {
         Some((at + 2).min(self.args.len()))
     }
 
+    /// Whether this is a kubectl command that changes an object which the operator may manage.
+    pub(crate) fn writes_managed_object(&self) -> bool {
+        let words = self.after_namespace().map(|at| &self.args[at..]);
+        self.program == Self::KUBECTL
+            && matches!(words, Some([verb, kind, ..])
+                if ["delete", "patch", "label", "scale"].contains(&verb.as_str()) && kind != "openbaocluster")
+    }
+
+    /// Whether this is a kubectl command that shows an object or a log.
+    pub(crate) fn only_reads(&self) -> bool {
+        let verb = self.after_namespace().and_then(|at| self.args.get(at));
+        self.program == Self::KUBECTL && verb.is_some_and(|it| it == "describe" || it == "logs")
+    }
+
     /// Whether the command sets this flag.
     pub(crate) fn has_flag(&self, name: &str) -> bool {
         let mut rests = self.args.iter().filter_map(|it| it.strip_prefix(name));

@@ -41,6 +41,7 @@ pub mod intent;
 pub(crate) mod inventory;
 pub mod json_template;
 pub mod kube_node;
+pub(crate) mod log_cause;
 pub(crate) mod login_failure;
 pub mod names;
 pub mod nearest;

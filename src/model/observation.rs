@@ -60,6 +60,13 @@ pub struct Observation {
 }
 
 impl Observation {
+    /// The cluster, if the user's own tool writes its pod template and server configuration.
+    pub(crate) fn user_managed(&self) -> Option<&Cluster> {
+        self.cluster
+            .known()
+            .filter(|it| it.platform().has_user_template())
+    }
+
     /// The record of the unfinished run, if there is one and it could be read.
     pub(crate) fn recorded_run(&self) -> Option<&RunRecord> {
         self.cluster.known()?.run.known()?.as_ref()
@@ -123,8 +130,7 @@ impl Observation {
     /// previous template, so no pod appears outdated.
     #[must_use]
     pub fn knows_the_template(&self) -> bool {
-        let chart = self.cluster.known().and_then(|it| it.chart.as_ref());
-        chart.is_none() || self.voters.known().is_none_or(Workload::is_observed)
+        self.user_managed().is_none() || self.voters.known().is_none_or(Workload::is_observed)
     }
 
     /// Returns the pods of the voters' StatefulSet and of the second blue/green StatefulSet,

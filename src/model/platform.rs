@@ -20,6 +20,32 @@ pub(crate) enum Platform {
 }
 
 impl Platform {
+    /// Whether an admission policy may deny writes to the cluster's pods and StatefulSets.
+    pub(crate) const fn has_admission_lock(self) -> bool {
+        matches!(self, Self::Operator(_))
+    }
+
+    /// Whether the user's own tool, such as Helm, writes the pod template and the server
+    /// configuration. Otherwise, the operator renders them from the spec.
+    pub(crate) const fn has_user_template(self) -> bool {
+        matches!(self, Self::Chart)
+    }
+
+    /// Whether a controller reconciles the StatefulSet, and must be paused while baoctl changes it.
+    pub(crate) const fn is_reconciled(self) -> bool {
+        matches!(self, Self::Operator(_))
+    }
+
+    /// Whether each server's Raft node ID is always the name of its pod.
+    pub(crate) const fn names_nodes_after_pods(self) -> bool {
+        matches!(self, Self::Operator(_))
+    }
+
+    /// Whether a user has initialized the cluster, and so has received its root token.
+    pub(crate) const fn has_root_token(self) -> bool {
+        matches!(self, Self::Chart)
+    }
+
     /// The qualified kind of the object that represents the cluster, as kubectl prints it.
     pub(crate) fn resource(self) -> String {
         match self {

@@ -4,14 +4,13 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    blue_green_run::{BlueGreenRun, Until},
+    blue_green_run::BlueGreenRun,
     command::Command,
     intent::Order,
     names::{ClusterRef, PodRef},
     revision::Revision,
-    run_kind::{RunKind, TargetSource},
     service::TrackedService,
-    upgrade_line::{Opening, UpgradeLine},
+    upgrade_line::UpgradeLine,
     version::Version,
     waiver::Waiver,
 };
@@ -157,42 +156,6 @@ impl RunRecord {
         format!("baoctl/{}/{}", self.user, self.id)
     }
 
-    /// Returns the command that starts this run from the beginning, for when the cluster has no
-    /// record to resume from.
-    pub(crate) fn begin_command(&self, cluster: &ClusterRef, order: Option<&str>) -> Command {
-        let until = self.blue_green.as_ref().map(|colours| colours.until);
-        if self.took_over && self.abandoned.is_some() {
-            return Command::baoctl("upgrade rollback", cluster).arg("--take-over");
-        }
-        let is_redirected = self.superseded.is_some() && self.kind().replaces_pods();
-        let line = UpgradeLine {
-            opening: match self.kind() {
-                _ if self.took_over && !is_redirected => Opening::TakeOver {
-                    cr_only: self.cr_only,
-                },
-                RunKind::BlueGreen => Opening::BlueGreen,
-                RunKind::Restart | RunKind::ChartRestart => Opening::Restart,
-                RunKind::ChartSetImage => Opening::SetImage,
-                RunKind::Rolling | RunKind::CrOnly | RunKind::ChartRollout => Opening::Rolling,
-            },
-            cluster,
-            to: &self.target.version,
-            order: order.filter(|_| self.kind().replaces_pods()),
-            options: match until {
-                _ if self.took_over && is_redirected => "--take-over",
-                _ if self.took_over => "",
-                _ if self.until_no_return => "--until-point-of-no-return",
-                Some(Until::Done) | None => "",
-                Some(until) => until.flag(),
-            },
-            image: Some(self.target.image.as_str())
-                .filter(|_| self.kind().target_source() != TargetSource::Template),
-            waivers: &self.waivers,
-            snapshot: self.snapshot_wanted.as_deref(),
-        };
-        line.command().words(self.verify_flag())
-    }
-
     /// Whether a command that continues the run needs `--verify` or `--no-verify`. A rollback
     /// does not.
     pub(crate) const fn requires_verify(&self) -> bool {
@@ -215,7 +178,7 @@ impl RunRecord {
         if self.cr_only {
             // The operator owns the upgrade until its last pod has been replaced, so the user must
             // repeat the takeover instead of a plain `resume`.
-            return self.begin_command(cluster, None);
+            return UpgradeLine::to_start(self, cluster);
         }
         let snapshot = self.pending_snapshot();
         let command = Command::baoctl("resume", cluster).words(self.verify_flag());

@@ -6,7 +6,7 @@ use std::{cell::RefCell, rc::Rc};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{record::RunRecord, version::Version};
+use super::{intent::StepDownVia, record::RunRecord, version::Version};
 
 /// A shared handle to the supplement of the current run. The Kubernetes adapter includes the
 /// supplement whenever it writes the run record.
@@ -25,6 +25,8 @@ pub(crate) struct RecordSupplement {
     pub(crate) last_halt: Option<LastHalt>,
     /// The mounts that did not work when the run began, if there were any.
     pub(crate) failed_mounts: Option<Vec<String>>,
+    /// Whether the last process ran with `--step-down-via job`, which `status` then prints.
+    pub(crate) uses_step_down_job: Option<bool>,
 }
 
 /// Why and when the run halted. The reason is a string, so that reasons from later releases can be
@@ -45,6 +47,13 @@ pub(crate) struct SnapshotSource {
 }
 
 impl RecordSupplement {
+    /// Records the step-down method, unless the run has only used the default.
+    pub(crate) fn use_step_down(&mut self, via: StepDownVia) {
+        if via == StepDownVia::Job || self.uses_step_down_job.is_some() {
+            self.uses_step_down_job = Some(via == StepDownVia::Job);
+        }
+    }
+
     /// Returns the version of the server that wrote the run's snapshot. `None` if it was not
     /// recorded for this snapshot, as with earlier releases.
     pub(crate) fn snapshot_version(&self, run: &RunRecord) -> Option<&Version> {

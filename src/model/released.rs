@@ -6,6 +6,7 @@ use super::{
     names::ClusterRef,
     record::RunRecord,
     revision::Revision,
+    upgrade_line::UpgradeLine,
 };
 
 #[doc(hidden)]
@@ -17,7 +18,14 @@ impl RunRecord {
 
     #[must_use]
     pub fn begin_line(&self, cluster: &ClusterRef, order: Option<&str>) -> String {
-        self.begin_command(cluster, order).to_string()
+        if self.took_over && self.abandoned.is_some() {
+            return UpgradeLine::to_start(self, cluster).to_string();
+        }
+        let line = UpgradeLine {
+            order: order.filter(|_| self.kind().replaces_pods()),
+            ..UpgradeLine::of(self, cluster)
+        };
+        line.command().words(self.verify_flag()).to_string()
     }
 
     #[must_use]

@@ -51,6 +51,10 @@ pub(crate) struct ConfigDetails {
     pub(crate) liveness_limit: Option<Duration>,
     /// The containers and hooks that could initialize an empty server.
     pub(crate) scripts: Vec<PodScript>,
+    /// Whether a running server's settings come from an object that may have changed since it started.
+    pub(crate) is_assumed: bool,
+    /// The ConfigMaps that the manifests of `preflight -f` lack, and that were read from the cluster.
+    pub(crate) not_proposed: Vec<String>,
 }
 
 impl ConfigDetails {

@@ -2,7 +2,16 @@
 
 use std::fmt;
 
-use super::{check_id, command::Command, names::ClusterRef, version::Version, waiver::Waiver};
+use super::{
+    blue_green_run::Until,
+    check_id,
+    command::Command,
+    names::ClusterRef,
+    record::RunRecord,
+    run_kind::{RunKind, TargetSource},
+    version::Version,
+    waiver::Waiver,
+};
 
 /// The arguments of the command. A field that is `None` is omitted, so its default applies.
 #[derive(Debug, Clone, Copy)]
@@ -44,10 +53,49 @@ pub enum Opening {
     },
 }
 
-impl UpgradeLine<'_> {
-    pub(crate) fn command(&self) -> Command {
+impl<'a> UpgradeLine<'a> {
+    /// What a record says about its run. The rest of the user's flags are added when it is printed.
+    pub(crate) fn of(run: &'a RunRecord, cluster: &'a ClusterRef) -> Self {
+        let is_redirected = run.superseded.is_some() && run.kind().replaces_pods();
+        Self {
+            opening: match run.kind() {
+                _ if run.took_over && !is_redirected => Opening::TakeOver {
+                    cr_only: run.cr_only,
+                },
+                RunKind::BlueGreen => Opening::BlueGreen,
+                RunKind::Restart | RunKind::ChartRestart => Opening::Restart,
+                RunKind::ChartSetImage => Opening::SetImage,
+                RunKind::Rolling | RunKind::CrOnly | RunKind::ChartRollout => Opening::Rolling,
+            },
+            cluster,
+            to: &run.target.version,
+            order: None,
+            options: match run.blue_green.as_ref().map(|colours| colours.until) {
+                _ if run.took_over && is_redirected => "--take-over",
+                _ if run.took_over => "",
+                _ if run.until_no_return => "--until-point-of-no-return",
+                Some(Until::Done) | None => "",
+                Some(until) => until.flag(),
+            },
+            image: Some(run.target.image.as_str())
+                .filter(|_| run.kind().target_source() != TargetSource::Template),
+            waivers: &run.waivers,
+            snapshot: run.snapshot_wanted.as_deref(),
+        }
+    }
+
+    /// The command that starts a run that the cluster has no record of.
+    pub(crate) fn to_start(run: &'a RunRecord, cluster: &'a ClusterRef) -> Command {
+        if run.took_over && run.abandoned.is_some() {
+            return Command::baoctl("upgrade rollback", cluster).arg("--take-over");
+        }
+        Self::of(run, cluster).command().words(run.verify_flag())
+    }
+
+    /// The words that identify the run.
+    pub(crate) fn opening_command(&self) -> Command {
         let start = |subcommand| Command::baoctl(subcommand, self.cluster);
-        let command = match self.opening {
+        match self.opening {
             Opening::Rolling => start("upgrade rolling").flag("--to", self.to),
             Opening::Restart => start("upgrade rolling").arg("--restart"),
             Opening::SetImage => start("upgrade rolling")
@@ -56,12 +104,16 @@ impl UpgradeLine<'_> {
             Opening::BlueGreen => start("upgrade bluegreen").flag("--to", self.to),
             Opening::TakeOver { cr_only: false } => start("resume").arg("--take-over"),
             Opening::TakeOver { cr_only: true } => start("resume").words("--take-over --cr-only"),
-        };
+        }
+    }
+
+    pub(crate) fn command(&self) -> Command {
         let names_target = matches!(
             self.opening,
             Opening::Rolling | Opening::SetImage | Opening::BlueGreen
         );
-        let command = command
+        let command = self
+            .opening_command()
             .optional("--order", self.order)
             .args(self.options.split_whitespace())
             .optional("--image", self.image.filter(|_| names_target));

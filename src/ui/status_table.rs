@@ -212,12 +212,15 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
 fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
-    if let Some(running) = &template.downgrades_from
-        && !is_held
-    {
+    if let Some(running) = &template.downgrades_from {
+        let effect = if is_held {
+            "only baoctl's hold prevents a downgrade"
+        } else {
+            "any pod that restarts is downgraded"
+        };
         let text = format!(
-            "{of} has an older version than the pods, so any pod that restarts is downgraded. Set \
-             the image back to {running} now"
+            "{of} has an older version than the pods, so {effect}. Set the image back to \
+             {running} now"
         );
         return (Tone::Bad, text);
     }

@@ -100,15 +100,18 @@ pub(crate) const NOT_OURS: &[(&str, &str)] = &[
     ),
     (
         "23",
-        "what is forbidden is tried for ever: a rehearsal forbids every write, and without its lease a run writes nothing anyhow",
+        "what is forbidden is tried for ever: a rehearsal forbids every write, and without its \
+         lease a run writes nothing anyhow",
     ),
     (
         "37",
-        "the operator's snapshot is a Job that may be gone; ours is a file, verified and recorded by the run",
+        "the operator's snapshot is a Job that may be gone; ours is a file, verified and recorded \
+         by the run",
     ),
     (
         "39",
-        "the blue image from the spec: what a run came from is pinned in its record; FollowsTheSpec bends that",
+        "the blue image from the spec: what a run came from is pinned in its record; \
+         FollowsTheSpec bends that",
     ),
 ];
 

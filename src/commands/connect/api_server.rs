@@ -6,7 +6,7 @@ use crate::{
     cli::target::TargetArgs,
     error::Error,
     k8s::{self, ConnectError, Connection, LoginError, RequestDeadline},
-    model::{command::Command, exit_code::ExitCode, nearest::nearest},
+    model::{command::Command, exit_code::ExitCode, names::ClusterRef, nearest::nearest},
     ports::PortError,
 };
 
@@ -24,6 +24,15 @@ impl ApiServer {
         Self {
             address: connection.server(),
             context: connection.context().map(str::to_owned),
+        }
+    }
+
+    /// Names a cluster and this API server in a prompt.
+    pub(crate) fn describe(&self, cluster: &ClusterRef) -> String {
+        if self.address.is_empty() {
+            cluster.to_string()
+        } else {
+            format!("{cluster} at {self}")
         }
     }
 

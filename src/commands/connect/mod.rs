@@ -4,6 +4,7 @@ pub(super) mod api_server;
 mod bao_cli;
 mod ca_reload;
 mod credential;
+mod deleted;
 pub(super) mod first_reads;
 mod implicit_token;
 pub(super) mod lease_holder;

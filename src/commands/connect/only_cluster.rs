@@ -1,6 +1,8 @@
 //! Selects the cluster if the command line does not name one.
 
-use super::{api_server::ApiServer, first_reads::FirstReads, session::not_served};
+use std::time::Duration;
+
+use super::{api_server::ApiServer, deleted, first_reads::FirstReads, session::not_served};
 use crate::{
     commands::process::clock::SystemClock,
     error::Error,
@@ -8,6 +10,8 @@ use crate::{
     model::{command::Command, exit_code::ExitCode, platform::ApiGroup, rights::ClusterKind},
     ports::PortError,
 };
+
+const REMAINS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the name of the namespace's only `OpenBaoCluster`, or if there is none, of its only Helm
 /// chart StatefulSet.
@@ -35,13 +39,21 @@ pub(super) async fn only_cluster(
     );
     if !is_unanswered && group.is_none() {
         let sets = first_reads.read(&clock, || k8s::by_statefulset(client, namespace));
-        let sets = sets.await.unwrap_or_default();
+        let sets = sets.await;
+        let (are_listed, sets) = (sets.is_ok(), sets.unwrap_or_default());
         // If OpenBaoClusters could not be listed, find them through the StatefulSets that they own.
         if kind != Some(ClusterKind::StatefulSet) && !sets.operator.is_empty() {
             return one_of(&Vec::from_iter(sets.operator), namespace, "OpenBaoCluster");
         }
         if kind != Some(ClusterKind::OpenBaoCluster) && !sets.chart.is_empty() {
             return one_of(&sets.chart, namespace, CHART);
+        }
+        if are_listed
+            && sets.chart.is_empty()
+            && let Some(error) =
+                deleted::remains(client, (&clock, REMAINS_TIMEOUT), namespace, None).await
+        {
+            return Err(error);
         }
     }
     let missing = match kind {

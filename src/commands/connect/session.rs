@@ -4,7 +4,7 @@ use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
-use super::{api_server::ApiServer, first_reads::FirstReads};
+use super::{api_server::ApiServer, deleted, first_reads::FirstReads};
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{operator::migration, planning::permissions::Access},
@@ -171,6 +171,9 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         match read.await {
             Ok(Some(cluster)) => Ok(cluster),
             Ok(None) => {
+                if let Some(error) = self.remains().await {
+                    return Err(error);
+                }
                 let what = format!("Helm chart StatefulSet {reference}");
                 Err(Error::from(PortError::NotFound(what)).run(
                     "To list the StatefulSets",
@@ -198,6 +201,11 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         voters.await.ok().flatten().map(|_| cluster)
     }
 
+    async fn remains(&self) -> Option<Error> {
+        let (cluster, limit) = (self.kube.reference(), (&self.clock, self.request_timeout));
+        deleted::remains(&self.own, limit, &cluster.namespace, Some(&cluster.name)).await
+    }
+
     /// Builds the error for a cluster that was not found, with hints on the likely cause.
     async fn unread(&self, error: PortError) -> Error {
         let reference = self.kube.reference();
@@ -206,6 +214,11 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             .first_reads
             .read(&self.clock, || k8s::chart_clusters(&self.own, namespace));
         let mut charts = charts.await.unwrap_or_default();
+        if !charts.contains(&reference.name)
+            && let Some(error) = self.remains().await
+        {
+            return error;
+        }
         charts.retain(|name| *name != reference.name);
         if !charts.is_empty() {
             let message = format!("cluster {reference} was not found");

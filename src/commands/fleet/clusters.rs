@@ -62,6 +62,8 @@ pub(in crate::commands) trait Clusters {
 pub(in crate::commands) struct Found {
     /// The UID of the cluster's object, used to detect two contexts that select the same cluster.
     pub(in crate::commands) uid: String,
+    /// The API server and the context, for the confirmation prompt.
+    pub(super) server: String,
     pub(super) login: &'static LoginDefaults,
     pub(super) strategy: FleetStrategy,
     /// The pause request that existed when the cluster was read. The upgrade may end only this

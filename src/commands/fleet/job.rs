@@ -24,7 +24,7 @@ use crate::{
             api_server::{ApiServer, connection, unconfigured},
             first_reads::FirstReads,
         },
-        output::carried_flags::CarriedFlags,
+        output::suggestions::Suggestions,
         process::{clock::SystemClock, signals},
         shown,
     },
@@ -100,7 +100,7 @@ fn end_stream(
     error: &Error,
 ) -> Result<ExitCode, Error> {
     let (code, mut body) = (error.exit_code(), error.body());
-    CarriedFlags::of(target, None, None).error(Some(&mut body));
+    Suggestions::of_target(target).error(Some(&mut body));
     // The error is also in the stream, so a failed write to stderr loses nothing.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
     let document = Document::FleetReport(Box::new(FleetReport::new(code))).with_error(body);

@@ -22,6 +22,7 @@ use crate::{
         kind::KindArg,
         reports::ReportArgs,
         target::TargetArgs,
+        typed::Typed,
     },
     commands::request::{EndsPause, Request},
     decide::{
@@ -293,8 +294,22 @@ impl Shared {
         let snapshot = member
             .takes_snapshot()
             .then(|| self.snapshot_file(member, now));
+        let (target, change) = (
+            self.target_of(&member.entry),
+            self.change(&member.entry, snapshot),
+        );
+        let subcommand = match strategy {
+            FleetStrategy::Rolling => "upgrade rolling",
+            FleetStrategy::BlueGreen => "upgrade bluegreen",
+        };
+        let goal_flags = [
+            member.sets_image().then(|| "--set-image".to_owned()),
+            member.image().map(|it| format!("--image {it}")),
+        ];
+        let typed = Typed::of_change(subcommand, &target, &change);
         Ok(Request {
-            target: self.target_of(&member.entry),
+            typed: goal_flags.into_iter().flatten().fold(typed, Typed::with),
+            target,
             screen: self.screen,
             cluster: Some(member.id.cluster.name.clone()),
             goal,
@@ -302,7 +317,7 @@ impl Shared {
             dry_run: true,
             order: OrderChoice::Auto,
             until_no_return: (strategy == FleetStrategy::Rolling).then_some(false),
-            change: self.change(&member.entry, snapshot),
+            change,
             versions: self.versions.clone(),
             ends_pause: EndsPause::Any,
         })

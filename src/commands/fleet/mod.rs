@@ -133,20 +133,13 @@ async fn with_current_context(target: &TargetArgs) -> TargetArgs {
     target
 }
 
-/// The confirmation prompt, which names each context in which a cluster will change.
-fn question(clusters: &[MemberReport], to: &Version) -> String {
-    let pending = clusters
-        .iter()
-        .filter(|it| it.state == MemberState::Pending);
-    let contexts: Vec<_> = pending.map(|it| it.cluster.context.as_deref()).collect();
-    let clusters = count(contexts.len() as u64, "cluster");
-    let place = |context: Option<&str>| match context {
-        Some(name) => format!("context {name}"),
-        None => "this pod's Kubernetes cluster".to_owned(),
-    };
-    let places: BTreeSet<String> = contexts.into_iter().map(place).collect();
-    let places = Vec::from_iter(places).join(", ");
-    format!("Upgrade {clusters} to {to} in {places}?")
+/// The confirmation prompt, which names each API server and context in which a cluster will change.
+fn question<'a>(clusters: impl Iterator<Item = (MemberState, &'a str)>, to: &Version) -> String {
+    let pending = clusters.filter(|(state, _)| *state == MemberState::Pending);
+    let servers: Vec<&str> = pending.map(|(_, server)| server).collect();
+    let clusters = count(servers.len() as u64, "cluster");
+    let places = Vec::from_iter(BTreeSet::from_iter(servers)).join(", ");
+    format!("Upgrade {clusters} to {to} at {places}?")
 }
 
 impl FleetRun {
@@ -220,7 +213,16 @@ impl FleetRun {
             // have stopped at a wave's health check, which must still pass.
             let changes = report.count(MemberState::Pending) > 0;
             if changes {
-                self.confirm(&report, &credentials, extent, stop).await?;
+                let all = schedule.reports.iter().zip(&schedule.found);
+                let all =
+                    all.filter_map(|(it, found)| Some((it.state, found.as_ref()?.server.as_str())));
+                self.confirm(
+                    (&report, question(all, &self.fleet.to)),
+                    &credentials,
+                    extent,
+                    stop,
+                )
+                .await?;
             }
             begin()?;
             let (progress, output) = Progress::show(view)?;
@@ -239,7 +241,7 @@ impl FleetRun {
 
     async fn confirm(
         &self,
-        plan: &FleetReport,
+        (plan, question): (&FleetReport, String),
         credentials: &[CredentialUse],
         extent: Extent,
         stop: &Stop,
@@ -258,7 +260,6 @@ impl FleetRun {
             let hint = "Review the plan with `baoctl fleet plan`, then pass --yes";
             return Err(Error::new(ExitCode::Declined, message).hint(hint));
         }
-        let question = question(&plan.clusters, &self.fleet.to);
         let answer =
             tokio::task::spawn_blocking(move || prompt::consent(&question, None, false, look));
         let answer = async { Ok(answer.await.map_err(io::Error::other)??) };
@@ -340,32 +341,18 @@ async fn before_any_change<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{fleet::ClusterId, names::ClusterRef};
 
     #[test]
-    fn the_prompt_lists_only_contexts_that_have_clusters_to_upgrade() {
-        let member = |context: Option<&str>, state| {
-            let id = ClusterId {
-                context: context.map(str::to_owned),
-                cluster: ClusterRef {
-                    namespace: "vault".to_owned(),
-                    name: "bao".to_owned(),
-                },
-            };
-            MemberReport {
-                state,
-                ..MemberReport::pending(id, "one")
-            }
-        };
+    fn the_prompt_lists_only_the_api_servers_that_have_clusters_to_upgrade() {
         let clusters = [
-            member(Some("eu"), MemberState::Pending),
-            member(None, MemberState::Pending),
-            member(Some("eu"), MemberState::Pending),
-            member(Some("us"), MemberState::UpToDate),
+            (MemberState::Pending, "https://eu (context eu)"),
+            (MemberState::Pending, "https://10.96.0.1"),
+            (MemberState::Pending, "https://eu (context eu)"),
+            (MemberState::UpToDate, "https://us (context us)"),
         ];
         assert_eq!(
-            question(&clusters, &"2.7.2".parse().expect("a version")),
-            "Upgrade 3 clusters to 2.7.2 in context eu, this pod's Kubernetes cluster?"
+            question(clusters.into_iter(), &"2.7.2".parse().expect("a version")),
+            "Upgrade 3 clusters to 2.7.2 at https://10.96.0.1, https://eu (context eu)?"
         );
     }
 }

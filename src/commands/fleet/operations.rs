@@ -13,10 +13,10 @@ use super::{
 };
 use crate::{
     bao::{Transport, UnrevokedToken},
-    cli::target::TargetArgs,
+    cli::{target::TargetArgs, typed::Typed},
     commands::{
         connect::session::{KubeSession, Session},
-        output::{carried_flags::CarriedFlags, recording::Recording},
+        output::{recording::Recording, suggestions::Suggestions},
         platform::Conventions,
         preflight::strategy_of,
         request::{EndsPause, Request},
@@ -185,12 +185,13 @@ impl<C: Connector> Operations<'_, C> {
     }
 
     /// Returns the flags to add to a suggested command, so that it connects to this member.
-    fn flags(&self) -> CarriedFlags {
+    fn flags(&self) -> Suggestions {
         let entry = &self.member.entry;
-        CarriedFlags::of_change(
-            &self.shared.target_of(entry),
-            &self.shared.change(entry, None),
-        )
+        let (target, change) = (
+            self.shared.target_of(entry),
+            self.shared.change(entry, None),
+        );
+        Suggestions::of(&Typed::of_change("resume", &target, &change))
     }
 
     async fn observe(&self, kept: &mut KeptToken) -> Result<(Observation, Evidence), Error> {
@@ -233,8 +234,7 @@ impl<C: Connector> Operations<'_, C> {
         let strategy = strategy_of(cluster);
         let mut unfinished = None;
         if let Fact::Known(Some(run)) = &cluster.run {
-            let request = self.request(None, strategy)?;
-            let flags = CarriedFlags::of_change(&request.target, &request.change);
+            let flags = Suggestions::of(&self.request(None, strategy)?.typed);
             let resume = run.resume_command(&cluster.reference);
             unfinished = Some(UnfinishedRun {
                 to: run.target.version.clone(),
@@ -249,6 +249,7 @@ impl<C: Connector> Operations<'_, C> {
         }
         Ok(Found {
             uid: cluster.uid.clone(),
+            server: kubernetes.server.to_string(),
             login: &Conventions::of(cluster).login,
             strategy,
             pause: cluster.pause_requested.clone(),
@@ -307,7 +308,7 @@ impl<C: Connector> Operations<'_, C> {
         let span = tracing::warn_span!("fleet", cluster = %self.member.id);
         command.instrument(span).await.unwrap_or_else(|error| {
             let mut body = error.body();
-            CarriedFlags::of_change(&request.target, &request.change).error(Some(&mut body));
+            Suggestions::of(&request.typed).error(Some(&mut body));
             failure(&error).with_error(body)
         })
     }

@@ -5,7 +5,7 @@ use std::{fs, future::Future, io, mem, pin::pin};
 use futures::future::{Either, select};
 use tokio::sync::mpsc::Receiver;
 
-use super::carried_flags::CarriedFlags;
+use super::suggestions::Suggestions;
 use crate::{
     bao::Transport,
     commands::{connect::session::Session, shown},
@@ -23,7 +23,7 @@ use crate::{
 pub(crate) struct Show {
     renderer: Box<dyn Renderer>,
     receiver: Option<Receiver<Event>>,
-    carried_flags: CarriedFlags,
+    pub(crate) suggestions: Suggestions,
     /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
     pub(crate) cause: SharedCause,
@@ -33,12 +33,12 @@ impl Show {
     pub(crate) fn new(
         renderer: Box<dyn Renderer>,
         receiver: Receiver<Event>,
-        carried_flags: CarriedFlags,
+        suggestions: Suggestions,
     ) -> Self {
         Self {
             renderer,
             receiver: Some(receiver),
-            carried_flags,
+            suggestions,
             result: UpgradeResult::new(ExitCode::Ok),
             cause: SharedCause::default(),
         }
@@ -63,7 +63,7 @@ impl Show {
 
     fn take(&mut self, event: Event) {
         self.result.record(&event);
-        if let Err(error) = self.renderer.event(&self.carried_flags.event(event)) {
+        if let Err(error) = self.renderer.event(&self.suggestions.event(event)) {
             // Dropping the receiver signals the run to stop at its next safe point.
             tracing::debug!(%error, "the screen is gone");
             self.receiver = None;
@@ -111,7 +111,7 @@ impl Show {
     /// Presents and returns `document` instead of the accumulated result.
     pub(crate) fn close_with(mut self, document: Document) -> Result<Document, Error> {
         self.drain();
-        let document = self.carried_flags.document(document);
+        let document = self.suggestions.document(document);
         shown(self.renderer.close(&document), document.exit_code())?;
         Ok(document)
     }

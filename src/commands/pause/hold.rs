@@ -47,7 +47,8 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
             Ok(Some(set)) => {
                 result.message.get_or_insert_default().push_str(
                     ". The rollout is held: a new template replaces no pod until you run the \
-                     upgrade",
+                     upgrade. Do not use Helm's --force-replace or Flux's upgrade.force, which \
+                     remove the hold",
                 );
                 if is_rollout_pending(&set, &kubernetes.kube.chart_hold()) && set.is_observed()
                     || set.is_rolling()

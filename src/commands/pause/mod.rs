@@ -14,7 +14,7 @@ use super::{
         first_reads::{FirstReads, PAUSE},
         session::KubeSession,
     },
-    output::{carried_flags::CarriedFlags, reports},
+    output::{reports, suggestions::Suggestions},
     platform::Conventions,
     process::{clock::SystemClock, signals},
     request::Request,
@@ -90,7 +90,7 @@ pub(super) async fn run(
     }
     result.ended(code);
     let document = Document::UpgradeResult(Box::new(result));
-    let document = CarriedFlags::of(target, None, None)
+    let document = Suggestions::of_target(target)
         .on(kubernetes.kube.platform())
         .document(document);
     shown(screen.present(&document), code)

@@ -1,6 +1,6 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use super::{proposal::Proposal, retry::Retry};
 use crate::{
@@ -8,6 +8,7 @@ use crate::{
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
         evidence,
+        snapshot::check_destination,
         trial::Planned,
     },
     decide::{
@@ -18,6 +19,7 @@ use crate::{
     engine,
     k8s::Candidate,
     model::{
+        check_id,
         fact::Fact,
         finding::Finding,
         intent::Intent,
@@ -37,6 +39,8 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) intent: &'a Intent,
     /// Whether this continues a run that is already recorded in the cluster.
     pub(crate) resumed: bool,
+    /// Whether the snapshot may replace an existing file.
+    pub(crate) overwrites: bool,
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
@@ -172,10 +176,29 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
-        (
-            check_with(&preflight, &supplement),
-            trial::assignment(&preflight, &supplement).ok(),
-        )
+        let mut findings = check_with(&preflight, &supplement);
+        self.check_snapshot_file(run, &mut findings);
+        (findings, trial::assignment(&preflight, &supplement).ok())
+    }
+
+    /// Fails the snapshot's check if the run could not create its file.
+    fn check_snapshot_file(&self, run: &RunRecord, findings: &mut [Finding]) {
+        let hint = "Pass another name with --snapshot, or upgrade with --force to overwrite it";
+        let file = run
+            .pending_snapshot()
+            .filter(|_| self.intent.snapshot.is_some());
+        let is_reported = |it: &Finding| it.id == check_id::BACKUP_SPACE && it.verdict.stops();
+        if let Some(Err(error)) =
+            file.map(|it| check_destination(Path::new(it), self.overwrites, hint))
+            && !findings.iter().any(is_reported)
+            && let Some(finding) = findings
+                .iter_mut()
+                .find(|it| it.id == check_id::BACKUP_SNAPSHOT)
+        {
+            let error = error.body();
+            *finding =
+                Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
+        }
     }
 
     /// Designs the trial of the checked run, without creating anything.

@@ -10,7 +10,7 @@ pub(super) mod refusal;
 mod retry;
 mod targets;
 
-use std::{collections::BTreeSet, path::Path, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use self::{
     evaluation::Checks,
@@ -26,7 +26,7 @@ use super::{
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
-    output::{carried_flags::CarriedFlags, reports},
+    output::{reports, suggestions::Suggestions},
     process::{run_id::nonce, signals},
     shown, snapshot,
     trial::{self, LeaderAccess, Planned},
@@ -34,6 +34,7 @@ use super::{
 use crate::{
     bao::Transport,
     cli::{
+        CliSupplement,
         preflight::{FailOn, PreflightArgs, StrategyArg},
         target::TargetArgs,
         trial::TrialArgs,
@@ -79,13 +80,13 @@ pub(super) async fn run(
     screen: Screen,
     is_quiet: bool,
     arguments: &PreflightArgs,
-    (manifests, trial): (Option<&Path>, TrialArgs),
+    supplement: &CliSupplement,
     versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.list_checks {
         return check_ids::list(screen);
     }
-    let manifests = manifests.map(proposal::read).transpose()?;
+    let manifests = proposal::read(&supplement.manifests)?;
     let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
@@ -105,15 +106,14 @@ pub(super) async fn run(
     let work = Box::pin(async {
         let extras = Extras {
             manifests: manifests.as_ref(),
-            trial,
+            trial: supplement.trial,
             screen: Some(screen),
         };
         let report = report(&session, arguments, extras, versions, |it| {
             goal(arguments, it.cluster)
         });
         let report = Box::pin(report).await?;
-        let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
-            .with_version_data(versions.file());
+        let flags = Suggestions::of(&supplement.typed);
         let document = flags.on(session.cluster.platform()).document(report);
         // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
@@ -206,6 +206,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
+        overwrites: false,
         start_timeout: START_TIMEOUT,
         proposal: proposal.as_ref(),
         versions,
@@ -301,7 +302,10 @@ async fn has_change_to_check<T: Transport, C: Clock + 'static>(
 /// strategy comes from the cluster's unfinished run or spec.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     // On a chart cluster, the image is part of the proposed template.
-    let image = arguments.image.clone().filter(|_| cluster.chart.is_none());
+    let image = arguments
+        .image
+        .clone()
+        .filter(|_| !cluster.platform().has_user_template());
     let version = arguments.to.clone();
     match (arguments.strategy, strategy_of(cluster)) {
         (Some(StrategyArg::BlueGreen), _) | (None, FleetStrategy::BlueGreen) => {

@@ -27,7 +27,7 @@ pub(crate) async fn chart_servers<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
 ) -> Option<Vec<Server>> {
-    let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
+    let cluster = observed.user_managed()?;
     let kube = kubernetes.with_deadlines();
     kube.servers(cluster, observed.voters.known()?, Inspection::Objects)
         .await

@@ -1,6 +1,11 @@
 //! A pod template that a chart cluster does not have yet. The checks see it as if Helm had applied it.
 
-use std::{path::Path, rc::Rc};
+use std::{
+    collections::BTreeSet,
+    io,
+    path::{Path, PathBuf},
+    rc::Rc,
+};
 
 use crate::{
     bao::Transport,
@@ -34,14 +39,51 @@ fn unusable(why: &str) -> Error {
     )
 }
 
-pub(super) fn read(file: &Path) -> Result<Manifests, Error> {
-    let text = if file == Path::new("-") {
-        input::read_stdin(Limit::MANIFESTS)
-    } else {
-        input::read_text(file, Limit::MANIFESTS)
-    };
-    let text = text.map_err(|error| unusable(&format!("{}: {error}", file.display())))?;
-    Manifests::parse(&text).map_err(|why| unusable(&why))
+/// Reads files, directories and standard input. Returns `None` without any.
+pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Manifests>, Error> {
+    let (mut manifests, mut size) = (Manifests::default(), 0);
+    let mut pending: Vec<PathBuf> = paths.iter().rev().cloned().collect();
+    while let Some(path) = pending.pop() {
+        let unread = |error: io::Error| unusable(&format!("{}: {error}", path.display()));
+        let text = if path == Path::new("-") {
+            input::read_stdin(Limit::MANIFESTS)
+        } else if path.is_dir() {
+            pending.extend(entries(&path).map_err(unread)?.into_iter().rev());
+            continue;
+        } else {
+            input::read_text(&path, Limit::MANIFESTS)
+        };
+        let text = text.map_err(unread)?;
+        size += text.len();
+        if size > Limit::MANIFESTS.bytes() {
+            return Err(unusable(&Limit::MANIFESTS.exceeded().to_string()));
+        }
+        manifests
+            .add(&text)
+            .map_err(|why| unusable(&format!("{}: {why}", path.display())))?;
+    }
+    if paths.is_empty() {
+        return Ok(None);
+    }
+    manifests.check().map_err(unusable)?;
+    Ok(Some(manifests))
+}
+
+/// The manifests and the subdirectories in a directory, as `helm template --output-dir` writes them.
+fn entries(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
+    let mut found = BTreeSet::new();
+    for entry in directory.read_dir()? {
+        let entry = entry?;
+        let path = entry.path();
+        let is_manifest = path
+            .extension()
+            .is_some_and(|it| it == "yaml" || it == "yml" || it == "json");
+        // A link to a directory is not followed, because it can form a cycle.
+        if entry.file_type()?.is_dir() || is_manifest && path.is_file() {
+            found.insert(path);
+        }
+    }
+    Ok(found)
 }
 
 impl Proposal {
@@ -52,7 +94,10 @@ impl Proposal {
         observed: &Observation,
     ) -> Result<Option<Self>, Error> {
         let cluster = observed.cluster.known();
-        match (manifests, cluster.filter(|it| it.chart.is_some())) {
+        match (
+            manifests,
+            cluster.filter(|it| it.platform().has_user_template()),
+        ) {
             (Some(manifests), Some(cluster)) => {
                 let objects = manifests
                     .select(&cluster.reference)

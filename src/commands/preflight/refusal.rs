@@ -4,7 +4,6 @@ use crate::{
     error::Error,
     model::{
         check_id,
-        command::Command,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
         next_step::NextStep,
@@ -53,30 +52,6 @@ fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextSte
             .steps(finding.next_steps.clone());
     }
     error.steps(last).hint("This command changed nothing")
-}
-
-/// Suggests the command with all missing flags added. Returns no step if none are missing.
-pub(crate) fn completed(
-    command: Command,
-    for_access: &[&str],
-    findings: &[Finding],
-) -> Vec<NextStep> {
-    let stopping = findings.iter().filter(|it| it.verdict.stops());
-    let mut flags = for_access.to_vec();
-    for flag in stopping.flat_map(|it| &it.missing_flags) {
-        if !flags.contains(&flag.as_str()) {
-            flags.push(flag);
-        }
-    }
-    if flags.is_empty() {
-        return Vec::new();
-    }
-    let names: Vec<&str> = flags.iter().filter_map(|it| it.split(' ').next()).collect();
-    let command = command.args(flags.iter().flat_map(|it| it.split(' ')));
-    vec![NextStep::run(
-        format!("The complete command, with {}", names.join(", ")),
-        command,
-    )]
 }
 
 /// Whether any check warns.

@@ -1,10 +1,10 @@
-//! Decides whether preflight repeats the checks that it could not evaluate.
+//! Decides whether preflight repeats the checks that it could not evaluate, or that a starting pod fails.
 
 use std::time::Duration;
 
 use crate::{
     commands::connect::first_reads::PAUSE,
-    decide::preflight::only_unknown,
+    decide::{facts::pod_failure, preflight::only_unknown},
     model::{
         check_id, connection_failure::ConnectionFailure, finding::Finding,
         observation::Observation, survey::Survey,
@@ -17,9 +17,14 @@ use crate::{
 /// the API server keeps serving all other requests, the refusal has another cause.
 const REFUSED_LOGINS: u32 = 3;
 
+/// How many times longer to wait if a pod is starting.
+const STARTS: u32 = 3;
+
 pub(super) struct Retry<'a, C> {
     clock: &'a C,
-    deadline: Duration,
+    began: Duration,
+    patience: Duration,
+    has_waited_for_pod: bool,
     refused_logins: u32,
 }
 
@@ -27,7 +32,9 @@ impl<'a, C: Clock> Retry<'a, C> {
     pub(super) fn new(clock: &'a C, patience: Duration) -> Self {
         Self {
             clock,
-            deadline: clock.monotonic() + patience,
+            began: clock.monotonic(),
+            patience,
+            has_waited_for_pod: false,
             refused_logins: 0,
         }
     }
@@ -51,11 +58,27 @@ impl<'a, C: Clock> Retry<'a, C> {
             causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
             || (needs_servers && is_permanently_unreachable(&survey.observed));
-        let again = only_unknown(findings)
-            && !cannot_clear
-            && self.clock.monotonic() + PAUSE <= self.deadline;
+        let waited = self.clock.monotonic().saturating_sub(self.began) + PAUSE;
+        self.has_waited_for_pod |= pod_failure::is_any_starting(&survey.observed);
+        let has_failed = survey
+            .observed
+            .workloads()
+            .flat_map(|set| &set.pods)
+            .any(|it| pod_failure::class(it).is_some());
+        // The user must learn at once that Kubernetes replaces pods without any check.
+        let is_rolling = causes(findings).any(|id| id == check_id::CHART_STRATEGY);
+        // Once the pod is Ready, its server still needs a moment to catch up.
+        let again = if self.has_waited_for_pod
+            && !has_failed
+            && !is_rolling
+            && causes(findings).any(is_about_health)
+        {
+            waited <= self.patience * STARTS
+        } else {
+            only_unknown(findings) && !cannot_clear && waited <= self.patience
+        };
         if again {
-            tracing::info!("some checks could not be evaluated; retrying");
+            tracing::info!("a pod is starting, or some checks could not be evaluated; retrying");
             self.clock.sleep(PAUSE).await;
         }
         again
@@ -67,6 +90,15 @@ impl<'a, C: Clock> Retry<'a, C> {
 fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
     let stopping = findings.iter().filter(|it| it.verdict.stops());
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
+}
+
+fn is_about_health(check: &str) -> bool {
+    [
+        check_id::WORKLOAD_REPLICAS_READY,
+        check_id::BAO_UNSEALED,
+        check_id::RAFT_IN_SYNC,
+    ]
+    .contains(&check)
 }
 
 /// Whether the login check ended with a `Forbidden` error. This covers the case in which baoctl

@@ -30,7 +30,7 @@ use std::{fs, time::Duration};
 use serde_json::json;
 
 use self::seeds::{add_random_faults, amount};
-use super::output::carried_flags::CarriedFlags;
+use super::output::suggestions::Suggestions;
 use crate::{
     cli::{
         blue_green::UntilArg,
@@ -88,12 +88,12 @@ pub(super) fn run(
         return seeds::run(&scenario, seeds.clone(), arguments, screen);
     }
     // With `--from-cluster`, the suggested upgrade command must reach that real cluster.
-    let carried_flags = match arguments.from_cluster {
-        Some(_) => CarriedFlags::of(target, None, None),
-        None => CarriedFlags::default(),
+    let suggestions = match arguments.from_cluster {
+        Some(_) => Suggestions::of_target(target),
+        None => Suggestions::default(),
     };
     let pace = pace(arguments.speed, screen);
-    single::run(&scenario, pace, arguments, screen, &carried_flags)
+    single::run(&scenario, pace, arguments, screen, &suggestions)
 }
 
 /// The scenario that the flags and the `--scenario` file describe.

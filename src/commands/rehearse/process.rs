@@ -19,7 +19,7 @@ use crate::{
             first_reads::FirstReads,
             session::{ConnectOptions, KubeSession, Session},
         },
-        output::{carried_flags::CarriedFlags, show::Show},
+        output::{show::Show, suggestions::Suggestions},
         request::{self, Request},
         upgrade::{Invocation, execute},
     },
@@ -110,7 +110,7 @@ pub(super) async fn invoke(
         show: Show::new(
             Box::new(EventTap::new(world, told)),
             receiver,
-            CarriedFlags::default(),
+            Suggestions::default(),
         ),
         nonce: format!("{number:08x}"),
         stop: stop.clone(),

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     cli::rehearse::RehearseArgs,
-    commands::{output::carried_flags::CarriedFlags, shown},
+    commands::{output::suggestions::Suggestions, shown},
     engine::Stop,
     error::Error,
     model::{exit_code::ExitCode, next_step::NextStep},
@@ -32,7 +32,7 @@ pub(super) fn run(
     pace: Pace,
     arguments: &RehearseArgs,
     screen: Screen,
-    carried_flags: &CarriedFlags,
+    suggestions: &Suggestions,
 ) -> Result<ExitCode, Error> {
     // Ignore a failed write. If stderr is closed, the rehearsal detects that at its next event.
     let _ = screen
@@ -78,7 +78,7 @@ pub(super) fn run(
     // Add the user's connection flags to the suggested commands only after a success. The commands
     // in a halt refer to the simulated cluster, and must not reach a real one.
     if succeeded {
-        document = carried_flags.document(document);
+        document = suggestions.document(document);
     }
     match &mut told.screen {
         Some(screen) => shown(screen.close(&document), code),

@@ -1,5 +1,6 @@
 //! `baoctl status`: shows the state of a cluster, as each server reports it.
 
+mod admission;
 pub(super) mod all_namespaces;
 mod watch;
 
@@ -13,21 +14,16 @@ use super::{
         report_unused,
         session::{KubeSession, Session},
     },
-    output::carried_flags::CarriedFlags,
-    platform::Conventions,
+    output::suggestions::Suggestions,
     preflight::outdated_config::OutdatedConfig,
     process::signals,
     shown,
 };
 use crate::{
     bao::Transport,
-    cli::{
-        kind::KindArg,
-        status::{StatusArgs, StatusSupplement},
-        target::TargetArgs,
-    },
+    cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        assessment::{assess, rollout_problem, template_problem},
+        assessment::{assess, label_problem, rollout_problem, template_problem},
         diagnosis::login_advice,
         facts::{
             absence::nobody_answers, absent_servers, image_version, leadership, storage_advice,
@@ -42,7 +38,6 @@ use crate::{
     model::{
         assessment::Assessment,
         cluster::{Cluster, Condition},
-        command::Command,
         exit_code::ExitCode,
         fact::Fact,
         intent::StepDownVia,
@@ -71,7 +66,7 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &StatusArgs,
-    supplement: StatusSupplement,
+    supplement: &CliSupplement,
     data: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.all_namespaces {
@@ -111,9 +106,7 @@ pub(super) async fn run(
         .open_session(cluster, (&arguments.access, Use::Read), StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
-    let carried_flags = CarriedFlags::of(target, None, Some(&arguments.access))
-        .with_version_data(data.file())
-        .on(session.cluster.platform());
+    let suggestions = Suggestions::of(&supplement.typed).on(session.cluster.platform());
     let observe = || Box::pin(observe(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;
@@ -127,7 +120,7 @@ pub(super) async fn run(
             refusal,
             &session.kubernetes.clock,
             (screen, arguments),
-            &carried_flags,
+            &suggestions,
             &stop,
         );
         return session.leaving_no_token(watched).await;
@@ -141,7 +134,7 @@ pub(super) async fn run(
         } = observe().await;
         status.require_a_response();
         let has_problem = !assessment.problems.is_empty() || !status.problems.is_empty();
-        if supplement.check && status.exit_code == ExitCode::Ok {
+        if supplement.status.check && status.exit_code == ExitCode::Ok {
             let code = match (has_problem && assessment.is_at_risk(), has_problem) {
                 (true, _) => ExitCode::HaltedAtRisk,
                 (false, true) => ExitCode::Halted,
@@ -159,8 +152,8 @@ pub(super) async fn run(
             status.ended(code);
         }
         let code = status.exit_code;
-        let document = carried_flags.document(Document::UpgradeStatus(Box::new(status)));
-        let assessment = carried_flags.assessment(assessment);
+        let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));
+        let assessment = suggestions.assessment(assessment);
         let result = SupplementedDocument::assessed(&document, &assessment);
         shown(screen.present_supplemented(&result), code)
     };
@@ -194,14 +187,12 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let mut assessment = assess(&observed, &evidence);
     let storage = storage_type::in_use(&observed, &evidence.servers);
     let hold = session.kubernetes.kube.chart_hold();
-    assessment
-        .problems
-        .extend(rollout_problem(&observed, &hold, storage.is_none()));
     let details = session.kubernetes.kube.server_details();
-    assessment
-        .problems
-        .extend(template_problem(&observed, &servers, &details));
-    assessment.problems.sort_by_key(|it| (it.severity, it.id));
+    let problems = &mut assessment.problems;
+    problems.extend(rollout_problem(&observed, &hold, storage.is_none()));
+    problems.extend(template_problem(&observed, &servers, &details));
+    problems.extend(label_problem(&observed));
+    problems.sort_by_key(|it| (it.severity, it.id));
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
@@ -234,8 +225,13 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
         status.advise(next);
-        if kind.is_some_and(|kind| !kind.replaces_operator()) {
-            status.degraded = Box::pin(last_halt(&session.kubernetes, cluster)).await;
+        if let Some(kind) = kind
+            && Box::pin(session.kubernetes.kube.load_supplement(cluster))
+                .await
+                .is_ok()
+            && !kind.replaces_operator()
+        {
+            status.degraded = last_halt(&session.kubernetes);
         }
     }
     if let Some(cluster) = observed
@@ -271,13 +267,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);
     status.unknown.extend(evidence.namespaces.unchecked());
-    Box::pin(complete_commands(
-        &mut status,
-        &mut assessment,
-        session,
-        &observed,
-    ))
-    .await;
+    let admitted = admission::apply(&mut status, &mut assessment, session, &observed);
+    Box::pin(admitted).await;
     let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
     let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {
@@ -345,11 +336,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
 }
 
 /// Returns the run's last recorded halt as a `Degraded` condition, like those of an OpenBaoCluster.
-async fn last_halt<C: Clock + Clone + 'static>(
-    kubernetes: &KubeSession<C>,
-    cluster: &Cluster,
-) -> Option<Condition> {
-    kubernetes.kube.load_supplement(cluster).await.ok()?;
+fn last_halt<C>(kubernetes: &KubeSession<C>) -> Option<Condition> {
     let halt = kubernetes.kube.supplement.borrow().last_halt.clone()?;
     Some(Condition {
         kind: "Degraded".to_owned(),
@@ -362,54 +349,6 @@ async fn last_halt<C: Clock + Clone + 'static>(
         ),
         observed_generation: None,
     })
-}
-
-/// Adds the flags without which this cluster would refuse the suggested commands.
-async fn complete_commands<T: Transport, C: Clock + Clone + 'static>(
-    status: &mut UpgradeStatus,
-    assessment: &mut Assessment,
-    session: &Session<T, C>,
-    observed: &Observation,
-) {
-    let steps = assessment
-        .problems
-        .iter_mut()
-        .flat_map(|it| &mut it.next_steps);
-    let steps = steps.chain(&mut status.next_steps);
-    let commands: Vec<&mut Command> = steps
-        .filter_map(|it| it.command.as_mut())
-        .filter(|it| runs_upgrade(it))
-        .collect();
-    let Some(cluster) = observed.cluster.known().filter(|_| !commands.is_empty()) else {
-        return;
-    };
-    let is_locked = status.run.as_ref().map(RunRecord::kind) != Some(RunKind::CrOnly)
-        && Conventions::of(cluster).has_admission_lock
-        && engine::is_locked_by_admission(session.ports(), observed).await;
-
-    for command in commands {
-        let flags = [
-            is_locked.then_some("--as-operator"),
-            cluster.spec.plain_http.then_some("--allow-plain-http"),
-        ];
-        let at = command.after_namespace().unwrap_or(command.args.len());
-        for flag in flags.into_iter().flatten().rev() {
-            if !command.has_flag(flag) {
-                command.args.insert(at, flag.to_owned());
-            }
-        }
-    }
-    let steps = std::mem::take(&mut status.next_steps);
-    status.advise(steps);
-}
-
-fn runs_upgrade(command: &Command) -> bool {
-    let subcommand = command.args.first().map(String::as_str);
-    command.program == Command::BAOCTL
-        && matches!(
-            subcommand,
-            Some("upgrade" | "resume" | "repair" | "restore")
-        )
 }
 
 /// Adds the reason for a failed login to the status. If the login did not fail, adds the reason why

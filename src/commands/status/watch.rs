@@ -8,7 +8,7 @@ use futures::future::{Either, select};
 use super::Report;
 use crate::{
     cli::status::StatusArgs,
-    commands::{connect::lease_holder::Silence, output::carried_flags::CarriedFlags, shown},
+    commands::{connect::lease_holder::Silence, output::suggestions::Suggestions, shown},
     engine::Stop,
     error::Error,
     model::{assessment::Assessment, exit_code::ExitCode, fact::Fact},
@@ -34,7 +34,7 @@ pub(super) async fn run<F, G>(
     refusal: impl Fn() -> G,
     clock: &impl Clock,
     (screen, arguments): (Screen, &StatusArgs),
-    carried_flags: &CarriedFlags,
+    suggestions: &Suggestions,
     stop: &Stop,
 ) -> Result<ExitCode, Error>
 where
@@ -45,7 +45,7 @@ where
     let mut last = UpgradeStatus::new(ExitCode::Ok);
     let mut assessment = Assessment::default();
     let told = |status: &UpgradeStatus| {
-        carried_flags.document(Document::UpgradeStatus(Box::new(status.clone())))
+        suggestions.document(Document::UpgradeStatus(Box::new(status.clone())))
     };
     let (mut silence, mut refused) = (Silence::default(), 0);
     let code = loop {
@@ -54,7 +54,7 @@ where
             Either::Right((why, _)) => break why.exit_code(),
         };
         last = report.status;
-        assessment = carried_flags.assessment(report.assessment);
+        assessment = suggestions.assessment(report.assessment);
         if arguments.wait && last.cluster.is_none() {
             match select(pin!(refusal()), pin!(stop.asked())).await {
                 Either::Left((Some(error), _)) if refused + 1 == REFUSED => return Err(error),

@@ -1,9 +1,7 @@
-//! The confirmation prompt before a run, the command that runs a printed plan, and the message for
-//! a run that stopped on request.
+//! The confirmation prompt before a run, and the message for a run that stopped on request.
 
 use std::{
     io::{self, Write as _},
-    path::Path,
     thread,
 };
 
@@ -11,25 +9,11 @@ use tokio::sync::oneshot;
 
 use crate::{
     bao::Transport,
-    cli::trial::TrialArgs,
     commands::{connect::session::Session, request::Request},
-    decide::{
-        facts::versions::may_be_one_way,
-        run_choice::{ColourGoal, Goal},
-        safety::irreversible,
-    },
+    decide::{facts::versions::may_be_one_way, safety::irreversible},
     engine::StopReason,
     error::Error,
-    model::{
-        command::Command,
-        intent::OrderChoice,
-        names::ClusterRef,
-        observation::Observation,
-        plan::Plan,
-        record::RunRecord,
-        upgrade_line::{Opening, UpgradeLine},
-        waiver::Waiver,
-    },
+    model::{observation::Observation, record::RunRecord, waiver::Waiver},
     ports::Clock,
     ui::{
         prompt::{self, Consent, PromptError},
@@ -49,10 +33,11 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     observed: &Observation,
 ) -> Result<Consent, Error> {
     let irreversible = irreversible::is_ahead(record, observed);
-    let cluster = &session.cluster.reference;
     let question = question(
-        cluster,
-        &session.kubernetes.server.to_string(),
+        &session
+            .kubernetes
+            .server
+            .describe(&session.cluster.reference),
         record,
         resumed,
         if irreversible {
@@ -110,13 +95,7 @@ impl Drop for OpenLine {
 }
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
-fn question(
-    cluster: &ClusterRef,
-    server: &str,
-    run: &RunRecord,
-    resumed: bool,
-    way: &str,
-) -> String {
+fn question(cluster: &str, run: &RunRecord, resumed: bool, way: &str) -> String {
     let verb = if resumed {
         "Continue"
     } else if run.took_over {
@@ -125,22 +104,16 @@ fn question(
         "Start"
     };
     let to = &run.target.version;
-    // The simulated API server has no address.
-    let at = if server.is_empty() {
-        String::new()
-    } else {
-        format!(" at {server}")
-    };
     // Use the word "restart" only if the version stays the same. A run that began as a restart can
     // change the version if the pod template has been edited since.
     if run.is_restart() && run.from == *to {
-        return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
+        return format!("{verb} the restart of {cluster} on {to}, one pod at a time?");
     }
     let from = run.leaves();
     if run.abandoned.is_some() {
-        return format!("Roll back {cluster}{at} from {from} to {to}{way}?");
+        return format!("Roll back {cluster} from {from} to {to}{way}?");
     }
-    format!("{verb} the upgrade of {cluster}{at} from {from} to {to}{way}?")
+    format!("{verb} the upgrade of {cluster} from {from} to {to}{way}?")
 }
 
 /// Returns the version that the user must type instead of "yes", if the upgrade is irreversible and
@@ -148,73 +121,6 @@ fn question(
 fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
     (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
         .then(|| run.target.version.to_string())
-}
-
-/// Returns the command that runs this plan, with the same waivers.
-pub(super) fn again(plan: &Plan, request: &Request) -> Command {
-    let image = match &request.goal {
-        Goal::To { image, .. }
-        | Goal::SetImage { image, .. }
-        | Goal::Colours(ColourGoal::To { image, .. } | ColourGoal::Declared { image, .. }) => {
-            image.as_deref()
-        }
-        _ => None,
-    };
-    let snapshot = request.change.run.snapshot.as_deref();
-    let snapshot = snapshot.map(Path::to_string_lossy);
-    let options = options(request);
-    let line = UpgradeLine {
-        opening: match request.goal {
-            _ if plan.colours.is_some() => Opening::BlueGreen,
-            Goal::Restart => Opening::Restart,
-            Goal::SetImage { .. } => Opening::SetImage,
-            _ => Opening::Rolling,
-        },
-        cluster: &plan.cluster,
-        to: &plan.to,
-        order: match request.order {
-            OrderChoice::Auto => None,
-            OrderChoice::ReverseOrdinal => Some("reverse-ordinal"),
-            OrderChoice::LeaderLast => Some("leader-last"),
-        },
-        options: &options,
-        image,
-        waivers: &plan.waivers,
-        snapshot: snapshot.as_deref(),
-    };
-    match request.change.supplement.verify.verify {
-        Some(_) => line.command().words("--verify COMMAND"),
-        None => line.command(),
-    }
-}
-
-/// Returns the request's flags that are specific to its kind of upgrade.
-fn options(request: &Request) -> String {
-    let mut flags: Vec<String> = Vec::new();
-    if request.driver_change.takes_over() {
-        flags.push("--take-over".to_owned());
-    }
-    if request.change.supplement.trial == TrialArgs::Forced {
-        flags.push("--trial".to_owned());
-    }
-    if request.until_no_return == Some(true) {
-        flags.push("--until-point-of-no-return".to_owned());
-    }
-    if let Goal::Colours(ColourGoal::To { options, .. } | ColourGoal::Declared { options, .. }) =
-        &request.goal
-    {
-        flags.extend(options.until.map(|until| until.flag().to_owned()));
-        if !options.soak.is_zero() {
-            flags.push(format!("--soak {}s", options.soak.as_secs_f64().ceil()));
-        }
-        for (given, flag) in [
-            (options.delete_blue_volumes, "--delete-blue-volumes"),
-            (options.delete_leftover_volumes, "--delete-leftover-volumes"),
-        ] {
-            flags.extend(given.then(|| flag.to_owned()));
-        }
-    }
-    flags.join(" ")
 }
 
 /// Returns the message for a run that stopped on request.
@@ -245,34 +151,7 @@ pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cli::{self, Cli},
-        commands::{output::screen, request::of_upgrade},
-        decide::example::Example,
-    };
-
-    /// Without these flags, the suggested command would continue into irreversible steps.
-    #[test]
-    fn the_command_suggested_after_a_plan_keeps_the_until_soak_and_volume_flags() {
-        for (command, flags) in [
-            (
-                "bluegreen",
-                "--until ready --soak 30s --delete-blue-volumes",
-            ),
-            ("rolling", "--until-point-of-no-return"),
-            ("rolling", "--trial"),
-            ("rolling", ""),
-        ] {
-            let line = format!("baoctl upgrade {command} prod -n vault --to 2.7.2 {flags}");
-            let words: Vec<_> = line.split_whitespace().map(Into::into).collect();
-            let cli = Cli::of(&words).expect("a command line");
-            let cli::Command::Upgrade(typed) = &cli.command else {
-                panic!("an upgrade")
-            };
-            let request = of_upgrade(&cli.target, screen::of(&cli.output), typed);
-            assert_eq!(options(&request), flags);
-        }
-    }
+    use crate::decide::example::Example;
 
     #[test]
     fn stop_messages_do_not_mention_the_operator_for_a_helm_chart_cluster() {

@@ -21,7 +21,7 @@ use super::{
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
-    output::{carried_flags::CarriedFlags, flush::read_out, reports, show::Show},
+    output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
     pause::{end_lone_pause, end_pause},
     platform::Conventions,
     process::{clock::SystemClock, run_id::nonce, signals},
@@ -127,7 +127,7 @@ impl Invocation {
     ) -> Self {
         let (events, receiver) = Events::channel();
         let cluster = &session.cluster;
-        let flags = CarriedFlags::of_change(&request.target, &request.change)
+        let flags = Suggestions::of(&request.typed)
             .on(cluster.platform())
             .running(
                 &cluster.reference.namespace,
@@ -204,6 +204,9 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         nonce,
     };
     let supplement = session.kubernetes.kube.supplement.clone();
+    supplement
+        .borrow_mut()
+        .use_step_down(request.change.run.step_down_via.into());
     let step_down_timeout = request.change.run.step_down_timeout;
     let run = engine.run_with(
         invocation.verifier,

@@ -4,13 +4,10 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{
-    confirm::{again, consent},
-    last_checks,
-};
+use super::{confirm::consent, last_checks};
 use crate::{
     bao::Transport,
-    cli::trial::TrialArgs,
+    cli::{trial::TrialArgs, typed::Typed},
     commands::{
         connect::{
             first_reads::PATIENCE,
@@ -22,7 +19,7 @@ use crate::{
             first_observation::FirstObservation,
             flags::with_flags,
             outdated_config::{OutdatedConfig, chart_servers},
-            refusal::{completed, refusal, refusal_with, without_trust},
+            refusal::{refusal, refusal_with, without_trust},
         },
         request::Request,
         trial::{self, Planned},
@@ -33,7 +30,7 @@ use crate::{
         operator::hand_over,
         planning::outline::outline_with,
         preflight::Invoker,
-        run_choice::{Beginning, RunChoice, choose_with},
+        run_choice::{Beginning, ColourGoal, Goal, RunChoice, choose_with, pause_to_end},
         safety::{gates, verification},
     },
     engine::{Events, StopReason, learn_from_logs},
@@ -53,6 +50,7 @@ use crate::{
         plan::{Plan, PlanStep},
         record::RunRecord,
         survey::Survey,
+        upgrade_line::UpgradeLine,
     },
     ports::Clock,
     ui::{
@@ -113,12 +111,9 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if let Some(pause) = unapproved_pause(request, &cluster, &user) {
         return Ok(report_pause(show, &cluster, pause));
     }
-    Box::pin(learn_from_logs(
-        &session.ports().kube,
-        &observed,
-        &mut record,
-    ))
-    .await;
+    show.suggestions.own = Some(UpgradeLine::of(&record, &cluster.reference).opening_command());
+    let kube = session.ports().kube;
+    Box::pin(learn_from_logs(&kube, &observed, &mut record)).await;
     let intent = apply_flags(
         request,
         session,
@@ -133,6 +128,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
+        overwrites: request.change.run.force,
         start_timeout: request.change.run.start_timeout,
         versions: &request.versions,
         proposal: None,
@@ -155,6 +151,9 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     add_first_steps(&mut plan, request, trial.as_ref());
     let refused = refused(request, session, &plan, &findings)?;
     if request.dry_run {
+        if refused.is_none() {
+            show.suggestions.own = None;
+        }
         return Ok(planned(request, plan, findings, refused));
     }
     emit_findings(events, session, &findings, &plan).await;
@@ -344,6 +343,10 @@ fn choice<T, C>(
     ) {
         (Ok(run @ RunChoice::Run { .. }), _) => Ok(run),
         (_, Some(error)) => Err(error.repeated()),
+        (Ok(RunChoice::Nothing(why)), None) if request.change.run.end_pause => {
+            let pause = pause_to_end(beginning.cluster, beginning.user, true)?;
+            Ok(pause.map_or(RunChoice::Nothing(why), RunChoice::EndPause))
+        }
         (choice, None) => Ok(choice?),
     }
 }
@@ -389,15 +392,37 @@ fn refused<T, C>(
     plan: &Plan,
     findings: &[Finding],
 ) -> Result<Option<Error>, Error> {
-    let complete = if request.goal.may_begin() && request.driver_change != DriverChange::ToOperator
-    {
-        completed(again(plan, request), &session.missing_flags, findings)
-    } else {
-        Vec::new()
-    };
+    let stopping = findings.iter().filter(|it| it.verdict.stops());
+    let needed = stopping
+        .flat_map(|it| &it.missing_flags)
+        .map(String::as_str);
+    let mut missing: Vec<&str> = session.missing_flags.clone();
+    for flag in needed {
+        missing.extend(Some(flag).filter(|it| !missing.contains(it)));
+    }
+    let names: Vec<&str> = missing
+        .iter()
+        .filter_map(|it| it.split(' ').next())
+        .collect();
+    let typed = missing.iter().fold(pinned(request, plan), Typed::with);
+    let complete = Vec::from_iter((!missing.is_empty()).then(|| {
+        let description = format!("The complete command, with {}", names.join(", "));
+        NextStep::run(description, typed.again(&plan.cluster))
+    }));
     match &session.no_trust {
         Some(error) => Err(without_trust(error.repeated(), findings, complete)),
         None => Ok(refusal_with(findings, complete)),
+    }
+}
+
+/// The user's command with the plan's version, so that it cannot apply another one when it is pasted.
+fn pinned(request: &Request, plan: &Plan) -> Typed {
+    let typed = request.typed.clone();
+    match request.goal {
+        Goal::To { .. } | Goal::Colours(ColourGoal::Declared { .. }) => {
+            typed.with(format!("--to {}", plan.to))
+        }
+        _ => typed,
     }
 }
 
@@ -454,7 +479,9 @@ fn planned(
     refused: Option<Error>,
 ) -> Prepared {
     let code = refused.as_ref().map_or(ExitCode::Ok, Error::exit_code);
-    let next = again(&plan, request);
+    let next = pinned(request, &plan)
+        .without("--dry-run")
+        .again(&plan.cluster);
     let plan = Some(plan).filter(|_| refused.is_none());
     let mut document = UpgradePlan::new(code, plan, findings);
     if refused.is_none() && request.goal.may_begin() {

@@ -1,5 +1,7 @@
 //! Diagnoses a server that is down because of its node, its volume or its StatefulSet.
 
+use jiff::SignedDuration;
+
 use super::servers::Context;
 use crate::{
     decide::facts::{
@@ -13,6 +15,9 @@ use crate::{
         workload::{Disruption, Pod},
     },
 };
+
+/// How long Kubernetes waits before it detaches a volume from a lost node.
+const DETACH: SignedDuration = SignedDuration::from_mins(6);
 
 impl Context<'_> {
     pub(super) fn infrastructure(self, name: &PodName) -> Option<Problem> {
@@ -67,8 +72,13 @@ impl Context<'_> {
         );
         let remedy = if pod.unschedulable.is_some() {
             "If the volume's node is cordoned or off, bring that node back first"
-        } else {
+        } else if pod
+            .created
+            .is_some_and(|it| self.observed.at.duration_since(it) < DETACH)
+        {
             "A volume can stay attached to a lost node for six minutes. Wait that long first"
+        } else {
+            "Check the volume's driver, and whether the volume is still attached to another node"
         };
         Some(
             Problem::new(

@@ -4,6 +4,8 @@ mod certificate;
 mod claims;
 mod clusters;
 mod infrastructure;
+mod label;
+mod no_leader;
 mod pending_change;
 mod repair;
 mod rollout;
@@ -13,13 +15,15 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod too_old;
+mod unexplained;
 
-use self::servers::Context;
 pub(crate) use self::{
     clusters::{ways_to_keep, without},
+    label::label_problem,
+    no_leader::is_lost,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
-    servers::{lagging, shows_symptom},
+    servers::{Context, lagging, shows_symptom},
     template::template_problem,
 };
 use super::{
@@ -99,11 +103,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     problems.extend(storage::pending_change(own, &evidence.servers));
     let other_storage = storage_type::in_use(own, &evidence.servers);
     if other_storage.is_none() {
-        problems.extend(
-            no_leader(&health)
-                .into_iter()
-                .chain(repair::loopback(own).or_else(|| orphaned_voters(own))),
-        );
+        problems.extend(repair::loopback(own).or_else(|| orphaned_voters(own)));
     }
     problems.extend(sealed_namespaces(&evidence.namespaces.found));
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
@@ -116,11 +116,13 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         health,
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
         logged_members: logged,
+        newer_leader: context.newer_leader(),
     };
-    let returning = may_return(&assessment.servers, context);
-    match other_storage {
-        Some(_) => storage::without_quorum(&mut assessment, own),
-        None => repair::add_steps(&mut assessment, own, returning.as_ref()),
+    if other_storage.is_some() {
+        storage::without_quorum(&mut assessment, own);
+    } else {
+        assessment.problems.extend(context.no_leader(&assessment));
+        repair::add_steps(&mut assessment, own);
     }
     repair::add_remedies(&mut assessment, own, &evidence.inventory);
     storage::add_migration(&mut assessment, own, other_storage);
@@ -131,21 +133,6 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
     assessment
-}
-
-/// A server whose problem is not in its data. The newest version comes first, because an older one
-/// may be unable to lead.
-fn may_return(servers: &[Server], context: Context<'_>) -> Option<PodName> {
-    use ProblemId::{CannotLead, CertificateExpired, SealStalled, VolumeFull};
-    let found = servers.iter().rev().filter(|it| {
-        matches!(
-            it.condition,
-            Some(SealStalled | CertificateExpired | VolumeFull | CannotLead)
-        ) || context.origin(&it.pod).is_some()
-            || context.is_starting(&it.pod)
-    });
-    let newest = found.max_by_key(|it| context.observed.node(&it.pod)?.version());
-    newest.map(|it| it.pod.clone())
 }
 
 /// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.
@@ -239,24 +226,6 @@ fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observatio
         }
         health.away.insert(pod.clone(), why.to_owned());
     }
-}
-
-fn no_leader(health: &ClusterHealth) -> Option<Problem> {
-    let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
-    let message = format!(
-        "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum \
-         requires {quorum}"
-    );
-    let step = if up == 0 && voters == 1 {
-        "Fix the problem of the only voter"
-    } else if up < quorum {
-        "Bring the other voters back"
-    } else {
-        "An election can take 20 seconds. If it takes longer, read the servers' logs before you \
-         restart any of them"
-    };
-    let problem = Problem::new(ProblemId::NoLeader, message).steps([NextStep::note(step)]);
-    health.is_down().then_some(problem)
 }
 
 pub(crate) fn sealed_namespaces(namespaces: &[NamespaceSeal]) -> Option<Problem> {

@@ -2,10 +2,9 @@
 
 use super::pending_change;
 use crate::{
-    decide::facts::{absent_servers, held_back, members, out_of_service, unreached},
+    decide::facts::{absent_servers, members, out_of_service},
     model::{
         assessment::{Assessment, Problem, ProblemId, Role, Server},
-        command::Command,
         inventory::Inventory,
         names::{ClusterRef, PodName},
         next_step::NextStep,
@@ -64,12 +63,7 @@ pub(super) fn add_remedies(
 
 /// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
 /// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
-/// `returning` is a server whose problem is not in its data.
-pub(super) fn add_steps(
-    assessment: &mut Assessment,
-    observed: &Observation,
-    returning: Option<&PodName>,
-) {
+pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     // Suggest no command during a blue/green upgrade, which creates and removes its own servers. Do
     // the same if the run record is unreadable, because such an upgrade could then be in progress.
     let cluster = observed.cluster.known();
@@ -77,46 +71,10 @@ pub(super) fn add_steps(
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
     for problem in &mut assessment.problems {
         use ProblemId::{
-            AheadOfLeader, Blocked, CorruptData, Empty, NoLeader, NodeLost, Removed,
-            SeveralClusters, StaleAddress, VolumeFull, VolumeUnavailable,
+            AheadOfLeader, Blocked, CorruptData, Empty, NodeLost, Removed, SeveralClusters,
+            StaleAddress, VolumeFull, VolumeUnavailable,
         };
         let id = problem.id;
-        if let (NoLeader, Some(cluster), true) = (id, cluster, is_deadlocked(&whole, observed)) {
-            problem.next_steps = vec![held_back::remedy(cluster)];
-        } else if let (NoLeader, Some(pod)) = (id, returning) {
-            problem.next_steps = vec![NextStep::note(format!(
-                "Fix the problem of {pod} first. It does not mean that data is lost"
-            ))];
-        } else if let (NoLeader, Some(cluster), true) =
-            (id, cluster, whole.health.serving < whole.health.quorum)
-        {
-            problem
-                .next_steps
-                .push(match unreached::possible_quorum(observed) {
-                    Some(why) => NextStep::note(format!(
-                        "The cluster may still accept writes: {why}. Check the connection to \
-                         those pods before you change anything"
-                    )),
-                    None => NextStep::run(
-                        "If their data is lost, see what the remaining servers have",
-                        Command::baoctl("repair quorum", cluster),
-                    ),
-                });
-        } else if let (NoLeader, Some(cluster)) = (id, cluster)
-            && whole.servers.iter().any(|it| {
-                matches!(
-                    it.condition,
-                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeUnavailable)
-                )
-            })
-        {
-            // Without a leader, it is unknown which of the running servers are voters.
-            problem.next_steps.push(NextStep::run(
-                "If no leader is elected, a running server may lack its vote. To see what each \
-                 server has",
-                Command::baoctl("repair quorum", cluster),
-            ));
-        }
         // A removed server keeps naming its last leader, so the members are then unknown.
         let may_be_removed =
             id == ProblemId::NotReplicating && observed.membership.known().is_none();
@@ -154,7 +112,8 @@ fn replacement(
     observed: &Observation,
 ) -> Option<NextStep> {
     use ProblemId::{
-        AheadOfLeader, Blocked, Empty, NodeLost, SeveralClusters, VolumeFull, VolumeUnavailable,
+        AheadOfLeader, Blocked, CorruptData, Empty, NodeLost, SeveralClusters, VolumeFull,
+        VolumeUnavailable,
     };
     let is_safe = whole.original_id.is_some()
         && observed.possible_voters().any(|voter| voter == *pod)
@@ -192,8 +151,9 @@ fn replacement(
         Blocked | Empty => format!("To join {pod} to the cluster"),
         _ => format!("To set the data of {pod} aside, and replace it with the leader's"),
     };
-    // Such a server will never report an index that baoctl could compare.
     let needs_volume = matches!(id, NodeLost | VolumeFull | VolumeUnavailable);
+    // Such a server will never report an index that baoctl could compare.
+    let cannot_compare = needs_volume || id == CorruptData;
     let description = if is_compared {
         description
     } else {
@@ -202,11 +162,12 @@ fn replacement(
              {description}"
         )
     };
-    match cluster.filter(|_| is_safe && (is_compared || needs_volume)) {
+    match cluster.filter(|_| is_safe && (is_compared || cannot_compare)) {
         Some(cluster) => {
             let command = Goal::Member { pod: pod.clone() }
                 .command(cluster, "")
                 .optional("--node-off", node)
+                .args((needs_volume && id != NodeLost).then_some("--new-volume"))
                 .args((!is_compared).then_some("--accept-data-loss"));
             Some(NextStep::run(description, command))
         }
@@ -215,11 +176,16 @@ fn replacement(
         {
             None
         }
-        None => Some(NextStep::note(
+        None => Some(NextStep::note(format!(
             "Do not delete its volume: it may hold data that no other server has. baoctl prints \
-             the repair once it can compare that data with the leader's, the other voters are \
-             healthy, and no blue/green upgrade is unfinished",
-        )),
+             the repair once {}the other voters are healthy and have a leader, and no blue/green \
+             upgrade is unfinished",
+            if cannot_compare {
+                ""
+            } else {
+                "it can compare that data with the leader's, "
+            }
+        ))),
     }
 }
 
@@ -237,26 +203,6 @@ pub(super) fn loopback(observed: &Observation) -> Option<Problem> {
             command,
         )]),
     )
-}
-
-/// Whether a pod with a claim waits for one that cannot become Ready without a repair.
-fn is_deadlocked(assessment: &Assessment, observed: &Observation) -> bool {
-    use ProblemId::{
-        Blocked, CorruptData, Empty, NodeLost, VolumeFull, VolumeUnavailable, Withheld,
-    };
-    let servers = || assessment.servers.iter();
-    let mut holders = servers()
-        .filter(|it| it.condition == Some(Withheld))
-        .filter_map(|it| held_back::holder(&it.pod, observed));
-    holders.any(|pod| {
-        servers().any(|it| {
-            it.pod == *pod
-                && matches!(
-                    it.condition,
-                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeFull | VolumeUnavailable)
-                )
-        })
-    })
 }
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the

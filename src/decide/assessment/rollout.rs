@@ -21,7 +21,7 @@ pub(crate) fn rollout_problem(
     hold: &ChartHold,
     has_raft: bool,
 ) -> Option<Problem> {
-    let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
+    let cluster = observed.user_managed()?;
     let (reference, set) = (&cluster.reference, observed.voters.known()?);
     let is_idle = cluster.run == Fact::Known(None);
     if is_idle && has_raft && set.is_rolling() {

@@ -6,7 +6,7 @@ use crate::{
         absence, leadership, members,
         pod_failure::{self, Class},
         pod_state,
-        server_log::{self, Cause},
+        server_log::{self, Logged},
         unseal,
     },
     decide::safety::seal::stall_message,
@@ -17,6 +17,7 @@ use crate::{
         halt::log_evidence,
         halt_cause::HaltCause,
         http_status::HttpStatus,
+        log_cause::LogCause,
         names::{PodName, Pool},
         next_step::NextStep,
         node::{Health, NodeView},
@@ -45,42 +46,58 @@ fn committed(observed: &Observation) -> Option<u64> {
     leader.leader.known()?.committed_index
 }
 
-/// Whether the server has a symptom that its log could explain: it is crash-looping, auto-unseal
-/// has not unsealed it, it has no leader, it does not replicate, or it did not serve a test read.
+/// Whether the server has a symptom that a log could explain: it does not start, it has not been
+/// unsealed or has not joined, it has no leader, it does not replicate, or it did not serve a test
+/// read. The leader's log explains why another server does not replicate.
 pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
-    let name = &pod.pod.name;
+    let (name, context) = (&pod.pod.name, Context { observed, evidence });
+    let is_stuck = |pod: &PodName| context.not_replicating(pod).is_some();
     match observed.node(name).and_then(|node| node.health.known()) {
         _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
-        None => pod_failure::own(pod) == Some(Class::CrashLoop) || pod_failure::has_exited(pod),
-        Some(health) if health.sealed => health.initialized && health.keys.is_none(),
-        Some(_) if !leadership::is_claimed(observed) => true,
-        Some(_)
-            if Context { observed, evidence }
-                .not_replicating(name)
-                .is_some() =>
-        {
-            true
+        // The request for a log on a lost node would hang.
+        _ if context.infrastructure(name).is_some() => false,
+        _ if pod_failure::to_blame(pod).is_some() => true,
+        None => {
+            pod_failure::own(pod) == Some(Class::CrashLoop)
+                || pod_failure::has_exited(pod)
+                || context.is_starting(name)
         }
-        Some(_) => evidence
-            .reads
-            .get(name)
-            .is_some_and(|read| *read != Fact::Known(true)),
+        Some(health) if !health.initialized => leadership::is_claimed(observed),
+        Some(health) if health.sealed => health.keys.is_none(),
+        Some(_) if !leadership::is_claimed(observed) || is_stuck(name) => true,
+        Some(health) if !health.standby && observed.nodes.keys().any(is_stuck) => true,
+        Some(_) => (evidence.reads.get(name)).is_some_and(|read| *read != Fact::Known(true)),
     }
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Context<'a> {
-    pub(super) observed: &'a Observation,
-    pub(super) evidence: &'a Evidence,
+pub(crate) struct Context<'a> {
+    pub(crate) observed: &'a Observation,
+    pub(crate) evidence: &'a Evidence,
 }
 
 impl<'a> Context<'a> {
     pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
-        self.infrastructure(name)
+        use ProblemId::{Empty, NotReplicating, Sealed, StartFailing, Unavailable};
+        let mut problem = self
+            .infrastructure(name)
             .or_else(|| self.differs(name))
             .or_else(|| self.stalled(name))
-            .or_else(|| self.full(name))
-            .or_else(|| self.by_health(name))
+            .or_else(|| self.unwritable(name))
+            .or_else(|| self.by_health(name))?;
+        // These problems are only symptoms.
+        let is_symptom = matches!(
+            problem.id,
+            Empty | NotReplicating | Sealed | StartFailing | Unavailable
+        );
+        if is_symptom && problem.logged.is_none() {
+            let is_new = |it: &String| {
+                (it.strip_prefix("pod: ")).is_none_or(|state| !problem.message.contains(state))
+            };
+            let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
+            problem.evidence.extend(evidence);
+        }
+        Some(problem)
     }
 
     /// Whether a server's first container runs, but has not opened its listener.
@@ -117,20 +134,22 @@ impl<'a> Context<'a> {
         })
     }
 
-    fn full(self, name: &PodName) -> Option<Problem> {
+    fn unwritable(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
         let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
-        let line = server_log::full_volume(self.log(name)).filter(|_| has_symptom)?;
-        let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep \
-                   vault.db, raft/ and node-id. The server then continues";
-        Some(
+        let logged = server_log::unwritable_volume(self.log(name)).filter(|_| has_symptom)?;
+        let problem = if logged.cause == LogCause::FullVolume {
+            let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep \
+                       vault.db, raft/ and node-id. The server then continues";
             Problem::new(
                 ProblemId::VolumeFull,
                 format!("the Raft volume of {name} is full"),
             )
-            .evidence([log_evidence(None, line)])
-            .steps([NextStep::note(fix)]),
-        )
+            .steps([NextStep::note(fix)])
+        } else {
+            broken_volume(format!("{name} cannot store entries: {}", logged.what))
+        };
+        Some(self.because(problem, name, logged))
     }
 
     fn stalled(self, name: &PodName) -> Option<Problem> {
@@ -150,6 +169,7 @@ impl<'a> Context<'a> {
         let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
         match (pod, node.and_then(|node| node.health.known())) {
             (Some(pod), None) if pod_failure::class(pod).is_some() => Some(self.failing(pod)),
+            // Kubernetes reports a crash loop only later, and not while a slow start is repeated.
             (Some(pod), None) if pod_failure::has_exited(pod) && self.has_lasting_cause(name) => {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
@@ -209,18 +229,24 @@ impl<'a> Context<'a> {
         NextStep::run("Then restart the pod", self.kubectl("delete pod").arg(name))
     }
 
-    pub(super) fn log(self, name: &PodName) -> &'a [String] {
-        self.evidence.logs.get(name).map_or(&[], Vec::as_slice)
+    /// The server's log. Empty if that of another container was read instead.
+    pub(crate) fn log(self, name: &PodName) -> &'a [String] {
+        let is_own = self
+            .observed
+            .pod(name)
+            .and_then(pod_failure::to_blame)
+            .is_none();
+        let log = self.evidence.logs.get(name).filter(|_| is_own);
+        log.map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the log lines to show as evidence. If the cause is known, that is the line that
-    /// names it. Otherwise, returns the lines most likely to explain the problem.
-    pub(super) fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
-        let lines = server_log::quotable(self.log(name), cause);
-        lines
-            .into_iter()
-            .map(|line| log_evidence(None, line))
-            .collect()
+    /// Adds the cause that the server's log shows, and the lines that show it.
+    pub(super) fn because(self, problem: Problem, name: &PodName, logged: Logged<'_>) -> Problem {
+        let lines = server_log::quotable(self.log(name), logged).into_iter();
+        Problem {
+            logged: Some((logged.cause, logged.what)),
+            ..problem.evidence(lines.map(|line| log_evidence(None, line)))
+        }
     }
 
     fn failing(self, pod: &Pod) -> Problem {
@@ -252,7 +278,7 @@ impl<'a> Context<'a> {
             .image
             .as_ref()
             .filter(|_| pod.revision != set.update_revision && pod.image != set.image)?;
-        let is_idle = cluster.chart.is_some()
+        let is_idle = cluster.platform().has_user_template()
             && cluster.run == Fact::Known(None)
             && leadership::is_claimed(self.observed);
         (is_idle && pod_failure::never_ran(pod)).then(|| {
@@ -268,39 +294,38 @@ impl<'a> Context<'a> {
 
     /// Whether the server's log shows a failure of its seal or of a plugin.
     pub(super) fn origin(self, name: &PodName) -> Option<HaltCause> {
-        server_log::origin(&server_log::cause(self.log(name))?)
+        server_log::failure(self.log(name))?.cause.origin()
     }
 
-    /// Whether the next start fails too, even if Kubernetes does not report a crash loop yet.
+    /// Whether the next start fails too.
     fn has_lasting_cause(self, name: &PodName) -> bool {
-        let cause = server_log::cause(self.log(name));
-        self.origin(name).is_some() || cause.is_some_and(|it| it.what == server_log::CORRUPT)
+        server_log::failure(self.log(name)).is_some_and(|it| {
+            it.cause.origin().is_some()
+                || matches!(it.cause, LogCause::CorruptData | LogCause::BrokenVolume)
+        })
     }
 
     fn exiting(self, name: &PodName, message: &str) -> Problem {
-        let cause = server_log::cause(self.log(name));
-        let problem = match cause.map(|cause| cause.what) {
-            Some(what @ server_log::CORRUPT) => Problem::new(
-                ProblemId::CorruptData,
-                format!("{name} cannot start: {what}"),
-            ),
-            Some(what @ server_log::BLOCKED) => {
-                Problem::new(ProblemId::Blocked, format!("{name} cannot start: {what}"))
-            }
-            what => {
-                let what = what.unwrap_or("baoctl does not know the cause");
-                // The kubelet keeps one stopped container, which is the current one until it restarts.
-                let is_current = self
-                    .observed
-                    .pod(name)
-                    .is_some_and(|it| matches!(it.container, ContainerState::Terminated { .. }));
-                let logs = self.logs(name).args((!is_current).then_some("--previous"));
-                Problem::new(ProblemId::StartFailing, format!("{message}; {what}"))
-                    .steps(self.origin(name).and_then(HaltCause::remedy))
-                    .steps([NextStep::run("To read the whole log", logs)])
-            }
+        // The kubelet keeps one stopped container, which is the current one until it restarts.
+        let is_current = (self.observed.pod(name))
+            .is_some_and(|it| matches!(it.container, ContainerState::Terminated { .. }));
+        let logs = self.logs(name).args((!is_current).then_some("--previous"));
+        let failing = |message| {
+            Problem::new(ProblemId::StartFailing, message)
+                .steps(self.origin(name).and_then(HaltCause::remedy))
+                .steps([NextStep::run("To read the whole log", logs)])
         };
-        problem.evidence(self.quoted(name, cause))
+        let Some(logged) = server_log::failure(self.log(name)) else {
+            return failing(message.to_owned());
+        };
+        let cannot_start = format!("{name} cannot start: {}", logged.what);
+        let problem = match logged.cause {
+            LogCause::CorruptData => Problem::new(ProblemId::CorruptData, cannot_start),
+            LogCause::Blocked => Problem::new(ProblemId::Blocked, cannot_start),
+            LogCause::BrokenVolume => broken_volume(cannot_start),
+            _ => failing(format!("{message}; {}", logged.what)),
+        };
+        self.because(problem, name, logged)
     }
 
     fn sealed(self, name: &PodName, health: &Health) -> Problem {
@@ -325,34 +350,37 @@ impl<'a> Context<'a> {
             return Problem::new(ProblemId::Sealed, message)
                 .steps([NextStep::run("Run this once for each key", command)]);
         }
-        let cause = server_log::cause(self.log(name));
-        let problem = match cause.map(|cause| cause.what) {
-            Some(what @ server_log::SEAL_KEY_MISSING) => {
+        let unexplained = |message| {
+            // Another server has unsealed with the same seal, so a restart is likely to succeed.
+            let retry = leadership::is_claimed(self.observed).then(|| {
+                let description = "With auto-unseal, restart the pod to try again";
+                NextStep::run(description, self.kubectl("delete pod").arg(name))
+            });
+            Problem::new(ProblemId::Sealed, message)
+                .steps([NextStep::run("To read its log", self.logs(name))])
+                .steps(retry)
+        };
+        let Some(logged) = server_log::failure(self.log(name)) else {
+            return unexplained(format!("{name} is sealed"));
+        };
+        let message = format!("{name} is sealed: {}", logged.what);
+        let problem = match logged.cause {
+            LogCause::SealKeyMissing => {
                 let restore = NextStep::note(
                     "Put the key with the ID in the log back into the static seal, as its current \
                      or previous key",
                 );
-                Problem::new(
-                    ProblemId::SealKeyMissing,
-                    format!("{name} is sealed: {what}"),
-                )
-                .steps([restore, self.restart(name)])
+                Problem::new(ProblemId::SealKeyMissing, message)
+                    .steps([restore, self.restart(name)])
             }
-            Some(what @ server_log::UNSEAL_FAILED) => {
-                let fix = NextStep::note("Fix the seal's error. The server tries again");
-                Problem::new(
-                    ProblemId::UnsealFailing,
-                    format!("{name} is sealed: {what}"),
-                )
-                .steps([fix])
+            LogCause::UnsealFailed => {
+                Problem::new(ProblemId::UnsealFailing, message).steps([NextStep::note(
+                    "Fix the seal's error. The server tries again",
+                )])
             }
-            what => {
-                let what = what.unwrap_or("baoctl does not know the cause");
-                Problem::new(ProblemId::Sealed, format!("{name} is sealed; {what}"))
-                    .steps([NextStep::run("To read its log", self.logs(name))])
-            }
+            _ => unexplained(message),
         };
-        problem.evidence(self.quoted(name, cause))
+        self.because(problem, name, logged)
     }
 
     fn cut_off(self, name: &PodName) -> Option<Problem> {
@@ -379,33 +407,31 @@ impl<'a> Context<'a> {
     /// Diagnoses a server that did not serve a test read. A healthy standby also declines reads if
     /// standby reads are disabled, so report a problem only if the log shows a cause.
     fn not_serving(self, name: &PodName) -> Option<Problem> {
-        let is_wanted = |cause: &Cause<'_>| match self.evidence.reads.get(name) {
+        let is_wanted = |it: &Logged<'_>| match self.evidence.reads.get(name) {
             // Without a leader there is no test read, and only the log shows why.
-            None => !leadership::is_claimed(self.observed) && server_log::is_setup_failure(cause),
-            Some(Fact::Known(is_served)) => !is_served && server_log::is_setup_failure(cause),
+            None => !leadership::is_claimed(self.observed) && it.cause.is_setup_failure(),
+            Some(Fact::Known(is_served)) => !is_served && it.cause.is_setup_failure(),
             Some(Fact::Unknown(why)) => {
-                HttpStatus(500).is_in(why) && cause.what == server_log::AUDIT_WRITE_FAILED
+                HttpStatus(500).is_in(why) && it.cause == LogCause::AuditWriteFailed
             }
         };
-        let cause = server_log::causes(self.log(name)).find(is_wanted)?;
-        let problem = if cause.what == server_log::AUDIT_WRITE_FAILED {
-            let fix =
-                "Repair the audit device that the log names. If its volume is full, free space";
-            let message = format!("{name} rejects requests: {}", cause.what);
-            Problem::new(ProblemId::AuditFailing, message).steps([NextStep::note(fix)])
-        } else {
-            let steps = if cause.what == server_log::TOO_OLD_TO_LEAD {
-                self.upgrade_standby(name)
-            } else {
-                vec![
-                    NextStep::note("Fix the error in the log"),
-                    self.restart(name),
-                ]
-            };
-            let message = format!("{name} cannot become leader: {}", cause.what);
-            Problem::new(ProblemId::CannotLead, message).steps(steps)
+        let logged = server_log::causes(self.log(name)).find(is_wanted)?;
+        let cannot_lead = format!("{name} cannot become leader: {}", logged.what);
+        let cannot_lead = Problem::new(ProblemId::CannotLead, cannot_lead);
+        let problem = match logged.cause {
+            LogCause::AuditWriteFailed => {
+                let fix =
+                    "Repair the audit device that the log names. If its volume is full, free space";
+                let message = format!("{name} rejects requests: {}", logged.what);
+                Problem::new(ProblemId::AuditFailing, message).steps([NextStep::note(fix)])
+            }
+            LogCause::TooOldToLead => cannot_lead.steps(self.upgrade_standby(name)),
+            _ => cannot_lead.steps([NextStep {
+                description: format!("Fix the error in the log of {name}, then restart it"),
+                ..self.restart(name)
+            }]),
         };
-        Some(problem.evidence(self.quoted(name, Some(cause))))
+        Some(self.because(problem, name, logged))
     }
 
     /// A server skips every entry up to the index that it has applied.
@@ -438,7 +464,9 @@ impl<'a> Context<'a> {
                 "The leader logs why it cannot send entries",
                 self.logs(&leader),
             );
-            Problem::new(ProblemId::NotReplicating, message).steps([logs])
+            Problem::new(ProblemId::NotReplicating, message)
+                .evidence(self.errors_of(&leader))
+                .steps([logs])
         })
     }
 
@@ -456,6 +484,12 @@ impl<'a> Context<'a> {
             .steps([members::promotion(name, Some(list))])
         })
     }
+}
+
+fn broken_volume(message: String) -> Problem {
+    let fix = "Check that the pod template mounts the volume as writable, and that its node \
+               reports no disk error. Then restart the pod";
+    Problem::new(ProblemId::VolumeUnavailable, message).steps([NextStep::note(fix)])
 }
 
 fn empty(name: &PodName) -> Problem {

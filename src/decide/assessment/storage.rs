@@ -4,6 +4,7 @@ use crate::{
     decide::facts::{leadership, storage_advice, storage_type},
     model::{
         assessment::{Assessment, Problem, ProblemId},
+        log_cause::LogCause,
         next_step::NextStep,
         observation::Observation,
         server_config::Server,
@@ -59,17 +60,9 @@ pub(super) fn add_migration(
 ) {
     let migrate = storage_advice::migrate(observed)
         .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
-    // Before 2.7, a server exits if its Raft directory does not exist.
-    let lacks_directory = |it: &Problem| {
-        it.evidence.iter().any(|line| {
-            ["node-id", "vault.db"]
-                .iter()
-                .any(|file| line.contains(&format!("{file}: no such file")))
-        })
-    };
     let mut first = None;
     for problem in &mut assessment.problems {
-        if storage_advice::is_locked(problem) {
+        if problem.is_locked() {
             let description = "The Helm values name storage that a migration has replaced, and \
                                that lacks later writes. Do not remove its lock. To find the \
                                current data, and print the commands that start the server on it";
@@ -82,7 +75,10 @@ pub(super) fn add_migration(
                 "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move \
                  it to Raft"
             }
-            ProblemId::StartFailing if !lacks_directory(problem) => continue,
+            // Before 2.7, a server exits if its Raft directory does not exist.
+            ProblemId::StartFailing if problem.cause() != Some(LogCause::MissingDirectory) => {
+                continue;
+            }
             ProblemId::StartFailing | ProblemId::Empty | ProblemId::Blocked => {
                 "If the server used file or pebbledb storage, that data can be intact on its \
                  volume. To find it, and move it to Raft"

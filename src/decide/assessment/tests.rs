@@ -240,7 +240,11 @@ fn a_volume_is_kept_unless_the_leader_is_known_to_have_its_data() {
     // The other two servers formed a new cluster, in which prod-2 was never a member.
     let mut survivor = two_volumes_lost();
     survivor.crashes(2, recorded("corrupt"));
-    survivor.expect(&["corrupt-data"], &["Do not delete"], &["repair member"]);
+    let said = [
+        "first make sure that the leader has your data",
+        "prod-2 --accept-data-loss",
+    ];
+    survivor.expect(&["corrupt-data"], &said, &["delete"]);
     let mut ahead = Case::healthy();
     ahead.peers().pop();
     ahead.raft(2).applied_index = Some(500);
@@ -278,7 +282,7 @@ fn a_panic_outside_bbolt_is_not_reported_as_corrupt_data() {
 }
 
 #[test]
-fn a_crash_with_an_unknown_cause_quotes_the_repeated_error() {
+fn a_crash_with_an_unknown_cause_quotes_the_distinct_errors() {
     let mut case = Case::healthy();
     let line = |second, text| format!("2026-12-26T14:00:0{second}.000Z {text}");
     let texts = [
@@ -297,8 +301,8 @@ fn a_crash_with_an_unknown_cause_quotes_the_repeated_error() {
     );
     case.expect(
         &["start-failing"],
-        &["does not know the cause", "core: odd"],
-        &["once"],
+        &["core: odd", "core: once"],
+        &["00.000Z", "[INFO]", "pod: CrashLoopBackOff"],
     );
 }
 

@@ -2,12 +2,19 @@
 
 use super::{clusters::joined, servers::Context};
 use crate::{
-    decide::facts::{image_version, leadership, server_log, versions::is_one_way},
+    decide::facts::{
+        image_version, leadership,
+        server_log::{self, Logged},
+        storage_advice::Release,
+        versions::is_one_way,
+    },
     model::{
-        assessment::{Problem, ProblemId},
+        assessment::{NewerLeader, Problem, ProblemId},
         chart_hold::switch_to_on_delete,
+        cluster::Cluster,
         command::Command,
-        image::repository,
+        image::{repository, tag},
+        log_cause::LogCause,
         names::PodName,
         next_step::NextStep,
         version::Version,
@@ -15,19 +22,57 @@ use crate::{
     },
 };
 
-const SET_IMAGE: &str = "Return to the newest version that has led. Also set it in the Helm \
-                         values, or the next sync or `helm upgrade` reverts this";
+const RETURN: &str = "To return to the newest version that has led";
 
-impl Context<'_> {
+impl<'a> Context<'a> {
+    fn rejected_setup(self, name: &PodName) -> Option<Logged<'a>> {
+        let logged =
+            server_log::causes(self.log(name)).find(|it| it.cause == LogCause::TooOldToLead);
+        logged.filter(|_| !leadership::is_claimed(self.observed))
+    }
+
+    /// What the logs of a cluster without a leader show about the newest version that has led.
+    pub(crate) fn newer_leader(self) -> Option<NewerLeader> {
+        let (observed, cluster) = (self.observed, self.observed.cluster.known()?);
+        let rejected = observed
+            .nodes
+            .iter()
+            .filter(|(pod, _)| self.rejected_setup(pod).is_some());
+        let old = rejected.filter_map(|(_, node)| node.version()).max()?;
+        let run = observed.recorded_run();
+        let running = image_version::of_responding_voters(observed).cloned();
+        let recorded = run
+            .iter()
+            .flat_map(|it| it.newest_active.iter().chain(&it.abandoned).cloned());
+        let upgrade = cluster.status.upgrade.iter().map(|it| &it.from_version);
+        let in_status = upgrade
+            .chain(&cluster.status.current_version)
+            .filter_map(|it| it.parse().ok());
+        let in_history = self
+            .newer_image(old)
+            .and_then(|it| image_version::by_tag(it, observed));
+        let mut known = recorded.chain(running).chain(in_status).chain(in_history);
+        Some(NewerLeader {
+            version: known.find(|it| is_one_way(old, it)),
+            locks_out: old.clone(),
+        })
+    }
+
+    /// The last image of the pod template whose version can lead, unlike `old`.
+    fn newer_image(self, old: &Version) -> Option<&'a str> {
+        let images = self.evidence.revisions.iter();
+        let images = images.filter_map(|it| Some((it.number, it.image.as_deref()?)));
+        Some(images.filter(|(_, it)| self.can_lead(it, old)).max()?.1)
+    }
+
+    fn can_lead(self, image: &str, old: &Version) -> bool {
+        image_version::by_tag(image, self.observed).is_some_and(|it| is_one_way(old, &it))
+    }
+
     /// The problem that `name` shares with every server that is as old, if there is no leader.
     pub(super) fn too_old(self, name: &PodName) -> Option<Problem> {
         let observed = self.observed;
-        let cause =
-            server_log::causes(self.log(name)).find(|it| it.what == server_log::TOO_OLD_TO_LEAD)?;
-        let cluster = observed
-            .cluster
-            .known()
-            .filter(|_| !leadership::is_claimed(observed))?;
+        let (logged, cluster) = (self.rejected_setup(name)?, observed.cluster.known()?);
         let (set, version) = (observed.set_of(name)?, observed.node(name)?.version()?);
         // A server logs the error only after it wins an election, so find the others by version.
         let is_old = |pod: &&Pod| {
@@ -39,28 +84,26 @@ impl Context<'_> {
             .filter(is_old)
             .map(|it| &it.pod.name)
             .collect();
-        let message = format!("{} cannot become leader: {}", joined(&old), cause.what);
-        let problem =
-            Problem::new(ProblemId::CannotLead, message).evidence(self.quoted(name, Some(cause)));
+        let message = format!("{} cannot become leader: {}", joined(&old), logged.what);
+        let problem = self.because(Problem::new(ProblemId::CannotLead, message), name, logged);
+        let newer = self.newer_leader().and_then(|it| it.version);
+        let newer = newer.map_or_else(|| "VERSION".to_owned(), |it| it.to_string());
         Some(if observed.recorded_run().is_some() {
             // An unfinished run has its own advice.
             problem
-        } else if cluster.chart.is_some() {
+        } else if cluster.platform().has_user_template() {
             let recreate = NextStep::run(
                 "Once the pod template has the newer version, recreate the old pods",
                 self.kubectl("delete pod").args(old.iter().copied()),
             );
             problem
-                .steps(self.set_newer_image(set, version))
+                .steps(self.set_newer_image(cluster, set, version, &newer))
                 .steps(old.iter().find_map(|it| self.bypass_partition(it)))
                 .steps([recreate])
         } else {
             let upgrade =
-                Command::baoctl("upgrade rolling", &cluster.reference).words("--to VERSION");
-            problem.steps([NextStep::run(
-                "To return to the newest version that has led",
-                upgrade,
-            )])
+                Command::baoctl("upgrade rolling", &cluster.reference).flag("--to", newer);
+            problem.steps([NextStep::run(RETURN, upgrade)])
         })
     }
 
@@ -81,26 +124,38 @@ impl Context<'_> {
 
     /// Below the partition, a deleted pod would return with the previous template.
     fn bypass_partition(self, name: &PodName) -> Option<NextStep> {
-        let cluster = self
-            .observed
-            .cluster
-            .known()
-            .filter(|it| it.chart.is_some())?;
+        let cluster = self.observed.user_managed()?;
         let partition = self.observed.set_of(name)?.partition()?;
         (self.observed.pod(name)?.ordinal < partition)
             .then(|| switch_to_on_delete(&cluster.reference))
     }
 
-    /// The step that gives the pod template a version that can lead, unless it has one.
-    fn set_newer_image(self, set: &Workload, old: &Version) -> Option<NextStep> {
-        let can_lead = |image: &str| {
-            image_version::by_tag(image, self.observed).is_some_and(|it| is_one_way(old, &it))
+    /// The step that gives the pod template a version that can lead, unless it has one. After
+    /// `kubectl set image`, Helm 4 would refuse the next change of the image as a conflict.
+    fn set_newer_image(
+        self,
+        cluster: &Cluster,
+        set: &Workload,
+        old: &Version,
+        newer: &str,
+    ) -> Option<NextStep> {
+        let template = set.image.as_deref().filter(|it| !self.can_lead(it, old))?;
+        let tag = self.newer_image(old).and_then(tag).unwrap_or(newer);
+        let Some(owner) = cluster.template_owner() else {
+            let command = self
+                .kubectl("set image")
+                .arg(format!("statefulset/{}", set.name))
+                .arg(format!("openbao={}:{tag}", repository(template)));
+            return Some(NextStep::run(RETURN, command));
         };
-        let template = set.image.as_deref().filter(|it| !can_lead(it))?;
-        let command = self
-            .kubectl("set image")
-            .arg(format!("statefulset/{}", set.name))
-            .arg(format!("openbao={}:VERSION", repository(template)));
-        Some(NextStep::run(SET_IMAGE, command))
+        let server = self.evidence.servers.first();
+        Some(NextStep {
+            description: format!(
+                "{RETURN}, set server.image.tag to {tag} in your values for {owner}, and apply \
+                 them"
+            ),
+            command: server
+                .and_then(|server| Release { cluster, server }.set_tag(RETURN, tag).command),
+        })
     }
 }

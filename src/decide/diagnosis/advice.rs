@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::{another_target, config_advice, obstacles::obstacles, restore_path};
+use super::{
+    another_target, config_advice, halt_cause::Diagnosis, obstacles::obstacles, restore_path,
+};
 use crate::{
     decide::{
         blue_green,
-        facts::{
-            leadership, members::promotion, out_of_service::out_of_service,
-            start_steps_done::is_unrecorded, unseal,
-        },
+        facts::{leadership, members::promotion, start_steps_done::is_unrecorded},
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
         safety::{gates, idle, irreversible, leader_candidates, pod_deletion::ClaimAtRisk},
         steps::{chart_partition, hung_step_down},
@@ -19,7 +18,6 @@ use crate::{
     },
     model::{
         action::Action,
-        assessment::{Assessment, Problem, ProblemId},
         chart_hold::switch_to_on_delete,
         check_id,
         command::Command,
@@ -32,6 +30,7 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
+        upgrade_line::UpgradeLine,
     },
 };
 
@@ -40,40 +39,6 @@ const LONGER: Duration = Duration::from_secs(30 * 60);
 
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
 const THEN: &str = "Then run";
-
-/// Whether a halt reason is only a symptom, so that checking the servers' health may find its
-/// cause.
-pub(crate) const fn may_be_explained(reason: HaltReason) -> bool {
-    matches!(
-        reason,
-        HaltReason::CrashLoop
-            | HaltReason::PodNotReady
-            | HaltReason::Sealed
-            | HaltReason::NotVoter
-            | HaltReason::NotCaughtUp
-            | HaltReason::NoQuorumMargin
-            | HaltReason::NoLeader
-            | HaltReason::ForeignNode
-            | HaltReason::Unobservable
-    )
-}
-
-/// Returns the first problem that could have caused the halt. The problem must be one that neither
-/// waiting nor a rollback clears. If the halt names a pod, the problem must also affect that pod.
-pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem> {
-    assessment.problems.into_iter().find(|problem| {
-        let is_related = halt
-            .pod
-            .as_ref()
-            .is_none_or(|pod| problem.pods.contains(pod));
-        // Skip these problems: the new version itself can cause them, so a rollback may clear them.
-        let is_cause = !matches!(
-            problem.id,
-            ProblemId::CannotLead | ProblemId::NamespaceSealed
-        );
-        is_related && is_cause && !problem.may_clear
-    })
-}
 
 /// A run that has halted, and what was observed afterwards.
 pub(crate) struct Halted<'a> {
@@ -87,21 +52,39 @@ pub(crate) struct Halted<'a> {
 }
 
 impl Halted<'_> {
-    /// The steps that fix the cause of the halt, then the command to resume. A blue/green run also
-    /// gets its rollback, if that could help.
-    pub(crate) fn after_repair(&self, cause: Problem) -> Vec<NextStep> {
-        let mut steps = cause.next_steps;
-        steps.push(self.to_resume("When the cluster is healthy, run"));
-        // Also offer the blue/green rollback, because removing green removes a problem in green.
-        if self.run.kind().changes_membership() {
-            steps.extend(self.rollback());
-        }
+    /// The remedies of the assessment, followed by the commands that continue or undo the run.
+    pub(crate) fn after(&self, diagnosis: Diagnosis, start_timeout: Duration) -> Vec<NextStep> {
+        let own = match diagnosis.cause.filter(|_| !self.halt.is_by_another()) {
+            _ if diagnosis.is_lasting => {
+                // A blue/green rollback removes green, and with it a problem in green.
+                let rollback = self
+                    .rollback()
+                    .filter(|_| self.run.kind().changes_membership());
+                let resume = self.to_resume("When the cluster is healthy, run");
+                [resume].into_iter().chain(rollback).collect()
+            }
+            Some(cause) => self.after_cause(cause, start_timeout),
+            None => self.next_steps(start_timeout),
+        };
+        let mut steps = diagnosis.remedies;
+        steps.retain(|step| {
+            let is_same =
+                |it: &NextStep| it == step || it.command.is_some() && it.command == step.command;
+            !own.iter().any(is_same)
+        });
+        steps.dedup();
+        // The commands that only show details come last.
+        let (details, mut steps): (Vec<_>, Vec<_>) = steps
+            .into_iter()
+            .partition(|it| it.command.as_ref().is_some_and(Command::only_reads));
+        steps.extend(own);
+        steps.extend(details);
         steps
     }
 
     /// The next steps after a halt whose cause is known. The usual steps for its reason are added
     /// only if a pod does not start, because they would otherwise restart a working server.
-    pub(crate) fn after_cause(&self, cause: HaltCause, start_timeout: Duration) -> Vec<NextStep> {
+    fn after_cause(&self, cause: HaltCause, start_timeout: Duration) -> Vec<NextStep> {
         let waive =
             |description, id| NextStep::run(description, self.resume().flag("--ignore-check", id));
         let is_about_a_start = matches!(
@@ -210,7 +193,7 @@ impl Halted<'_> {
     fn resume(&self) -> Command {
         let stored = self.observed.cluster.known().map(|cluster| &cluster.run);
         if matches!(stored, Some(Fact::Known(None))) {
-            self.run.begin_command(self.cluster, None)
+            UpgradeLine::to_start(self.run, self.cluster)
         } else {
             self.run.resume_command(self.cluster)
         }
@@ -343,28 +326,22 @@ impl Halted<'_> {
                         self.to_resume("To try again")
                     } else {
                         // The record was removed, so nothing is unfinished.
-                        let command = run.begin_command(cluster, Some("leader-last"));
+                        let order = run.kind().replaces_pods().then_some("leader-last");
+                        let line = UpgradeLine {
+                            order,
+                            ..UpgradeLine::of(run, cluster)
+                        };
+                        let command = line.command().words(run.verify_flag());
                         NextStep::run("To upgrade in an order that works with any leader", command)
                     },
                 ]
             }
-            HaltReason::VotersAreNoPods => vec![self.to_resume(THEN)],
+            HaltReason::VotersAreNoPods | HaltReason::Sealed => vec![self.to_resume(THEN)],
+            // The assessment reports no member's role while a blue/green run changes them.
             HaltReason::NotVoter => {
                 let members = observed.membership.known();
-                let step = pod.and_then(|pod| {
-                    if members.is_some_and(|list| list.peer(pod).is_none()) {
-                        return Some(NextStep::note(format!(
-                            "If {pod} was removed from the cluster, it can rejoin only with an \
-                             empty volume"
-                        )));
-                    }
-                    // Suggest a promotion only in a blue/green run. For other runs, `obstacles`
-                    // already lists the non-voters to promote.
-                    run.kind()
-                        .changes_membership()
-                        .then(|| promotion(pod, members))
-                });
-                then(step.into_iter().collect(), THEN)
+                let pod = pod.filter(|_| run.kind().changes_membership());
+                then(Vec::from_iter(pod.map(|it| promotion(it, members))), THEN)
             }
             HaltReason::BeyondTheDoor | HaltReason::NoWayBack => {
                 let mut steps = another_target::forward(run, cluster);
@@ -422,14 +399,7 @@ impl Halted<'_> {
             }
             HaltReason::NodeLost => {
                 let node = pod.and_then(|pod| observed.pod(pod)?.node.as_deref());
-                let description = format!("When {} is back, run", node.unwrap_or("the node"));
-                then(
-                    out_of_service(halt, observed).into_iter().collect(),
-                    &description,
-                )
-            }
-            HaltReason::Sealed => {
-                then(pod.map(|pod| self.unsealing(pod)).unwrap_or_default(), THEN)
+                vec![self.to_resume(format!("When {} is back, run", node.unwrap_or("the node")))]
             }
             HaltReason::EvictionBlocked => {
                 then(blocked_eviction::advice(run, observed, cluster), THEN)
@@ -448,8 +418,7 @@ impl Halted<'_> {
                     );
                     self.to_delete(description, pod)
                 });
-                let steps = hung.into_iter().chain(out_of_service(halt, observed));
-                then(steps.collect(), AFTER_THE_FIX)
+                then(Vec::from_iter(hung), AFTER_THE_FIX)
             }
             HaltReason::Denied if self.is_at_point_of_no_return() => vec![
                 NextStep::note(format!(
@@ -511,18 +480,6 @@ impl Halted<'_> {
             self.to_delete(description, pod)
         };
         first.into_iter().chain(others).map(step).collect()
-    }
-
-    fn unsealing(&self, pod: &PodName) -> Vec<NextStep> {
-        let command = unseal::command(pod, Some(&self.cluster.namespace));
-        let mut steps = vec![NextStep::run(
-            "If the seal uses keys, run this once for each key",
-            command,
-        )];
-        if !unseal::is_manual(self.run) {
-            steps.push(self.to_delete("With auto-unseal, restart the pod to try again", pod));
-        }
-        steps
     }
 
     fn lock_lost(&self) -> Vec<NextStep> {

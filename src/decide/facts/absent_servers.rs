@@ -88,7 +88,7 @@ pub(crate) fn scale_back(
         .max()?;
     let replicas = last.saturating_add(1);
     let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
-    let command = if cluster.chart.is_none() && cluster.spec.replicas < replicas {
+    let command = if cluster.platform().is_reconciled() && cluster.spec.replicas < replicas {
         kubectl("patch openbaocluster")
             .arg(&cluster.reference.name)
             .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))

@@ -77,7 +77,7 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
 /// Detects a pending downgrade in a Helm chart cluster. Returns the newest version among the voters
 /// if the pod template has an older one, so that recreating a pod would downgrade it.
 pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
-    observed.cluster.known()?.chart.as_ref()?;
+    observed.user_managed()?;
     let voters = observed.voters.known()?;
     let template = by_tag(voters.image.as_deref()?, observed)?;
     let started = voters

@@ -2,27 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::pod_failure;
 use crate::model::{
     command::Command,
-    halt::{Halt, HaltReason},
     inventory::{Inventory, Reach},
     names::PodName,
     next_step::NextStep,
     observation::Observation,
-    workload::{Disruption, Pod},
+    workload::Pod,
 };
-
-/// The command that taints a lost node so that the halt's pod is rescheduled. Returns `None` if the
-/// node is not lost, or if it hosts another Ready pod of the cluster, which the taint would also
-/// evict.
-pub(crate) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<NextStep> {
-    let pod = observed.pod(halt.pod.as_ref()?).filter(|pod| !pod.ready)?;
-    let is_lost = halt.reason == HaltReason::NodeLost
-        || pod_failure::class(pod) == Some(pod_failure::Class::NodeLost)
-        || pod.disruption.as_ref().is_some_and(Disruption::is_by_taint);
-    is_lost.then(|| taint(&[pod], Reach::Unknown, observed))?
-}
 
 /// The command that starts these pods of lost nodes elsewhere, on their own volumes. It omits a pod
 /// whose volume is tied to its node.
@@ -36,10 +23,6 @@ pub(crate) fn move_servers<'a>(
         .filter_map(|it| observed.pod(it))
         .collect();
     let reach = pods.iter().map(|it| inventory.reach(&it.pod.name)).min()?;
-    taint(&pods, reach, observed)
-}
-
-fn taint(pods: &[&Pod], reach: Reach, observed: &Observation) -> Option<NextStep> {
     let is_shared = |node: &str| {
         let mut all = observed.workloads().flat_map(|set| &set.pods);
         all.any(|it| it.ready && it.node.as_deref() == Some(node))

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use jiff::SignedDuration;
+
 use crate::model::{
     halt::HaltReason,
+    observation::Observation,
     other_container::OtherContainer,
     warning::Warning,
     workload::{ContainerState, Pod},
@@ -91,6 +94,25 @@ pub(crate) const fn has_exited(pod: &Pod) -> bool {
         && (pod.restarts > 0 || matches!(pod.container, ContainerState::Terminated { .. }))
 }
 
+/// Whether a pod is being replaced, or is new and has not failed yet. A server that waits for its
+/// unseal keys does not count.
+pub(crate) fn is_any_starting(observed: &Observation) -> bool {
+    const NEW: SignedDuration = SignedDuration::from_mins(2);
+    let mut pods = observed.workloads().flat_map(|set| &set.pods);
+    pods.any(|pod| {
+        let health = observed
+            .node(&pod.pod.name)
+            .and_then(|it| it.health.known());
+        let is_new = pod
+            .created
+            .is_some_and(|it| observed.at.duration_since(it) < NEW)
+            && !pod.ready
+            && !has_exited(pod)
+            && health.is_none_or(|it| it.keys.is_none());
+        is_new || pod.terminating && pod.finalizers.is_empty()
+    })
+}
+
 /// Whether the scheduler waits for a volume for one of the pod's claims.
 pub(crate) fn has_unbound_claim(pod: &Pod) -> bool {
     pod.unschedulable
@@ -172,23 +194,43 @@ fn of(state: &ContainerState, restarts: u32) -> Option<Class> {
 /// Classifies failures that only the pod's warning events show: a volume or network failure before
 /// any container started, or a lost node. Uses the newest such event.
 pub(crate) fn from_events(pod: &Pod) -> Option<(Class, &Warning)> {
-    let waits = |state: &ContainerState| {
-        matches!(
-            state,
-            ContainerState::Absent | ContainerState::Waiting { .. }
-        )
-    };
-    let not_begun =
-        waits(&pod.container) && pod.other_containers.iter().all(|other| waits(&other.state));
-    pod.warnings.iter().find_map(|warning| {
-        let class = match warning.reason.as_str() {
-            "FailedMount" | "FailedAttachVolume" | "FailedMapVolume" if not_begun => Class::Volume,
-            "FailedCreatePodSandBox" if not_begun => Class::Network,
-            "NodeNotReady" => Class::NodeLost,
-            _ => return None,
-        };
-        Some((class, warning))
-    })
+    let mut current = pod.warnings.iter().filter(|it| is_current(it, pod));
+    current.find_map(|warning| Some((of_event(warning)?, warning)))
+}
+
+fn of_event(warning: &Warning) -> Option<Class> {
+    match warning.reason.as_str() {
+        "FailedMount" | "FailedAttachVolume" | "FailedMapVolume" => Some(Class::Volume),
+        "FailedCreatePodSandBox" => Some(Class::Network),
+        "NodeNotReady" => Some(Class::NodeLost),
+        _ => None,
+    }
+}
+
+/// Whether an event can still describe the pod. Events outlive their cause by an hour, so the state
+/// of the containers outranks them.
+pub(crate) fn is_current(warning: &Warning, pod: &Pod) -> bool {
+    let others = pod
+        .other_containers
+        .iter()
+        .map(|it| (&it.state, it.restarts));
+    let mut states = others.chain([(&pod.container, pod.restarts)]);
+    match of_event(warning) {
+        // The kubelet pulls an image only once the pod has its volumes and its network.
+        Some(Class::Volume | Class::Network) => states.all(|(state, restarts)| {
+            matches!(
+                state,
+                ContainerState::Absent | ContainerState::Waiting { .. }
+            ) && of(state, restarts).is_none()
+        }),
+        Some(_) => states.all(|(state, restarts)| match state {
+            ContainerState::Running { since } => {
+                since.zip(warning.last_seen).is_none_or(|(a, b)| a <= b)
+            }
+            _ => of(state, restarts).is_none(),
+        }),
+        None => warning.reason != "FailedScheduling" || pod.node.is_none(),
+    }
 }
 
 #[cfg(test)]
@@ -314,6 +356,11 @@ mod tests {
         let mut pod = not_ready(ContainerState::Running { since: None });
         pod.warnings = vec![warning("FailedMount")];
         assert_eq!(class(&pod), None);
+        for reason in ["FailedMount", "FailedAttachVolume", "NodeNotReady"] {
+            let mut pod = waiting("ImagePullBackOff");
+            pod.warnings = vec![warning(reason)];
+            assert_eq!(from_events(&pod), None, "{reason}");
+        }
     }
 
     #[test]

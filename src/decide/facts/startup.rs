@@ -26,7 +26,7 @@ pub(crate) fn missing_seal<'a>(server: &'a Server, removed: &[&str]) -> Option<&
 }
 
 /// The fault of the plugin settings in a server's next pod, if that runs `version`. The prediction
-/// is dropped if the server already runs with the same fault, for example with a cached download.
+/// is dropped if the server is known to run with the same fault, for example with a cached download.
 pub(crate) fn next_fault(
     server: &Server,
     details: &ServerDetails,
@@ -35,7 +35,11 @@ pub(crate) fn next_fault(
 ) -> Option<PluginFault> {
     let fault = plugin_fault(&server.next, &details.next.plugins, version)?;
     let running = || {
-        let settings = &details.running.as_ref()?.plugins;
+        let settings = &details
+            .running
+            .as_ref()
+            .filter(|it| !it.is_assumed)?
+            .plugins;
         let fault = plugin_fault(
             server.running.as_ref()?,
             settings,
@@ -59,7 +63,8 @@ pub(crate) fn template_fault(
     let removed = |kind| VersionData::built_in().removed(kind, &Version::new(0, 0, 0), version);
     // A custom build can still include the seal.
     let is_proven = observed.node(&server.pod).and_then(NodeView::version) == Some(version)
-        && server.running.as_ref() == Some(&server.next);
+        && server.running.as_ref() == Some(&server.next)
+        && details.running.as_ref().is_none_or(|it| !it.is_assumed);
     if let Some(seal) = missing_seal(server, &removed(Feature::Seal)).filter(|_| !is_proven) {
         let plugin = Plugin::new("kms", seal);
         return Some((

@@ -1,9 +1,9 @@
 //! The next steps for servers that do not use Raft storage.
 
-use super::{leadership, server_log};
+use super::leadership;
 use crate::model::{
-    assessment::{Assessment, Problem, Severity},
-    chart::TemplateOwner,
+    assessment::{Assessment, Severity},
+    chart::{CHART_LABEL, TemplateOwner, helm_upgrade},
     cluster::Cluster,
     command::Command,
     next_step::NextStep,
@@ -17,16 +17,9 @@ use crate::model::{
 
 /// `baoctl migrate`, if the cluster is a single server of the chart, and no run is unfinished.
 pub(crate) fn migrate(observed: &Observation) -> Option<Command> {
-    let cluster = observed.cluster.known()?;
-    let applies = cluster.chart.is_some()
-        && observed.voters.known()?.replicas == 1
-        && cluster.run.known()?.is_none();
+    let cluster = observed.user_managed()?;
+    let applies = observed.voters.known()?.replicas == 1 && cluster.run.known()?.is_none();
     applies.then(|| Goal::Migrate.command(&cluster.reference, ""))
-}
-
-/// Whether the problem is a server that exits on the lock of a migration.
-pub(crate) fn is_locked(problem: &Problem) -> bool {
-    problem.message.ends_with(server_log::LOCKED)
 }
 
 /// How to upgrade the servers that use this type of storage.
@@ -191,22 +184,11 @@ impl Release<'_> {
         let TemplateOwner::HelmRelease(release) = self.cluster.template_owner()? else {
             return None;
         };
-        // Without a version, Helm would also upgrade the chart, and with it the default image.
-        let chart = self.server.next_labels.get("helm.sh/chart");
-        let version = chart
-            .and_then(|it| it.strip_prefix("openbao-"))
-            .unwrap_or("VERSION");
-        Some(
-            Command::new(Command::HELM, "upgrade")
-                .arg(release)
-                .arg("CHART")
-                .flag("-n", &self.cluster.reference.namespace)
-                .flag("--version", version.replace('_', "+"))
-                .arg("--reuse-values")
-                .optional(
-                    "--set-string",
-                    tag.map(|it| format!("server.image.tag={it}")),
-                ),
-        )
+        let chart = self.server.next_labels.get(CHART_LABEL).map(String::as_str);
+        let command = helm_upgrade(release, &self.cluster.reference.namespace, chart);
+        Some(command.optional(
+            "--set-string",
+            tag.map(|it| format!("server.image.tag={it}")),
+        ))
     }
 }

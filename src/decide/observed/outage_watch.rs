@@ -6,9 +6,9 @@ use std::{collections::BTreeMap, time::Duration};
 use crate::{
     decide::facts::{
         leadership, pod_failure,
-        server_log::{self, Cause},
+        server_log::{self, Logged},
     },
-    model::{halt::HaltReason, node::NodeView, observation::Observation, workload::Pod},
+    model::{log_cause::LogCause, node::NodeView, observation::Observation, workload::Pod},
 };
 
 /// What this process has observed of the current outage.
@@ -46,12 +46,12 @@ impl OutageWatch {
     }
 
     /// Records the failure that a server's log shows, and returns its cause.
-    pub(crate) fn read_failure<'a>(&mut self, pod: &Pod, log: &'a [String]) -> Option<Cause<'a>> {
-        let cause = server_log::cause_of(HaltReason::NoLeader, log);
-        let failing = cause.and_then(|it| match it.what {
-            server_log::TOO_OLD_TO_LEAD => None,
-            _ if server_log::is_setup_failure(&it) => Some(Failing::AsLeader),
-            server_log::UNSEAL_FAILED | server_log::SEAL_KEY_MISSING => Some(Failing::ToStart),
+    pub(crate) fn read_failure<'a>(&mut self, pod: &Pod, log: &'a [String]) -> Option<Logged<'a>> {
+        let cause = server_log::failure(log);
+        let failing = cause.and_then(|it| match it.cause {
+            LogCause::TooOldToLead => None,
+            cause if cause.is_setup_failure() => Some(Failing::AsLeader),
+            LogCause::UnsealFailed | LogCause::SealKeyMissing => Some(Failing::ToStart),
             _ => pod_failure::has_exited(pod).then_some(Failing::ToStart),
         });
         self.failing.remove(&pod.pod.uid);

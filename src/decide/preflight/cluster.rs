@@ -160,10 +160,12 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some(request) if request.is_for(preflight.invoker.user, preflight.intent.end_pause) => {
             Finding::warn(ID, format!("paused by {request}; the run ends that pause"))
         }
-        Some(request) => Finding::fail(ID, format!("paused by {request}")).remedy(
-            "Wait for that user to resume the cluster, or pass --end-pause to let this run take \
-             over the pause and end it",
-        ),
+        Some(request) => Finding::fail(ID, format!("paused by {request}"))
+            .remedy(
+                "Wait for that user to resume the cluster, or pass --end-pause to let this run \
+                 take over the pause and end it",
+            )
+            .needs("--end-pause"),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Helpers for the checks of the server configuration, and the check that lists its changes.
 
-use super::Preflight;
+use super::{Preflight, Supplement};
 use crate::{
     decide::{facts::downtime, safety::gates},
     model::{
@@ -72,12 +72,21 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
 
 /// Warns about each setting that differs in the new pods. Other checks refuse the dangerous
 /// changes.
-pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
     evaluate_pending(preflight, ID, |servers| {
         let changes = changes(servers.iter().copied());
+        let mut changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
+        let live = supplement.servers.first().map(|it| &it.next.not_proposed);
+        if let Some(live) = live.filter(|it| !it.is_empty()) {
+            changes.push(format!(
+                "the input lacks {}, so baoctl checked the one in the cluster",
+                live.join(", ")
+            ));
+            return Finding::warn(ID, changes.join("; "))
+                .remedy("If your change includes it, pass the whole output of helm template");
+        }
         if !changes.is_empty() {
-            let changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
             return Finding::warn(ID, changes.join("; "));
         }
         let mut configs = servers

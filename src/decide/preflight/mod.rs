@@ -138,7 +138,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     version::check(preflight, supplement, &mut findings);
     workload::check(preflight, &problems, &mut findings);
     findings.push(storage::check(preflight));
-    findings.push(config::differences(preflight));
+    findings.push(config::differences(preflight, supplement));
     findings.push(seal::unchanged(preflight, &supplement.servers));
     findings.push(plugin_stanzas::check(preflight, supplement));
     findings.push(audit::devices(preflight, supplement, trial.is_ok()));

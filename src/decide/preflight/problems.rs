@@ -39,6 +39,7 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::StorageChange
         | ProblemId::Unavailable
         | ProblemId::TemplateCannotStart
+        | ProblemId::WrongLabel
         | ProblemId::NamespaceSealed => {
             return None;
         }

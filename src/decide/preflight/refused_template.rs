@@ -11,7 +11,8 @@ use crate::{
     },
     model::{
         check_id, cluster::Cluster, command::Command, finding::Finding, image::repository,
-        next_step::NextStep, record::RunRecord, version::Version, waiver::Waiver,
+        next_step::NextStep, record::RunRecord, upgrade_line::UpgradeLine, version::Version,
+        waiver::Waiver,
     },
 };
 
@@ -46,14 +47,14 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     let mut steps = vec![without_operator(first, cluster, &description)];
     let reference = &cluster.reference;
     if is_split {
-        let second = from_intermediate(run).begin_command(reference, None);
+        let second = UpgradeLine::to_start(&from_intermediate(run), reference);
         steps.push(NextStep::run(format!("Then upgrade to {to}"), second));
     }
     if is_split && reason == Reason::Configuration {
         steps.push(NextStep::run(
             "To upgrade in one run instead, after which the operator restarts every pod again \
              without a step-down",
-            waiving(run.clone(), CHECK).begin_command(reference, None),
+            UpgradeLine::to_start(&waiving(run.clone(), CHECK), reference),
         ));
     }
     if preflight.resuming {
@@ -82,7 +83,7 @@ fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) ->
     if cluster.spec.verifies_images {
         run = waiving(waiving(run, CHECK), check_id::IMAGE_VERIFICATION);
     }
-    NextStep::run(description, run.begin_command(&cluster.reference, None))
+    NextStep::run(description, UpgradeLine::to_start(&run, &cluster.reference))
 }
 
 fn to_intermediate(run: &RunRecord) -> RunRecord {

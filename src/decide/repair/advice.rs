@@ -322,6 +322,48 @@ pub(crate) fn remaining_problems(view: &View) -> Vec<NextStep> {
         .collect()
 }
 
+/// The steps that undo a restore with `--reinitialize`. `exec` starts a command in a pod.
+fn return_to_old_files(repair: &Repair, exec: impl Fn(&PodName) -> Command) -> Vec<NextStep> {
+    let mut steps = Vec::new();
+    // A swap on only some servers would leave two clusters.
+    let has_absent = repair.volumes.iter().any(|it| repair.is_absent(&it.pod));
+    let can_return = !has_absent && repair.volumes.iter().all(|it| it.has_data);
+    steps.extend(has_absent.then(|| {
+        NextStep::note(
+            "The old data also needs the servers that were scaled away. To read it, copy a \
+             directory to an isolated server",
+        )
+    }));
+    for volume in repair.volumes.iter().filter(|_| can_return) {
+        let pod = &volume.pod;
+        let swap = exec(pod)
+            .words("sh -c")
+            .arg(SWAP)
+            .arg("sh")
+            .arg(&volume.path)
+            .arg(repair.directory());
+        steps.push(NextStep::run(
+            format!("Only to return to the old data, swap the files of {pod}"),
+            swap,
+        ));
+    }
+    let old = repair.image.as_ref().filter(|_| {
+        repair
+            .pins
+            .as_ref()
+            .is_none_or(|it| it.image != repair.image)
+    });
+    let image = old
+        .map(|it| format!("set the image {it} again, and "))
+        .unwrap_or_default();
+    steps.extend(can_return.then(|| {
+        NextStep::note(format!(
+            "After swapping the files of all servers, {image}delete all pods together"
+        ))
+    }));
+    steps
+}
+
 /// The message and the next steps of a repair whose steps are all complete.
 pub(crate) fn after_success(
     repair: &Repair,
@@ -360,42 +402,7 @@ pub(crate) fn after_success(
             },
             _,
         ) => {
-            // A swap on only some servers would leave two clusters.
-            let has_absent = repair.volumes.iter().any(|it| repair.is_absent(&it.pod));
-            let can_return = !has_absent && repair.volumes.iter().all(|it| it.has_data);
-            steps.extend(has_absent.then(|| {
-                NextStep::note(
-                    "The old data also needs the servers that were scaled away. To read it, copy \
-                     a directory to an isolated server",
-                )
-            }));
-            for volume in repair.volumes.iter().filter(|_| can_return) {
-                let pod = &volume.pod;
-                let swap = exec(pod)
-                    .words("sh -c")
-                    .arg(SWAP)
-                    .arg("sh")
-                    .arg(&volume.path)
-                    .arg(repair.directory());
-                steps.push(NextStep::run(
-                    format!("Only to return to the old data, swap the files of {pod}"),
-                    swap,
-                ));
-            }
-            let old = repair.image.as_ref().filter(|_| {
-                repair
-                    .pins
-                    .as_ref()
-                    .is_none_or(|it| it.image != repair.image)
-            });
-            let image = old
-                .map(|it| format!("set the image {it} again, and "))
-                .unwrap_or_default();
-            steps.extend(can_return.then(|| {
-                NextStep::note(format!(
-                    "After swapping the files of all servers, {image}delete all pods together"
-                ))
-            }));
+            steps.extend(return_to_old_files(repair, exec));
         }
         (Goal::Restore { seal, .. }, Some(backup)) => {
             let goal = Goal::Restore {

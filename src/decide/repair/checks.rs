@@ -41,7 +41,7 @@ const KNOWN_SEALS: [&str; 9] = [
 
 pub(super) fn uses_raft(view: &View) -> Result<(), Refusal> {
     let mut problems = view.whole.problems.iter();
-    if let Some(locked) = problems.find(|it| storage_advice::is_locked(it)) {
+    if let Some(locked) = problems.find(|it| it.is_locked()) {
         return Err(Refusal::new(&locked.message).steps(locked.next_steps.clone()));
     }
     match storage_type::in_use(
@@ -296,11 +296,7 @@ pub(super) fn template_fits_config(
     set: &Workload,
     view: &View,
 ) -> Result<(), Refusal> {
-    let cluster = view
-        .observed
-        .cluster
-        .known()
-        .filter(|it| it.chart.is_some());
+    let cluster = view.observed.user_managed();
     // A migration always changes the configuration, and checks the partition itself.
     let servers = view
         .servers

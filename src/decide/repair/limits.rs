@@ -165,12 +165,7 @@ fn too_slow(
         return Ok(Some(refusal.message));
     }
     // The operator has no setting for either limit.
-    if let Some(cluster) = view
-        .observed
-        .cluster
-        .known()
-        .filter(|it| it.chart.is_some())
-    {
+    if let Some(cluster) = view.observed.user_managed() {
         refusal = refusal.hint(format!("In the chart's values, {change}"));
         if uses_running_servers(request) {
             let restart = Command::baoctl("upgrade rolling", &cluster.reference).args(flag);

@@ -36,6 +36,7 @@ pub(crate) use self::{
     limits::{check_space, check_upload},
     migration::{after_migration, check_same_source, volume_to_scan},
     mirrors::resolve_mirrors,
+    new_volume::role_for,
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,

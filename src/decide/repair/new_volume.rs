@@ -1,6 +1,6 @@
 //! When a replaced server gets a new volume, instead of an emptied one.
 
-use super::View;
+use super::{View, checks};
 use crate::{
     decide::run_choice::Refusal,
     model::{
@@ -25,6 +25,20 @@ pub(super) fn reason(volume: &Volume, request: &Request, view: &View) -> Option<
         (_, Some(_)) if request.options.wants_new_volume => "--new-volume is set",
         _ => return None,
     })
+}
+
+/// The value of `rbac --for` that prints the permissions of a repair. `planned` is `None` if a
+/// missing permission has prevented the plan.
+pub(crate) fn role_for(request: &Request, planned: Option<&Repair>, view: &View) -> &'static str {
+    let renews = |pod: &PodName| match planned {
+        Some(repair) => repair.steps.iter().any(|it| it.renews(pod)),
+        None => checks::volume(pod, view).is_ok_and(|it| reason(&it, request, view).is_some()),
+    };
+    match &request.goal {
+        goal if goal.scans_volume() => "migrate",
+        goal if goal.replaced().iter().any(renews) => "new-volume",
+        _ => "repair",
+    }
 }
 
 /// The step that replaces every claim of a pod, and its warning. A remaining claim, such as that

@@ -3,6 +3,7 @@
 use super::View;
 use crate::{
     decide::{
+        facts::storage_advice::Release,
         facts::{members, pod_failure},
         run_choice::Refusal,
     },
@@ -11,6 +12,8 @@ use crate::{
         command::Command,
         fact::Fact,
         image::is_mirror,
+        image::{repository, tag},
+        next_step::NextStep,
         repair::{Goal, Pins, Repair, Stage, Step, Volume},
         server_config::Gap,
         storage::Backing,
@@ -257,10 +260,16 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
         "the pod template has {now}, but the data belongs to {expected}, and a repair does not \
          change versions"
     ));
-    let owner = cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
-    Err(match owner {
+    // After `kubectl set image`, Helm 4 would refuse the next change of the image as a conflict.
+    let helm = || {
+        let server = view.servers.known()?.first()?;
+        let tag = tag(expected)
+            .filter(|_| repository(expected) == repository(now) && !expected.contains('@'))?;
+        Release { cluster, server }.set_tag("", tag).command
+    };
+    Err(match cluster.template_owner() {
         // By the time that the user acts, the new version may have led.
-        _ if cluster.chart.is_some()
+        _ if cluster.platform().has_user_template()
             && set.is_rolling()
             && !set.pods.iter().any(|it| pod_failure::class(it).is_some()) =>
         {
@@ -273,13 +282,13 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
             "Set the image to {expected} in the source of {owner}, and restart no pod. Then \
              repeat this command"
         )),
-        Some(owner) => refusal.run(
-            format!(
-                "Set that image in the values of {owner}, or directly as follows. Then repeat \
-                 this command"
+        Some(owner) => refusal.steps([NextStep {
+            description: format!(
+                "Set the image to {expected} in the values of {owner}, and apply them. Then \
+                 repeat this command"
             ),
-            command,
-        ),
+            command: helm(),
+        }]),
         None => refusal.run("Set that image, then repeat this command", command),
     })
 }

@@ -3,7 +3,7 @@
 use super::{View, held_back, new_volume, uncompared};
 use crate::{
     decide::{
-        assessment::ways_to_keep,
+        assessment::{is_lost, ways_to_keep},
         facts::{cluster_ids, leadership, unreached},
         run_choice::Refusal,
         safety::irreversible,
@@ -92,17 +92,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         let refusal = Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
             .steps(view.remedies())
             .run("To see the problems", status);
-        let is_damaged = |pod: &PodName| {
-            use ProblemId::{
-                Blocked, CorruptData, Empty, NodeLost, SeveralClusters, VolumeUnavailable,
-            };
-            matches!(
-                view.condition(pod),
-                Some(
-                    Blocked | CorruptData | Empty | NodeLost | SeveralClusters | VolumeUnavailable
-                )
-            )
-        };
+        let is_damaged = |pod: &PodName| is_lost(view.condition(pod));
         let mut damaged: Vec<PodName> =
             view.observed.possible_voters().filter(is_damaged).collect();
         if damaged.is_empty() {
@@ -143,6 +133,17 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let Some(survivor) = candidates.max_by_key(rank).cloned() else {
         return no_survivor(view, cluster);
     };
+    if let Some(pod) = uncompared::unexplained(view) {
+        return Refusal::new(format!(
+            "{pod} is down for an unknown reason, and may have intact and newer data"
+        ))
+        .steps(view.remedies())
+        .run(format!("Fix {pod} first. To see the evidence"), status)
+        .hint(
+            "Only if it cannot return, name the survivor with --survivor, and the other voters \
+             with --lost",
+        );
+    }
     let description = format!(
         "{survivor} has the highest index. To continue with its data, and set that of the others \
          aside"

@@ -26,6 +26,17 @@ pub(crate) fn has_restarting_voter(view: &View) -> bool {
     })
 }
 
+/// One of them whose pod fails, although nothing shows that its node, volume or data is lost.
+pub(super) fn unexplained(view: &View) -> Option<PodName> {
+    pods(view).into_iter().find(|name| {
+        view.observed.pod(name).is_some_and(|it| !it.terminating)
+            && matches!(
+                view.condition(name),
+                Some(ProblemId::StartFailing | ProblemId::Unavailable)
+            )
+    })
+}
+
 /// The servers that are down or scaled away, unless their data is known to be unusable.
 pub(super) fn pods(view: &View) -> Vec<PodName> {
     let Some(set) = view.observed.voters.known() else {

@@ -26,7 +26,7 @@ pub(crate) enum Stage {
 /// The stage of an upgrade that baoctl has not recorded. Returns `None` if the cluster is idle, has
 /// a run record, or has no operator.
 pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
-    if cluster.chart.is_some() || cluster.run != Fact::Known(None) {
+    if !cluster.platform().is_reconciled() || cluster.run != Fact::Known(None) {
         return None;
     }
     // Also compare the pods with the template: the status does not show a rollout that changes only

@@ -1,5 +1,6 @@
 //! Chooses the run for a command: a new run, or the unfinished one, possibly with a new target.
 
+pub(crate) mod admission;
 mod blue_green;
 mod chart;
 mod choice;

@@ -20,6 +20,7 @@ use crate::{
         fact::Fact,
         intent::DriverChange,
         record::RunRecord,
+        upgrade_line::UpgradeLine,
     },
 };
 
@@ -59,7 +60,7 @@ pub(super) fn chosen(
         let line = if is_recorded {
             run.resume_command(&cluster.reference)
         } else {
-            run.begin_command(&cluster.reference, None)
+            UpgradeLine::to_start(&run, &cluster.reference)
         };
         return Err(Refusal::new(why).run("To finish it with baoctl", line));
     }

@@ -35,11 +35,11 @@ pub(crate) fn is_set_up(log: &[String]) -> bool {
 
 /// The failure that a log shows, if its cause is known.
 pub(crate) fn failure(stage: Stage, log: &[String]) -> Option<Symptom> {
-    let cause = server_log::causes(log).find(|it| !it.line.contains(NOT_INITIALIZED));
+    let cause = server_log::causes(log).next();
     let restore = log.iter().find(|it| it.contains(RESTORE_FAILED));
     let (what, evidence) = match (cause, restore) {
-        (Some(cause), _) if server_log::is_setup_failure(&cause) || restore.is_none() => {
-            (cause.what, server_log::quotable(log, Some(cause)))
+        (Some(cause), _) if cause.cause.is_setup_failure() || restore.is_none() => {
+            (cause.what, server_log::quotable(log, cause))
         }
         (_, restore) => {
             let line = restore?;

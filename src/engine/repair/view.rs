@@ -177,7 +177,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let is_operator = observed
             .cluster
             .known()
-            .is_some_and(|it| it.chart.is_none());
+            .is_some_and(|it| !it.platform().has_root_token());
         let mentions = match (
             repair,
             &self.settings.request.goal,

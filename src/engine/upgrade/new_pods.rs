@@ -86,9 +86,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let name = &pod.pod.name;
         let header = observed.node(name)?.health.known()?.node_id.clone();
         let cluster = observed.cluster.known()?;
-        // On an operator-managed cluster, the response header is enough: the node ID is always the
-        // pod's name, and baoctl always has a token there.
-        if cluster.chart.is_none() {
+        if cluster.platform().names_nodes_after_pods() {
             return header.map(Identity::new);
         }
         let logged = node_id::from_log(name, &kube.log_lines(pod, RAFT_LOG).await);

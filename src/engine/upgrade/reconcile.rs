@@ -147,7 +147,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         };
         let mut cause = None;
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
-            cause = on.cause.filter(|_| !halt.is_by_another());
+            cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
             advise(halt, on, last, &run, self.start_timeout);
         }

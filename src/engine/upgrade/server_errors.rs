@@ -61,7 +61,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .shown
                 .insert((pod.pod.uid.clone(), cause.what))
             {
-                let lines = server_log::quotable(&log, Some(cause)).join(" ");
+                let lines = server_log::quotable(&log, cause).join(" ");
                 let message = format!("{} logs that {}: {lines}", pod.pod.name, cause.what);
                 self.warn_once(run_state, message).await;
             }

@@ -21,6 +21,7 @@ use crate::{
     },
     model::{
         chart::{Chart, TemplateOwner},
+        chart_hold::ChartHold,
         cluster::{Cluster, ClusterSpec, ClusterStatus, OwnershipMarks},
         fact::Fact,
         image::tag,
@@ -106,6 +107,9 @@ pub(crate) async fn listed(
             ..cluster_of(set, chart, reference, (&pods, &Notes::new()))?
         },
     };
+    if matches!(super::hold::of(set), ChartHold::Set { .. }) {
+        cluster.status.phase = Some("RolloutHeld".to_owned());
+    }
     if is_current {
         cluster.status.current_version = Some(cluster.spec.version.clone());
     }

@@ -2,4 +2,5 @@
 
 pub(super) mod cluster;
 mod hold;
+pub(super) mod remains;
 pub(super) mod run_store;

@@ -203,6 +203,7 @@ impl Launch<'_> {
                     .started
                     .is_none_or(|started| contents.changed <= Some(started))
                 {
+                    found.details.is_assumed |= self.started.is_some() && !contents.is_dated;
                     return Some(&contents.data);
                 }
                 found.changed.insert(source.clone());

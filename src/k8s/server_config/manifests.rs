@@ -11,17 +11,25 @@ use k8s_openapi::api::{
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::sources::{Source, decoded};
+use super::{
+    manifest_text,
+    sources::{Source, decoded},
+};
 use crate::{
     k8s::{
-        client::{errors::clean, yaml_limits},
+        client::errors::clean,
         workload::{quotas::thousandths, statefulsets},
     },
     model::{image, names::ClusterRef, workload::Workload},
 };
 
 /// The objects in the input. Not `Debug`, because of the Secrets.
-pub(crate) struct Manifests(Vec<Value>);
+#[derive(Default)]
+pub(crate) struct Manifests {
+    objects: Vec<Value>,
+    has_document: bool,
+    has_object: bool,
+}
 
 /// The objects that would replace those of one cluster.
 pub(crate) struct Proposed {
@@ -31,46 +39,34 @@ pub(crate) struct Proposed {
 }
 
 impl Manifests {
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
-        let mut options = yaml_limits::options_for(text);
-        options.with_snippet = false;
-        // Charts can repeat a key, such as a label, and Helm uses the last value.
-        options.duplicate_keys = serde_yaml::DuplicateKeyPolicy::LastWins;
-        options.legacy_octal_numbers = true;
-        let documents: Vec<Value> =
-            serde_yaml::from_multiple_with_options(text, options).map_err(|error| {
-                match error.location() {
-                    _ if yaml_limits::is_exceeded(&error) => {
-                        format!("it {}", yaml_limits::EXCEEDED)
-                    }
-                    Some(at) => format!(
-                        "it is not valid YAML at line {}, column {}",
-                        at.line(),
-                        at.column()
-                    ),
-                    None => "it is not valid YAML".to_owned(),
-                }
-            })?;
-        let mut objects = Vec::new();
+    /// Adds the objects of one input.
+    pub(crate) fn add(&mut self, text: &str) -> Result<(), String> {
+        let documents = manifest_text::documents(text)?;
         for mut document in documents.into_iter().filter(|it| !it.is_null()) {
-            match document.get_mut("items").map(Value::take) {
-                Some(Value::Array(items)) => objects.extend(items),
-                _ => objects.push(document),
-            }
+            self.has_document = true;
+            let objects = match document.get_mut("items").map(Value::take) {
+                Some(Value::Array(items)) => items,
+                _ => vec![document],
+            };
+            // Helm prints the name and digest of a chart that it pulls before the first object.
+            self.has_object |= objects.iter().any(|it| it["kind"].is_string());
+            let is_used = |it: &Value| {
+                ["StatefulSet", "ConfigMap", "Secret"]
+                    .iter()
+                    .any(|kind| it["kind"] == *kind)
+            };
+            self.objects.extend(objects.into_iter().filter(is_used));
         }
-        if objects.is_empty() {
-            return Err(
-                "it is empty; check that the command that renders it has succeeded".to_owned(),
-            );
+        Ok(())
+    }
+
+    /// Fails unless the inputs had a Kubernetes object.
+    pub(crate) const fn check(&self) -> Result<(), &'static str> {
+        match (self.has_object, self.has_document) {
+            (true, _) => Ok(()),
+            (_, true) => Err("it has no Kubernetes object; a values file must be rendered first"),
+            _ => Err("it is empty; check that the command that renders it has succeeded"),
         }
-        // Helm prints the name and digest of a chart that it pulls before the first object.
-        objects.retain(|it| it["kind"].is_string());
-        if objects.is_empty() {
-            return Err(
-                "it has no Kubernetes object; a values file must be rendered first".to_owned(),
-            );
-        }
-        Ok(Self(objects))
     }
 
     /// Selects the StatefulSet of a cluster, and the ConfigMaps and Secrets of its namespace.
@@ -82,7 +78,7 @@ impl Manifests {
                     .unwrap_or(&cluster.namespace),
             )
         };
-        let of_kind = |kind: &'static str| self.0.iter().filter(move |it| it["kind"] == kind);
+        let of_kind = |kind: &'static str| self.objects.iter().filter(move |it| it["kind"] == kind);
         let local = |kind| of_kind(kind).filter(|it| namespace_of(it) == cluster.namespace);
         let mut sets = local("StatefulSet").filter(|it| name_of(it) == cluster.name);
         let mut set: StatefulSet = match (sets.next(), sets.next()) {
@@ -107,19 +103,14 @@ impl Manifests {
             ));
         }
         let mut sources = BTreeMap::new();
-        for object in local("ConfigMap") {
-            sources.insert(
-                Source::ConfigMap(name_of(object)),
-                typed::<ConfigMap>(object)?.data.unwrap_or_default(),
-            );
-        }
-        for object in local("Secret") {
-            let mut secret: Secret = typed(&without_line_breaks(object.clone()))?;
-            let plain = secret.string_data.take().unwrap_or_default();
-            sources.insert(
-                Source::Secret(name_of(object)),
-                decoded(secret).1.into_iter().chain(plain).collect(),
-            );
+        let spec = serde_json::to_string(&set.spec).unwrap_or_default();
+        for object in local("ConfigMap").chain(local("Secret")) {
+            match source(object) {
+                Ok((source, data)) => drop(sources.insert(source, data)),
+                // An object that the pods do not use can hold placeholders, as SOPS leaves them.
+                Err(why) if spec.contains(&format!("\"{}\"", name_of(object))) => return Err(why),
+                Err(_) => {}
+            }
         }
         Ok(Rc::new(Proposed {
             set,
@@ -166,6 +157,17 @@ impl Proposed {
         .into_iter()
         .find_map(|(field, differs)| differs.then_some(field))
     }
+}
+
+fn source(object: &Value) -> Result<(Source, BTreeMap<String, String>), String> {
+    if object["kind"] == "ConfigMap" {
+        let data = typed::<ConfigMap>(object)?.data.unwrap_or_default();
+        return Ok((Source::ConfigMap(name_of(object)), data));
+    }
+    let mut secret: Secret = typed(&without_line_breaks(object.clone()))?;
+    let plain = secret.string_data.take().unwrap_or_default();
+    let data = decoded(secret).1.into_iter().chain(plain).collect();
+    Ok((Source::Secret(name_of(object)), data))
 }
 
 /// The API server ignores line breaks in the base64 values of a Secret.
@@ -224,12 +226,15 @@ mod tests {
     use super::*;
 
     const SET: &str = "kind: StatefulSet\nmetadata: {name: prod, labels: {a: b, a: c}}\nspec:\n  \
-                       template:\n    spec:\n      volumes: [{name: v, secret: {defaultMode: \
-                       0440}}]\n      containers: [{name: openbao, image: 'bao:2.7.2', env: null, \
-                       resources: {limits: {cpu: 0.5}}}]\n";
+                       template:\n    spec:\n      volumes: [{name: v, secret: {secretName: s, \
+                       defaultMode: 0440}}]\n      containers: [{name: openbao, image: \
+                       'bao:2.7.2', env: null, resources: {limits: {cpu: 0.5}}}]\n";
 
     fn select(text: &str) -> Result<Rc<Proposed>, String> {
-        Manifests::parse(text)?.select(&ClusterRef {
+        let mut manifests = Manifests::default();
+        manifests.add(text)?;
+        manifests.check()?;
+        manifests.select(&ClusterRef {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
         })
@@ -249,6 +254,34 @@ mod tests {
                 .collect::<Vec<_>>(),
             ["x", "z"]
         );
+    }
+
+    #[test]
+    fn each_form_of_rendered_manifests_is_read() {
+        let map = "kind: ConfigMap\nmetadata: {name: c}\ndata: {a: b}\n";
+        let json = |text| {
+            serde_yaml::from_str::<Value>(text)
+                .expect("YAML")
+                .to_string()
+        };
+        let set = SET.replace("a: b, a: c", "").replace("0440", "288");
+        for text in [
+            format!(
+                "Release \"prod\" has been upgraded.\nNAME: \
+                 prod\nHOOKS:\n---\n{SET}MANIFEST:\n---\n{map}---\n{SET}\nNOTES:\nRun: this: now"
+            ),
+            format!("{}\n{}", json(map), json(&set)),
+            format!("{}{map}---\n{SET}", "kind: Service\n---\n".repeat(1100)),
+            format!(
+                "{map}---\n{SET}---\nkind: Secret\nmetadata: {{name: unrelated}}\ndata: {{a: \
+                 '${{PASSWORD}}'}}"
+            ),
+        ] {
+            let sources = &select(&text)
+                .unwrap_or_else(|why| panic!("{why}: {text}"))
+                .sources;
+            assert_eq!(sources[&Source::ConfigMap("c".to_owned())]["a"], "b");
+        }
     }
 
     #[test]
@@ -291,6 +324,8 @@ mod tests {
             ("server: {token: hunter2}".to_owned(), "values file"),
             (SET.replace("prod", "bao"), "only vault/bao"),
             (format!("{SET}---\n{SET}"), "twice"),
+            (format!("kind: ConfigMap\n{SET}"), "line 2 repeats `kind`"),
+            (format!("a: [{}]", "1,".repeat(500_000)), "400000 values"),
             (SET.replace("openbao", "other"), "no container"),
             (SET.replace("null", "hunter2"), "containers[0].env"),
             (secret("data: {hunter2: hunter2!}"), "Secret s"),

@@ -8,6 +8,7 @@ mod environment;
 mod hcl;
 mod launch;
 mod listener_ca;
+mod manifest_text;
 mod manifests;
 mod plugins;
 mod scripts;
@@ -110,16 +111,7 @@ impl<C: Clock + 'static> Kube<C> {
                 sources.insert(source, contents);
             }
         }
-        let mut next_sources = sources.clone();
-        for (source, data) in proposed.into_iter().flat_map(|it| it.sources.clone()) {
-            next_sources.insert(
-                source,
-                Ok(Some(Contents {
-                    data,
-                    changed: None,
-                })),
-            );
-        }
+        let next_sources = with_proposed(sources.clone(), proposed);
         let labels = set
             .spec
             .as_ref()
@@ -143,8 +135,19 @@ impl<C: Clock + 'static> Kube<C> {
             // Leave deleted sources out of the changed ones: a restart could not load them.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
+            if let Some((found, now)) = found.as_mut().zip(now.as_ref()) {
+                found.details.is_assumed |=
+                    now.started.is_none() && generated.changes_need_restart();
+            }
             let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
-            let (pod, described) = (PodName(next.name.to_owned()), next.describe(next_sources));
+            let (pod, mut described) = (PodName(next.name.to_owned()), next.describe(next_sources));
+            if let Some(proposed) = proposed {
+                let used = next.describe(&Sources::new()).unread.into_iter();
+                let live = used.filter(|it| {
+                    matches!(it, Source::ConfigMap(_)) && !proposed.sources.contains_key(it)
+                });
+                described.details.not_proposed = live.map(|it| it.to_string()).collect();
+            }
             let spec = next.pod.and_then(|pod| pod.spec.as_ref());
             let details = ServerDetails {
                 pod: pod.clone(),
@@ -200,6 +203,19 @@ impl<C: Clock + 'static> Kube<C> {
             .extend(start.map(|it| (it, copy.clone())));
         Ok(copy)
     }
+}
+
+/// Replaces the live ConfigMaps and Secrets with the proposed ones.
+fn with_proposed(mut sources: Sources, proposed: Option<&Proposed>) -> Sources {
+    for (source, data) in proposed.into_iter().flat_map(|it| it.sources.clone()) {
+        let contents = Contents {
+            data,
+            changed: None,
+            is_dated: true,
+        };
+        sources.insert(source, Ok(Some(contents)));
+    }
+    sources
 }
 
 /// Adds the details that come from the pod's spec instead of the configuration files.

@@ -40,6 +40,8 @@ pub(in crate::k8s) struct Contents {
     pub(in crate::k8s) data: BTreeMap<String, String>,
     /// When the data was last written, as far as the API server records it.
     pub(in crate::k8s) changed: Option<Timestamp>,
+    /// Whether the API server has recorded that time. Otherwise, `changed` is only the creation.
+    pub(in crate::k8s) is_dated: bool,
 }
 
 /// The result of reading each source: `None` if it does not exist.
@@ -68,7 +70,9 @@ impl<C: Clock + 'static> Kube<C> {
         match found {
             Ok(found) => Ok(found.map(|(metadata, data)| Contents {
                 data,
-                changed: data_changed(&metadata),
+                changed: data_changed(&metadata)
+                    .max(metadata.creation_timestamp.as_ref().map(|it| it.0)),
+                is_dated: data_changed(&metadata).is_some(),
             })),
             Err(PortError::Forbidden(_)) => {
                 Err(Gap::Inaccessible(format!("you cannot get {what}")))
@@ -109,6 +113,5 @@ fn data_changed(metadata: &ObjectMeta) -> Option<Timestamp> {
             fields.get("f:data").or(fields.get("f:stringData"))?;
             entry.time.as_ref()
         });
-    let times = writes.chain(&metadata.creation_timestamp);
-    times.map(|time| time.0).max()
+    writes.map(|time| time.0).max()
 }

@@ -23,6 +23,7 @@ fn stored(source: Source, data: &[(&str, &str)]) -> (Source, Result<Option<Conte
     let contents = Contents {
         data: data.collect(),
         changed: at(100),
+        is_dated: true,
     };
     (source, Ok(Some(contents)))
 }

@@ -58,17 +58,42 @@ impl<C: Clock + 'static> Kube<C> {
             ),
         };
         // The restart count is still 0 during the backoff after the first exit.
-        if restarts > 0
-            || matches!(state, workload::ContainerState::Waiting { reason, .. } if reason == "CrashLoopBackOff")
-        {
+        let has_restarted = restarts > 0
+            || matches!(state, workload::ContainerState::Waiting { reason, .. } if reason == "CrashLoopBackOff");
+        if has_restarted {
             let lines = self.lines(name, container, true, size).await;
             log.extend(lines.into_iter().map(|line| format!("previous: {line}")));
         }
         log.extend(self.lines(name, container, false, size).await);
-        PodEvidence {
-            events: self.warnings_about(&pod.pod.uid).await,
-            log,
+        let mut events = self.warnings_about(&pod.pod.uid).await;
+        if has_restarted {
+            events.splice(0..0, self.last_termination(name, container).await);
         }
+        PodEvidence { events, log }
+    }
+
+    /// How a container last exited. A process that is killed, for example for its memory, logs nothing.
+    async fn last_termination(&self, pod: &str, container: &str) -> Option<Warning> {
+        let status = self.api::<Pod>().get(pod).await.ok()?.status?;
+        let all = [status.container_statuses, status.init_container_statuses];
+        let found = all
+            .into_iter()
+            .flatten()
+            .flatten()
+            .find(|it| it.name == container)?;
+        let mut latest = [found.state, found.last_state].into_iter().flatten();
+        let ended = latest.find_map(|it| it.terminated)?;
+        let details = [ended.reason, ended.message].into_iter().flatten();
+        let details = details.collect::<Vec<_>>().join(": ");
+        let message = format!(
+            "container {container} exited with code {} ({details})",
+            ended.exit_code
+        );
+        Some(Warning {
+            reason: "LastTermination".to_owned(),
+            message: capped(&redacted(&message), WIDTH),
+            last_seen: ended.finished_at.map(|it| it.0),
+        })
     }
 
     /// The newest `EVENTS` warning events about an object, newest first. Empty if they cannot be

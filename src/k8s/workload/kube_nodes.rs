@@ -63,7 +63,12 @@ mod tests {
 
     #[test]
     fn a_node_is_ready_by_its_condition_and_cordoned_by_its_spec() {
-        let ready = |status: &str| json!({ "conditions": [{ "type": "DiskPressure", "status": "True" }, { "type": "Ready", "status": status }] });
+        let ready = |status: &str| {
+            json!({ "conditions": [
+                { "type": "DiskPressure", "status": "True" },
+                { "type": "Ready", "status": status },
+            ] })
+        };
         assert_eq!(node(json!({ "status": ready("True") })), is(true, false));
         assert_eq!(
             node(json!({ "status": ready("Unknown") })),

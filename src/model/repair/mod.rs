@@ -164,10 +164,14 @@ pub(crate) struct Options {
 }
 
 impl Request {
+    /// The name of the snapshot to restore, or a placeholder.
+    pub(crate) fn file(&self) -> &str {
+        self.snapshot.as_ref().map_or("FILE", |it| &it.record.file)
+    }
+
     /// The command for this goal, with the user's consent to a loss.
     pub(crate) fn command(&self, cluster: &ClusterRef) -> Command {
-        let file = self.snapshot.as_ref().map_or("FILE", |it| &it.record.file);
-        self.goal.command(cluster, file).args(
+        self.goal.command(cluster, self.file()).args(
             self.options
                 .accepts_data_loss
                 .then_some("--accept-data-loss"),

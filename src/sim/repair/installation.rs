@@ -83,7 +83,10 @@ impl Installation {
                     self.set_addresses(&mut map["data"]["extraconfig-from-values.hcl"]);
                 });
         } else if self.has_login {
-            let account = json!({ "kind": "ServiceAccount", "metadata": { "name": "prod-upgrade-serviceaccount", "namespace": NAMESPACE } });
+            let account = json!({
+                "kind": "ServiceAccount",
+                "metadata": { "name": "prod-upgrade-serviceaccount", "namespace": NAMESPACE },
+            });
             world
                 .kubernetes
                 .insert(account, "openbao-operator", world.now);

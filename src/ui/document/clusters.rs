@@ -59,7 +59,8 @@ pub struct ClusterSummary {
     pub current_version: Option<String>,
     /// The desired version of the cluster (`spec.version` of an OpenBaoCluster).
     pub spec_version: Option<String>,
-    /// The phase of the cluster (`status.phase`).
+    /// The phase of the cluster (`status.phase`), or `RolloutHeld` if baoctl holds the rollout of a
+    /// Helm chart cluster.
     pub phase: Option<String>,
     /// Whether the operator is paused for this cluster (`spec.paused`).
     pub paused: bool,

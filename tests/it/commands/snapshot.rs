@@ -1,6 +1,9 @@
 //! `baoctl snapshot verify`, and what `snapshot save` refuses before it contacts a server.
 
-use std::{fs, process::Command};
+use std::{
+    fs,
+    process::{Command, Stdio},
+};
 
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -115,6 +118,37 @@ fn the_suggested_command_converts_a_repackaged_snapshot_to_a_valid_one() {
                 .to_string()
                 .contains("Do not rely")
         );
+    }
+}
+
+#[test]
+fn verify_names_what_a_pipe_held_instead_of_a_snapshot() {
+    let directory = Scratch::new("snapshot-pipes");
+    fs::write(directory.0.join("whole"), recorded_snapshot("2.7.2")).expect("written");
+    for (source, code, words) in [
+        ("true", 3, "is empty"),
+        ("echo '<Error/>'", 3, "XML"),
+        ("base64 <whole", 3, "Base64"),
+        ("tar cf - whole", 3, "tar archive"),
+        ("gzip <whole", 3, "through gunzip"),
+        ("gzip <whole | gunzip", 0, "verified"),
+        ("gunzip <whole", 3, "through gzip"),
+        ("gunzip <whole | gzip", 0, "verified"),
+    ] {
+        let mut source = Command::new("sh")
+            .args(["-c", source])
+            .current_dir(&directory.0)
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("a shell");
+        let output = program::command("snapshot verify - -o json")
+            .stdin(source.stdout.take().expect("a pipe"))
+            .output()
+            .expect("it runs");
+        source.wait().expect("it ends");
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(output.status.code(), Some(code), "{printed}");
+        assert!(printed.contains(words), "{printed}");
     }
 }
 

@@ -201,6 +201,7 @@ impl Clusters for Fake {
         };
         Ok(Found {
             uid: name.trim_end_matches("-alias").to_owned(),
+            server: String::new(),
             login: &OPERATOR.login,
             strategy: FleetStrategy::Rolling,
             pause: self.paused.map(pause),

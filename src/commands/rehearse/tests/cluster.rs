@@ -178,6 +178,10 @@ impl Cluster {
         plan.findings.into_iter().find(|it| it.id == id).expect(id)
     }
 
+    pub(super) fn document(&self) -> Option<Document> {
+        self.told.borrow().result.clone()
+    }
+
     /// The plan that the last command showed before it ran.
     pub(super) fn shown_plan(&self) -> Plan {
         self.told.borrow().plan.clone().expect("a plan")
@@ -224,7 +228,11 @@ impl Cluster {
         else {
             panic!("{flags}")
         };
-        let manifests = manifests.map(|it| Manifests::parse(it).expect("manifests"));
+        let manifests = manifests.map(|it| {
+            let mut manifests = Manifests::default();
+            manifests.add(it).expect("manifests");
+            manifests
+        });
         let check = async {
             let request = request(&parse("baoctl resume prod"), machine(Format::Json))?;
             let session = open_session(&self.world, &self.scenario, &request).await?;

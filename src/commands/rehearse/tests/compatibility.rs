@@ -154,6 +154,8 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             earlier_claims,
             last_halt,
             failed_mounts,
+            // A release ignores this field, and only `status` reads it.
+            uses_step_down_job: _,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),

@@ -7,6 +7,7 @@ mod cluster;
 mod compatibility;
 mod configurations;
 mod deletion_gate;
+mod diagnosis;
 mod leaderless;
 mod least_role;
 mod mounts;

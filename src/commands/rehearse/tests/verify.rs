@@ -13,7 +13,7 @@ use super::{blue_green::on_a_thread, leaderless::leaderless};
 use crate::{
     cli::{Cli, output::Format},
     commands::{
-        output::{carried_flags::CarriedFlags, screen::machine, show::Show},
+        output::{screen::machine, show::Show, suggestions::Suggestions},
         rehearse::{
             AFTERMATH,
             parallel::STACK,
@@ -177,7 +177,7 @@ impl Cluster {
         let (events, receiver) = Events::channel();
         let invocation = Invocation {
             events,
-            show: Show::new(Box::new(Rc::clone(&log)), receiver, CarriedFlags::default()),
+            show: Show::new(Box::new(Rc::clone(&log)), receiver, Suggestions::default()),
             nonce: format!("{:08x}", self.world.lock().kubernetes.revision()),
             stop,
             begun: Arc::default(),

@@ -66,7 +66,8 @@ fn a_rollback_from_any_step_restores_blue_or_halts_if_it_is_too_late() {
             let mut halted = false;
             let acts = stage.run_until(|stage, decision| {
                 assert!(!stage.voters().is_empty());
-                halted = matches!(decision, Decision::Halt(halt) if [HaltReason::BeyondTheDoor, HaltReason::NoWayBack].contains(&halt.reason));
+                let reasons = [HaltReason::BeyondTheDoor, HaltReason::NoWayBack];
+                halted = matches!(decision, Decision::Halt(halt) if reasons.contains(&halt.reason));
                 halted || *decision == Decision::Done
             });
             if halted {

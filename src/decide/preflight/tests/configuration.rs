@@ -554,3 +554,28 @@ fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
         );
     }
 }
+
+#[test]
+fn a_plugin_fault_is_excused_only_by_a_configuration_that_is_known_to_run() {
+    for (is_assumed, verdict) in [(false, Pass), (true, Fail)] {
+        let finding = Healthy::new().finding("config.plugins", |f| {
+            let mut next = ConfigDetails::default();
+            next.plugins.stanzas.push(Stanza {
+                plugin: Plugin::new("auth", "ldap"),
+                version: Some("latest".to_owned()),
+                binary: Binary::Command,
+                checksum: Checksum::Valid,
+            });
+            f.supplement.servers.extend((0..3).map(|it| ServerDetails {
+                pod: PodName::of("prod", it),
+                running: Some(ConfigDetails {
+                    is_assumed,
+                    ..next.clone()
+                }),
+                next: next.clone(),
+                uses_host_network: false,
+            }));
+        });
+        assert_eq!(finding.verdict, verdict, "{finding:?}");
+    }
+}

@@ -42,7 +42,7 @@ impl<'a> Draft<'a> {
                 .assessment
                 .problems
                 .iter()
-                .any(storage_advice::is_locked)
+                .any(crate::model::assessment::Problem::is_locked)
         {
             let (pod, stage) = (pod.clone(), Stage::Search);
             return Ok(vec![Step::Migrate { pod, stage }]);

@@ -12,6 +12,7 @@ use crate::{
         assessment::{Problem, ProblemId},
         chart_hold::{ALL_PODS, switch_to_on_delete},
         names::PodName,
+        next_step::NextStep,
         repair::{Goal, SealKey, Step},
         workload::Pod,
     },
@@ -70,17 +71,19 @@ impl Draft<'_> {
             }
             // The operator rolls out a new image at once, and the old version cannot lead with the
             // current data.
-            self.warnings.push(if self.cluster.chart.is_some() {
-                format!(
-                    "{why}. To return to {stored}, set that image first, and pass --reinitialize"
-                )
-            } else {
-                format!(
-                    "{why}. To return to {stored}, restore into a new cluster as \
-                     docs/snapshots.md describes. Do not lower this cluster's version, because no \
-                     server could lead"
-                )
-            });
+            self.warnings
+                .push(if self.cluster.platform().has_user_template() {
+                    format!(
+                        "{why}. To return to {stored}, set that image first, and pass \
+                         --reinitialize"
+                    )
+                } else {
+                    format!(
+                        "{why}. To return to {stored}, restore into a new cluster as \
+                         docs/snapshots.md describes. Do not lower this cluster's version, \
+                         because no server could lead"
+                    )
+                });
         }
         match limits::check_liveness(self.request, self.view) {
             Ok(warning) => self.warnings.extend(warning),
@@ -106,12 +109,13 @@ impl Draft<'_> {
         for pod in &pods {
             self.volumes.push(checks::volume(pod, view)?);
             self.check(checks::keeps_image(pod, leader, self.set).map_err(|it| {
-                match self.cluster.chart {
-                    Some(_) => {
-                        it.hint("To return to an older version, pass --reinitialize instead")
-                    }
-                    None => it,
-                }
+                let hint = "To return to an older version, pass --reinitialize instead";
+                it.steps(
+                    self.cluster
+                        .platform()
+                        .has_user_template()
+                        .then(|| NextStep::note(hint)),
+                )
             }));
         }
         self.restores(&pods)?;
@@ -123,20 +127,22 @@ impl Draft<'_> {
         let Some((first, others)) = pods.split_first() else {
             return Err(Refusal::new("the StatefulSet has no replicas"));
         };
-        let is_only_paused = self.cluster.chart.is_some()
+        let is_reconciled = self.cluster.platform().is_reconciled();
+        let is_only_paused = !is_reconciled
             && self.set.partition() == Some(ALL_PODS)
             && !self.set.withholds_template();
         if self.set.partition() > Some(0) && !is_only_paused {
             let why = "the StatefulSet's partition keeps some pods on another template".to_owned();
-            return Err(match self.cluster.chart {
-                Some(_) => Refusal::new(why)
+            return Err(if is_reconciled {
+                self.status(why)
+            } else {
+                Refusal::new(why)
                     .steps([switch_to_on_delete(&self.cluster.reference)])
-                    .hint("Then run this command again"),
-                None => self.status(why),
+                    .hint("Then run this command again")
             });
         }
         if view.observed.recorded_run().is_some() {
-            if self.cluster.chart.is_none() {
+            if is_reconciled {
                 return Err(self.status("an upgrade is unfinished".to_owned()));
             }
             self.warnings

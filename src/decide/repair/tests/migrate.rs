@@ -395,7 +395,7 @@ fn the_old_image_is_not_suggested_while_kubernetes_rolls_out_a_new_one() {
         (set.image, set.update_revision) = (Some(image("2.7.2")), "new".to_owned());
         let refusal = case.plan(Some(&repair)).expect_err("another image");
         assert_eq!(
-            commands(&refusal.next_steps).contains("set image"),
+            commands(&refusal.next_steps).contains("server.image.tag=2.6.2"),
             is_suggested,
             "{refusal:?}"
         );
@@ -417,7 +417,7 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
         let problem = assessment
             .problems
             .iter()
-            .find(|it| storage_advice::is_locked(it))
+            .find(|it| it.is_locked())
             .expect("the cause");
         assert!(commands(&problem.next_steps).starts_with("baoctl migrate"));
         let view = View {

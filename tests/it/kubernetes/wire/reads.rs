@@ -371,7 +371,11 @@ async fn pod_evidence_has_sanitized_logs_and_the_newest_event_first() {
         .answer(200, list(&[
             json!({ "metadata": {}, "involvedObject": {}, "reason": "Old", "message": "a", "lastTimestamp": "2026-11-23T09:00:00Z" }),
             json!({ "metadata": {}, "involvedObject": {}, "reason": "BackOff", "message": "b", "lastTimestamp": "2026-11-23T10:00:00Z" }),
-        ]));
+        ]))
+        .answer(200, json!({ "status": { "containerStatuses": [{
+            "name": "openbao",
+            "lastState": { "terminated": { "exitCode": 137, "reason": "OOMKilled" } },
+        }] } }));
     let kube = api.kube();
     let cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");
     let voters = kube
@@ -380,7 +384,8 @@ async fn pod_evidence_has_sanitized_logs_and_the_newest_event_first() {
     let voters = voters.expect("an answer").expect("voters");
     let evidence = kube.evidence(&voters.pods[0], None).await;
     let events: Vec<String> = evidence.events.iter().map(ToString::to_string).collect();
-    assert_eq!(events, ["BackOff: b", "Old: a"]);
+    let killed = "LastTermination: container openbao exited with code 137 (OOMKilled)";
+    assert_eq!(events, [killed, "BackOff: b", "Old: a"]);
     assert_eq!(evidence.log, ["previous: before", "panic", "last"]);
     let asked = api.asked();
     let log = "GET /api/v1/namespaces/vault/pods/prod-0/log?&container=openbao&limitBytes=4194304";
@@ -410,7 +415,8 @@ async fn the_newest_line_of_a_log_is_read_however_long_the_lines_are() {
         .answer(200, json!(""))
         .answer(200, json!(cut))
         .answer(200, json!(whole))
-        .answer(200, list(&[]));
+        .answer(200, list(&[]))
+        .answer(200, json!({}));
     let kube = api.kube();
     let cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");
     let voters = kube

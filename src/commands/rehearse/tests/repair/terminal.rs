@@ -215,7 +215,7 @@ impl Terminal {
         else {
             panic!("{words:?} is not a repair");
         };
-        let input = Input::open(&cli.target, requested, options, arguments)?;
+        let input = Input::open(&cli, requested, options, arguments)?;
         let (_stopper, stop) = Stop::new();
         let last_event = RefCell::new(None);
         let process = Process {

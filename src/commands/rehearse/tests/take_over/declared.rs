@@ -312,7 +312,8 @@ fn the_suggested_pod_deletion_unblocks_an_upgrade_after_a_bad_tag_is_corrected()
         recreate(&cluster, "prod-1");
         set_template_image(&cluster, &image("2.7.2"));
         let steps = cluster.checked("workload.replicas-ready").next_steps;
-        let printed = steps[0].command.as_ref().expect("a command").to_string();
+        let printed = steps.iter().find_map(|it| it.command.as_ref());
+        let printed = printed.expect("a command").to_string();
         recreate(
             &cluster,
             printed

@@ -1,15 +1,15 @@
 //! Tests that suggested commands inherit the flags that they need from the current command.
 
-use clap::{CommandFactory as _, Parser as _, error::ErrorKind};
 use serde_json::json;
 
 use super::*;
 use crate::{
-    decide::{diagnosis::advice::Halted, example::Example},
+    cli::typed::tests::assert_parses,
+    decide::{diagnosis::advice::Halted, example::Example, facts::limits::START_TIMEOUT},
     model::{fact::Fact, halt::HaltReason, names::PodName, record::RunRecord},
 };
 
-impl CarriedFlags {
+impl Suggestions {
     /// Returns `line` as baoctl would print it, with the inherited flags added.
     fn text(&self, line: &str) -> String {
         let mut args = shlex::split(line).expect("a command line");
@@ -18,9 +18,8 @@ impl CarriedFlags {
     }
 }
 
-fn typed(line: &str) -> CarriedFlags {
-    let words = shlex::split(line).expect("a command line");
-    CarriedFlags::typed(&Cli::try_parse_from(words).expect("a command"))
+fn typed(line: &str) -> Suggestions {
+    Suggestions::of(&crate::cli::typed::tests::typed(line))
 }
 
 #[test]
@@ -72,10 +71,8 @@ fn with_as_operator_suggested_kubectl_writes_impersonate_the_operator() {
 
 #[test]
 fn when_run_as_a_kubectl_plugin_suggested_commands_use_the_plugin_name() {
-    let words = ["kubectl-openbao_upgrade", "status", "--context", "eu"];
-    let cli = Cli::of(&words.map(Into::into)).expect("a command");
     assert_eq!(
-        CarriedFlags::typed(&cli).text("baoctl resume prod -n vault"),
+        typed("kubectl-openbao_upgrade status --context eu").text("baoctl resume prod -n vault"),
         "kubectl openbao-upgrade resume prod -n vault --context eu"
     );
 }
@@ -88,9 +85,10 @@ fn suggested_commands_inherit_the_kind_flag_only_for_a_statefulset() {
         format!("{line} --kind statefulset")
     );
     assert_eq!(
-        typed("baoctl status prod --kind openbaocluster").text(line),
-        line
+        typed("baoctl status sts/prod").text(line),
+        format!("{line} --kind statefulset")
     );
+    assert_eq!(typed("baoctl status openbaocluster/prod").text(line), line);
 }
 
 #[test]
@@ -125,7 +123,7 @@ fn a_suggested_resume_inherits_the_start_timeout_and_step_down_method() {
     for (printed, pasted) in [
         (
             "baoctl resume prod -n vault",
-            "baoctl resume prod -n vault --step-down-via job --start-timeout 1800s",
+            "baoctl resume prod -n vault --start-timeout 30m --step-down-via job",
         ),
         (
             "baoctl resume prod -n vault --start-timeout 60m",
@@ -146,7 +144,7 @@ fn a_suggested_resume_inherits_only_a_non_default_step_down_timeout() {
     assert_eq!(typed(upgrade).text(resume), resume);
     assert_eq!(
         typed(&format!("{upgrade} --step-down-timeout 2m")).text(resume),
-        format!("{resume} --step-down-timeout 120s")
+        format!("{resume} --step-down-timeout 2m")
     );
 }
 
@@ -170,22 +168,6 @@ fn the_suggested_unseal_command_inherits_the_context() {
     };
     let line = "kubectl -n vault --context eu exec -it prod-2 -- bao operator unseal";
     assert!(matches!(&blockers[0], Blocker::NodeSealed { unseal: Some(it), .. } if it == line));
-}
-
-/// Asserts that baoctl can parse the command. Called for every command that a library test prints.
-pub(super) fn assert_parses(command: &Command) {
-    if command.program != Command::BAOCTL {
-        return;
-    }
-    let words = [&command.program].into_iter().chain(&command.args);
-    let words = words.map(|word| match word.as_str() {
-        "VERSION" => "2.7.2",
-        "IMAGE" => "openbao:2.7.2",
-        word => word,
-    });
-    if let Err(error) = Cli::command().try_get_matches_from(words) {
-        assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
-    }
 }
 
 fn halt_reasons() -> Vec<HaltReason> {
@@ -247,8 +229,7 @@ fn the_suggested_commands_for_every_halt_reason_are_valid() {
 
 #[test]
 fn the_version_data_flag_is_added_only_to_commands_that_read_the_file() {
-    let cli = Cli::try_parse_from(["baoctl", "resume", "--version-data", "my data.yaml"]);
-    let flags = CarriedFlags::typed(&cli.expect("a command"));
+    let flags = typed("baoctl resume --version-data 'my data.yaml'");
     for command in ["resume", "status", "preflight", "upgrade rollback"] {
         let printed = format!("baoctl {command} prod -n vault");
         assert_eq!(

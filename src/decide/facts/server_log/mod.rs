@@ -1,12 +1,13 @@
 //! Finds the cause of a server's failure in its log.
-//!
-//! The patterns come from 2.6.2 and 2.7.2 servers that were started with each of these faults.
 
-use std::collections::BTreeMap;
+mod table;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::model::{audit_device::AuditDevice, halt::HaltReason, halt_cause::HaltCause};
+use self::table::{BROKEN, CORRUPT, FAMILIES, NOT_INITIALIZED};
+use crate::model::{audit_device::AuditDevice, log_cause::LogCause};
 
 /// Why a server exited or cannot lead, with the log line that shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,33 +18,21 @@ pub struct Cause<'a> {
     pub line: &'a str,
 }
 
+/// A failure that a log shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Logged<'a> {
+    pub(crate) cause: LogCause,
+    /// The cause, as a sentence fragment.
+    pub(crate) what: &'static str,
+    pub(crate) line: &'a str,
+}
+
 /// The prefix of the lines that the container wrote before its last restart.
 const PREVIOUS: &str = "previous: ";
 /// A server prints this once its seal, storage and listeners are set up.
 const STARTED: &str = "==> OpenBao server started!";
-const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
-pub(crate) const CORRUPT: &str = "its Raft data is corrupt";
-pub(crate) const BLOCKED: &str = "a repair has set its data aside and blocked it";
-pub(crate) const LOCKED: &str = "a migration has locked its storage";
-pub(crate) const SEAL_KEY_MISSING: &str = "its static seal lacks the key that encrypts its data";
-pub(crate) const UNSEAL_FAILED: &str = "its seal fails to unseal it";
-pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device";
-pub(crate) const TOO_OLD_TO_LEAD: &str =
-    "a newer version has been leader, so this version can no longer become leader";
-const AUDIT_SETUP_FAILED: &str = "an audit device cannot be initialized";
-const AUDIT_CONFLICT: &str = "an audit stanza conflicts with the stored device";
-const SEAL_NOT_BUILT_IN: &str = "this version has no built-in seal of that type (since 2.7, the \
-                                 seals of cloud providers are plugins)";
-const PLUGIN_CHECKSUM: &str = "the sha256sum of its seal plugin is missing or does not match";
-const PLUGIN_UNUSABLE: &str = "its seal plugin cannot be started";
-/// The beginnings of the errors with which a server exits. Before 2.6, it prints the second one.
-const SEAL_ERRORS: [&str; 2] = ["Error configuring seal", "Error parsing Seal configuration"];
-const DOWNLOAD_ERROR: &str = "Error downloading plugins";
 /// Part of the error with which an elected server gives up its leadership.
 pub(crate) const REGISTRATION_ERROR: &str = "failed to set up declarative plugins";
-const REGISTRATION_FAILED: &str = "it cannot register a declared plugin";
-const CATALOG_ERROR: &str = "Error creating KMS plugin catalog";
-const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
 
@@ -74,11 +63,27 @@ pub(crate) fn failed_seal_test(log: &[String], now: Timestamp) -> Option<&String
         .iter()
         .rfind(is_result)
         .filter(|it| can_be_a_failure(it))?;
+    let is_recent = time(line).is_none_or(|at| now.duration_since(at) < REPEATED_WITHIN);
+    is_recent.then_some(line)
+}
+
+fn time(line: &str) -> Option<Timestamp> {
     let time = field(line, "@timestamp").or_else(|| line.split(' ').next());
-    let age = time?.parse::<Timestamp>().map(|at| now.duration_since(at));
-    age.ok()
-        .is_none_or(|it| it < REPEATED_WITHIN)
-        .then_some(line)
+    time?.parse().ok()
+}
+
+/// When a server last lost its leader, or began to look for one.
+pub(crate) fn election_start(log: &[String]) -> Option<Timestamp> {
+    let marks = [
+        "heartbeat timeout reached",
+        "stepping down",
+        "vault is unsealed",
+    ];
+    time(log.iter().rfind(|line| contains_any(line, &marks))?)
+}
+
+fn contains_any(line: &str, texts: &[&str]) -> bool {
+    texts.iter().any(|it| line.contains(it))
 }
 
 /// The audit devices that a log shows as enabled.
@@ -117,17 +122,13 @@ pub(crate) fn shows_newer_leader(line: &str) -> bool {
 /// The most recent cause of failure that a log shows.
 #[must_use]
 pub fn cause(log: &[String]) -> Option<Cause<'_>> {
-    causes(log).next()
+    let Logged { what, line, .. } = causes(log).next()?;
+    Some(Cause { what, line })
 }
 
-/// The newest cause in the log that can explain a halt with this reason. A queued step-down
-/// explains only a step-down halt.
-pub(crate) fn cause_of(reason: HaltReason, log: &[String]) -> Option<Cause<'_>> {
-    let is_step_down = matches!(
-        reason,
-        HaltReason::StepDownFailed | HaltReason::StepDownIgnored
-    );
-    causes(log).find(|cause| is_step_down || cause.what != STEP_DOWN_QUEUED)
+/// The most recent failure that keeps a server from serving. A queued step-down does not.
+pub(crate) fn failure(log: &[String]) -> Option<Logged<'_>> {
+    causes(log).find(|it| it.cause != LogCause::StepDownQueued)
 }
 
 /// Whether a server logged this line at level ERROR, as text or as JSON.
@@ -156,42 +157,58 @@ fn can_be_a_failure(line: &str) -> bool {
     }
 }
 
-/// The causes of failure that a log shows, newest first.
-pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
+/// The failures that a log shows and that have not ended, newest first.
+pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Logged<'_>> {
     let started = log.iter().rposition(|line| line.contains(STARTED));
     let lines = log.iter().enumerate().rev();
     lines.filter_map(move |(index, line)| {
-        let text = line.strip_prefix(PREVIOUS).unwrap_or(line);
-        if !can_be_a_failure(text) {
+        let (text, rest) = (line.strip_prefix(PREVIOUS).unwrap_or(line), &log[index..]);
+        if !can_be_a_failure(text) || contains_any(text, &NOT_INITIALIZED) {
             return None;
         }
-        // Ignore a startup error or corruption if the server started successfully afterwards.
-        let is_resolved = started.is_some_and(|started| index < started);
-        let what = startup_error(text, &log[index..]).filter(|_| !is_resolved);
-        let is_corrupt = is_crash(text)
-            && !text.contains("out of memory")
-            && !is_resolved
-            && crashed_in_database(&log[index..]);
-        let what = what.or(is_corrupt.then_some(CORRUPT));
-        let what =
-            what.or_else(|| runtime_error(text).filter(|it| !has_ended(it, text, &log[index..])))?;
-        Some(Cause { what, line })
+        let has_started_since = started.is_some_and(|started| index < started);
+        let says = |texts: &[&str]| {
+            texts.is_empty() || message(rest).iter().any(|it| contains_any(it, texts))
+        };
+        let mut families = (FAMILIES.iter())
+            .filter(|it| !(it.is_fatal && has_started_since) && contains_any(text, it.markers));
+        let (cause, what) = match families.find_map(|it| it.rows.iter().find(|row| says(row.0))) {
+            Some(&(_, cause, what)) => (cause, what),
+            None if !is_crash(text) => return None,
+            None if !has_started_since
+                && !text.contains("out of memory")
+                && crashed_in_database(rest) =>
+            {
+                (LogCause::CorruptData, CORRUPT)
+            }
+            None => (LogCause::Panic, "the server panicked"),
+        };
+        (!has_ended(cause, text, rest)).then_some(Logged { cause, what, line })
     })
 }
 
-/// Whether the `later` lines show a success of the operation that failed in `line`. A failed setup
-/// as leader never ends this way, because the server then completes its setup as a standby.
-fn has_ended(what: &str, line: &str, later: &[String]) -> bool {
-    let success = match what {
-        SEAL_KEY_MISSING | UNSEAL_FAILED => "vault is unsealed",
-        SETUP_FAILED | AUDIT_SETUP_FAILED | AUDIT_CONFLICT
-            if line.contains("read-only post-unseal") =>
-        {
-            "post-unseal setup complete"
+/// Whether the `later` lines show a success of the operation that failed in `line`.
+fn has_ended(cause: LogCause, line: &str, later: &[String]) -> bool {
+    const COMPLETE: &str = "post-unseal setup complete";
+    let shows = |text| later.iter().any(|it| it.contains(text));
+    match cause {
+        LogCause::SealKeyMissing | LogCause::UnsealFailed => shows("vault is unsealed"),
+        LogCause::SetupFailed if line.contains("read-only post-unseal") => shows(COMPLETE),
+        // After a failure as leader, the server completes its setup as a standby. So only the
+        // setup that directly follows an election counts.
+        _ if cause.is_setup_failure() => {
+            let mut terms = later
+                .split(|it| it.contains("acquired lock, enabling active"))
+                .skip(1);
+            terms.any(|term| {
+                let mut results = term.iter().filter(|it| it.contains("post-unseal setup "));
+                results
+                    .find(|it| !it.contains(SETUP))
+                    .is_some_and(|it| it.contains(COMPLETE))
+            })
         }
-        _ => return false,
-    };
-    later.iter().any(|it| it.contains(success))
+        _ => false,
+    }
 }
 
 /// The first line of `log`, and the following lines that belong to the same message.
@@ -221,107 +238,6 @@ pub(crate) fn message_of<'a>(log: &'a [String], line: &str) -> &'a [String] {
     message(&log[at.unwrap_or(log.len())..])
 }
 
-/// Whether a cause lies in the seal or in a plugin. The server's data is then not at fault.
-pub(crate) fn origin(cause: &Cause<'_>) -> Option<HaltCause> {
-    let any = |texts: [&str; 2]| texts.iter().any(|it| cause.line.contains(it));
-    if [
-        SEAL_NOT_BUILT_IN,
-        PLUGIN_CHECKSUM,
-        PLUGIN_UNUSABLE,
-        REGISTRATION_FAILED,
-    ]
-    .contains(&cause.what)
-        || any([DOWNLOAD_ERROR, CATALOG_ERROR])
-    {
-        Some(HaltCause::Plugin)
-    } else {
-        (any(SEAL_ERRORS) || cause.what == UNSEAL_FAILED).then_some(HaltCause::Seal)
-    }
-}
-
-/// Describes the error that begins in `line`, if it makes a server exit during startup. `log`
-/// starts with that line.
-fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
-    let begins = |text: &str| line.contains(text);
-    let says = |text: &str| message(log).iter().any(|it| it.contains(text));
-    let any = |texts: &[&str]| texts.iter().any(|text| says(text));
-    let unreachable = || any(&UNREACHABLE);
-    Some(if SEAL_ERRORS.into_iter().any(begins) {
-        if says("unknown wrapper") {
-            SEAL_NOT_BUILT_IN
-        } else if any(&[
-            "checksums did not match",
-            "no checksum provided",
-            "invalid plugin sha256",
-        ]) {
-            PLUGIN_CHECKSUM
-        } else if any(&["plugin directory", "plugin client", "command path"]) {
-            PLUGIN_UNUSABLE
-        } else if says("no such file") {
-            "a file that its seal requires does not exist"
-        } else if unreachable() {
-            "its seal service is unreachable"
-        } else if says("NoCredentialProviders") {
-            "its seal has no credentials"
-        } else if any(&["Code: 403", "AccessDenied", "bad token"]) {
-            "its seal service rejects its credentials"
-        } else {
-            "its seal cannot be configured"
-        }
-    } else if begins(DOWNLOAD_ERROR) {
-        if any(&["read-only file system", "permission denied"]) {
-            "it cannot write a downloaded plugin to plugin_directory"
-        } else if says("plugin hash mismatch") {
-            "a downloaded plugin does not match its sha256sum"
-        } else if says("config not valid") {
-            "this version does not accept a plugin stanza"
-        } else if unreachable() {
-            "the registry of a plugin is unreachable"
-        } else {
-            "it cannot download a plugin"
-        }
-    } else if begins("Storage migration in progress")
-        || begins("\"locked-by-baoctl\"")
-        || begins("/raft/snapshots: not a directory")
-    {
-        LOCKED
-    } else if begins("Error initializing core") {
-        "its core cannot be initialized"
-    } else if begins("unknown storage type") || begins("Unknown storage type") {
-        "this version does not support the configured storage type"
-    } else if begins("error initializing storage") || begins("Error initializing storage") {
-        if says("invalid database") {
-            CORRUPT
-        } else if says("vault.db: is a directory") {
-            BLOCKED
-        } else if says("permission denied") {
-            "it does not have permission to open its storage"
-        } else if says("failed to open bolt file: timeout") {
-            "its Raft data is in use by another process"
-        } else {
-            "its storage cannot be opened"
-        }
-    } else if begins("Error initializing listener") {
-        if says("loading TLS cert") {
-            "its listener's TLS certificate cannot be loaded"
-        } else if says("address already in use") {
-            "its listener's address is already in use"
-        } else {
-            "its listener cannot be initialized"
-        }
-    } else if begins("error loading configuration") {
-        "its configuration cannot be loaded"
-    } else if begins(CATALOG_ERROR) {
-        if says("plugin directory") && says("no such file") {
-            "its plugin directory does not exist"
-        } else {
-            "its KMS plugins cannot be initialized"
-        }
-    } else {
-        return None;
-    })
-}
-
 /// Whether this is the first line of a Go panic or fatal signal.
 fn is_crash(line: &str) -> bool {
     let line = line.strip_prefix(PREVIOUS).unwrap_or(line).trim_start();
@@ -345,21 +261,23 @@ fn crashed_in_database(trace: &[String]) -> bool {
     first.is_some_and(|call| call.starts_with("go.etcd.io/bbolt"))
 }
 
-/// The newest of the last lines in which a server cannot write its Raft files for lack of space.
-/// A server repeats this error for as long as it lasts.
-pub(crate) fn full_volume(log: &[String]) -> Option<&String> {
+/// The newest of the last lines in which a server cannot write its Raft files. A server repeats
+/// this error for as long as it lasts.
+pub(crate) fn unwritable_volume(log: &[String]) -> Option<Logged<'_>> {
     const RECENT_LINES: usize = 60;
-    let mut recent = log
-        .iter()
-        .rev()
-        .take(RECENT_LINES)
-        .take_while(|it| !it.contains(STARTED));
-    recent.find(|line| {
-        can_be_a_failure(line)
-            && ["no space left on device", "disk quota exceeded"]
-                .iter()
-                .any(|it| line.contains(it))
-            && ["raft", "vault.db"].iter().any(|it| line.contains(it))
+    let recent = log.iter().rev().take(RECENT_LINES);
+    let mut errors = (recent.take_while(|it| !it.contains(STARTED)))
+        .filter(|it| can_be_a_failure(it) && contains_any(it, &["raft", "vault.db"]));
+    errors.find_map(|line| {
+        let (cause, what) =
+            if contains_any(line, &["no space left on device", "disk quota exceeded"]) {
+                (LogCause::FullVolume, "its volume is full")
+            } else if is_error(line) && contains_any(line, &BROKEN) {
+                (LogCause::BrokenVolume, "its volume rejects writes")
+            } else {
+                return None;
+            };
+        Some(Logged { cause, what, line })
     })
 }
 
@@ -372,78 +290,54 @@ pub(crate) fn unfinished_setup(log: &[String]) -> Option<&String> {
     last.filter(|it| it.contains(SETUP))
 }
 
-pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
-    [
-        TOO_OLD_TO_LEAD,
-        AUDIT_SETUP_FAILED,
-        AUDIT_CONFLICT,
-        REGISTRATION_FAILED,
-        SETUP_FAILED,
-    ]
-    .contains(&cause.what)
+/// The lines of the message that shows a failure.
+pub(crate) fn quotable<'a>(log: &'a [String], logged: Logged<'a>) -> Vec<&'a str> {
+    // After a failed setup, also quote the preceding error, which names what failed. A few
+    // teardown lines separate the two.
+    let lines = log.iter().map(String::as_str);
+    let before = lines.rev().skip_while(|line| *line != logged.line).skip(1);
+    let detail = before.take(10).find(|line| is_error(line));
+    let detail =
+        detail.filter(|it| logged.cause.is_setup_failure() && !it.contains("storage.raft"));
+    let messages = detail.into_iter().chain([logged.line]);
+    let messages = messages.flat_map(|it| message_of(log, it));
+    messages.map(String::as_str).collect()
 }
 
-/// The log lines to show as evidence: the one that names the cause. If the cause is unknown,
-/// returns the error that the server repeats most often, or else the last three lines.
-pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&'a str> {
-    const LAST_LINES: usize = 3;
-    let lines = || log.iter().map(String::as_str);
-    if let Some(cause) = cause {
-        // After a failed setup, also quote the preceding error, which names what failed. A few
-        // teardown lines separate the two.
-        let before = lines().rev().skip_while(|line| *line != cause.line).skip(1);
-        let detail = before.take(10).find(|line| is_error(line));
-        let detail = detail.filter(|it| is_setup_failure(&cause) && !it.contains("storage.raft"));
-        let messages = detail
-            .into_iter()
-            .chain([cause.line])
-            .flat_map(|it| message_of(log, it));
-        return messages.map(String::as_str).collect();
+/// The latest distinct errors, oldest first. The last lines are included if there is no error, or
+/// if the process `has_exited`, because it prints a fatal error without a level.
+pub(crate) fn latest_errors(log: &[String], has_exited: bool) -> Vec<&str> {
+    const ERRORS: usize = 3;
+    const LAST_LINES: usize = 4;
+    let mut shapes = BTreeSet::new();
+    let is_new = |at: &usize| {
+        let line = log[*at].strip_prefix(PREVIOUS).unwrap_or(&log[*at]);
+        is_error(line) && shapes.insert(line.replace(|it: char| it.is_ascii_digit(), ""))
+    };
+    // Healthy servers log Raft errors whenever a peer restarts, so those must not hide the others.
+    let (raft, own): (Vec<usize>, Vec<usize>) =
+        ((0..log.len()).rev().filter(is_new)).partition(|at| log[*at].contains("storage.raft"));
+    let raft = raft
+        .into_iter()
+        .take(ERRORS.saturating_sub(own.len()).max(1));
+    let messages = own.into_iter().take(ERRORS).chain(raft);
+    let mut shown: BTreeSet<usize> = messages
+        .flat_map(|at| at..at + message(&log[at..]).len())
+        .collect();
+    if shown.is_empty() || has_exited {
+        // One server's list of members may be outdated.
+        let last = (0..log.len())
+            .rev()
+            .filter(|at| !log[*at].contains("Suffrage:"));
+        shown.extend(last.take(LAST_LINES));
     }
-    let mut errors = BTreeMap::<String, (usize, &str)>::new();
-    for line in lines().filter(|line| is_error(line)) {
-        let shape = line.chars().filter(|c| !c.is_ascii_digit()).collect();
-        let (count, newest) = errors.entry(shape).or_default();
-        (*count, *newest) = (*count + 1, line);
-    }
-    let repeated = errors.into_values().max().filter(|(count, _)| *count > 1);
-    let last = lines().skip(log.len().saturating_sub(LAST_LINES));
-    repeated.map_or_else(|| last.collect(), |(_, line)| vec![line])
-}
-
-fn runtime_error(line: &str) -> Option<&'static str> {
-    let says = |text: &str| line.contains(text);
-    Some(if shows_newer_leader(line) {
-        TOO_OLD_TO_LEAD
-    } else if says("manual step-down operation already queued") {
-        STEP_DOWN_QUEUED
-    } else if says("failed to setup audit table") || says("failed to create new audit device") {
-        AUDIT_SETUP_FAILED
-    } else if says("modifications to audit devices are not allowed")
-        || says("was already created by API")
-    {
-        AUDIT_CONFLICT
-    } else if says(REGISTRATION_ERROR) {
-        REGISTRATION_FAILED
-    } else if says("post-unseal setup failed") {
-        SETUP_FAILED
-    } else if says("backend failed to log") {
-        AUDIT_WRITE_FAILED
-    } else if says("failed to unseal core") && says("unknown key id") {
-        SEAL_KEY_MISSING
-    } else if says("failed to unseal core") && !says("is the server initialized") {
-        UNSEAL_FAILED
-    } else if is_crash(line) {
-        "the server panicked"
-    } else {
-        return None;
-    })
+    shown.into_iter().map(|at| log[at].as_str()).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::redact::redacted;
+    use crate::model::{halt_cause::HaltCause, redact::redacted};
 
     fn of(line: &str) -> Option<&'static str> {
         let log = [
@@ -508,10 +402,10 @@ mod tests {
                 .lines()
                 .chain(["2026-01-01T00:00:00.000Z [INFO] proxy environment"]);
             let log: Vec<String> = lines.map(|it| format!("{PREVIOUS}{it}")).collect();
-            let found = cause(&log).expect(text);
+            let found = failure(&log).expect(text);
             assert!(found.what.contains(what), "{found:?}");
-            assert_eq!(origin(&found), expected, "{text}");
-            assert_eq!(quotable(&log, Some(found)), log[..log.len() - 1]);
+            assert_eq!(found.cause.origin(), expected, "{text}");
+            assert_eq!(quotable(&log, found), log[..log.len() - 1]);
         }
     }
 
@@ -673,8 +567,8 @@ mod tests {
         assert!(is_error(json) && of(json).is_some());
         assert_eq!(of("previous: panic: nil map"), Some("the server panicked"));
         let queued = ["T [WARN]  core: manual step-down operation already queued".to_owned()];
-        assert_eq!(cause_of(HaltReason::PodNotReady, &queued), None);
-        assert!(cause_of(HaltReason::StepDownIgnored, &queued).is_some());
+        assert_eq!(failure(&queued), None);
+        assert!(cause(&queued).is_some());
     }
 
     #[test]
@@ -709,6 +603,36 @@ mod tests {
             audit_devices(&log.map(str::to_owned)),
             [AuditDevice::named("siem", "socket")]
         );
+    }
+
+    #[test]
+    fn a_failure_as_leader_ends_only_when_the_server_has_led() {
+        let line = |text| format!("T {text}");
+        let attempt = |result| {
+            [
+                "[INFO]  core: acquired lock, enabling active operation",
+                "[INFO]  core: post-unseal setup starting",
+                result,
+            ]
+            .map(line)
+        };
+        let (failed, complete) = (
+            "[ERROR] core: post-unseal setup failed",
+            "[INFO]  core: post-unseal setup complete",
+        );
+        let as_standby = [line(complete)];
+        let mut log = [
+            &attempt(failed)[..],
+            &as_standby,
+            &attempt(failed),
+            &as_standby,
+        ]
+        .concat();
+        assert_eq!(causes(&log).count(), 2);
+        log.extend(attempt(complete));
+        assert_eq!(failure(&log), None);
+        log.extend(attempt(failed));
+        assert_eq!(causes(&log).count(), 1);
     }
 
     #[test]

@@ -1,0 +1,268 @@
+//! Plans a repair, asks for confirmation, and runs it.
+
+use std::{
+    cell::{Cell, RefCell},
+    io,
+    path::Path,
+    pin::pin,
+};
+
+use futures::future::{Either, select};
+
+use super::Process;
+use crate::{
+    bao::{BaoClient, RepairTransport},
+    cli::recovery::RepairArgs,
+    commands::{
+        connect::session::{AccountJwt, Session},
+        output::suggestions::Suggestions,
+        preflight::refusal::refusal,
+        snapshot,
+        trial::{LeaderAccess, Planned},
+    },
+    decide::{
+        repair::{View, report, role_for, survivor_choice},
+        run_choice::Refusal,
+    },
+    engine::{
+        Stop,
+        repair::{Prepared, Repairer},
+    },
+    error::Error,
+    k8s::Kube,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        finding::Verdict,
+        next_step::NextStep,
+        repair::{Event, Goal, Repair, Report, Request, Step, StepRow},
+        trial::{Assignment, Reason},
+    },
+    ports::Clock,
+    ui::{
+        self,
+        document::UpgradeResult,
+        prompt::{self, Consent},
+    },
+};
+
+pub(super) struct Invocation<'a, T, C> {
+    pub(super) engine: Repairer<'a, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C>,
+    pub(super) session: &'a Session<T, C>,
+    pub(super) request: &'a Request,
+    pub(super) arguments: &'a RepairArgs,
+    pub(super) process: Process<'a>,
+    /// Completes the commands in the result. An ending edits the flags that they get.
+    pub(super) suggestions: RefCell<Suggestions>,
+    /// The value of `rbac --for` that prints the permissions of this repair.
+    pub(super) role: Cell<&'static str>,
+}
+
+pub(super) struct Ending {
+    pub(super) result: UpgradeResult,
+    pub(super) report: Report,
+    /// Whether the result must include the plan, because it has not been shown yet.
+    pub(super) shows_plan: bool,
+}
+
+impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
+    pub(super) async fn execute(&self, has_goal: bool) -> Result<Ending, Error> {
+        let cluster = &self.session.cluster.reference;
+        let Prepared {
+            view,
+            plan,
+            is_resumed,
+            unchecked,
+        } = Box::pin(self.engine.prepare()).await?;
+        let plan = match (plan, self.engine.unfinished().await) {
+            (_, None) if !has_goal => Err(survivor_choice(&view, cluster).into()),
+            (_, Some(stored)) if !has_goal => Err(Refusal::unfinished(&stored, cluster).into()),
+            (plan, _) => plan,
+        };
+        let planned = plan.as_ref().ok().map(|it| &it.repair);
+        self.role.set(role_for(self.request, planned, &view));
+        let plan = match plan {
+            Ok(plan) => plan,
+            Err(failure) => return Ok(Box::pin(self.refused(failure, &view, has_goal)).await),
+        };
+        let mut warnings = plan.warnings;
+        warnings.extend(self.backup(&plan.repair, is_resumed)?);
+        let mut planned = report(Some(&plan.repair), &view);
+        let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
+        planned.steps.splice(
+            0..0,
+            trial.iter().map(|it| StepRow {
+                description: it.step(),
+                done: false,
+            }),
+        );
+        if self.arguments.dry_run {
+            self.drop_flag("--dry-run");
+            let mut result = UpgradeResult::new(ExitCode::Ok);
+            result.message = Some("this dry run changed nothing".to_owned());
+            result.advise(vec![NextStep::run("To perform this plan", self.repeated())]);
+            (result.warnings, result.resumed) = (warnings, is_resumed);
+            return Ok(Ending {
+                result,
+                report: Report {
+                    unchecked,
+                    ..planned
+                },
+                shows_plan: true,
+            });
+        }
+        let screen = self.process.screen;
+        if screen.shows_progress() || !self.arguments.yes {
+            ui::repair::plan(&mut io::stderr(), screen.err, &planned, &warnings)?;
+        }
+        let verb = if is_resumed && plan.repair.goal != Goal::Cancel {
+            "Continue"
+        } else {
+            "Start"
+        };
+        let target = self.session.kubernetes.server.describe(cluster);
+        let question = format!("{verb} this {} on {target}?", plan.repair.goal.noun());
+        if prompt::consent(&question, None, self.arguments.yes, screen.err)? == Consent::Declined {
+            return Err(Error::new(
+                ExitCode::Declined,
+                "the plan was declined, and nothing was changed",
+            ));
+        }
+        let holder = format!(
+            "baoctl/{}/{}/{}",
+            self.request.user, plan.repair.id, self.process.nonce
+        );
+        let stop = (self.process.listen)()?;
+        if let Some(trial) = &trial {
+            warnings.extend(Box::pin(self.try_first(trial, &view, &stop)).await?);
+        }
+        let (mut result, record) =
+            match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
+                Ok(repair) => {
+                    let (message, steps) = Box::pin(self.succeeded(&repair, &view)).await;
+                    let mut result = UpgradeResult::new(ExitCode::Ok);
+                    result.message = Some(message);
+                    result.advise(steps);
+                    (result, Some(repair))
+                }
+                Err(failure) => Box::pin(self.halted(failure, &[])).await,
+            };
+        warnings.extend(self.engine.take_warnings());
+        result.run = record.as_ref().map(|it| it.id.clone());
+        result.started_at = record.as_ref().map(|it| it.started_at);
+        (result.warnings, result.resumed) = (warnings, is_resumed);
+        Ok(Ending {
+            result,
+            report: report(record.as_ref(), &view),
+            shows_plan: false,
+        })
+    }
+
+    /// Designs the trial of a migration whose server still serves its old storage.
+    async fn plan_trial(
+        &self,
+        repair: &Repair,
+        view: &View,
+    ) -> Result<Option<Planned<'_, C>>, Error> {
+        let is_due = repair.goal == Goal::Migrate
+            && repair
+                .remaining()
+                .any(|it| matches!(it, Step::Replace { .. }))
+            && view.leader().is_some();
+        if !is_due || self.request.options.skips_trial || self.session.is_simulated {
+            return Ok(None);
+        }
+        let (session, assignment) = (self.session, Assignment::new(Reason::FewVoters));
+        let planned = Planned::of_template(
+            &session.kubernetes,
+            &session.cluster,
+            Some(&assignment.new_devices),
+            assignment.clone(),
+        );
+        Ok(Some(planned.await?))
+    }
+
+    /// Runs the trial, and returns its warning, if any.
+    async fn try_first(
+        &self,
+        trial: &Planned<'_, C>,
+        view: &View,
+        stop: &Stop,
+    ) -> Result<Vec<String>, Error> {
+        let work = trial.announced(
+            self.process.screen,
+            self.session,
+            &view.observed,
+            LeaderAccess::None,
+        );
+        let findings = match select(Box::pin(work), pin!(stop.asked())).await {
+            Either::Left((findings, _)) => findings,
+            Either::Right((why, _)) => {
+                return Err(
+                    Error::new(why.exit_code(), why.text()).hint("This command changed nothing")
+                );
+            }
+        };
+        if let Some(error) = refusal(&findings) {
+            return Err(error);
+        }
+        let warnings = findings
+            .into_iter()
+            .filter(|it| it.verdict == Verdict::Warn);
+        let warnings: Vec<String> = warnings.map(|it| it.message).collect();
+        for warning in &warnings {
+            (self.process.on_event)(&Event::Warning(warning.clone()));
+        }
+        Ok(warnings)
+    }
+
+    /// If a remaining step backs up the current data, checks the backup's destination and returns a
+    /// note that says where it is saved.
+    fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
+        if !repair
+            .remaining()
+            .any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload))
+        {
+            return Ok(None);
+        }
+        if self.session.nodes.has_refused_root_token() {
+            return Ok(Some(
+                "No snapshot of the current data is saved, because the token is a root token. To \
+                 save one, pass --allow-root-token"
+                    .to_owned(),
+            ));
+        }
+        let file = self
+            .request
+            .backup_file(&self.session.cluster.reference, repair);
+        // A resumed repair may overwrite its own backup file. The earlier attempt may have been
+        // interrupted after it saved the file but before it recorded the step.
+        let is_ours = is_resumed
+            && (self.request.options.backup.is_none()
+                || repair.backup_name == self.request.options.backup);
+        snapshot::check_destination(Path::new(&file), is_ours, "Pass another name with --backup")?;
+        if is_ours {
+            self.session.nodes.allow_overwriting();
+        }
+        let name = self
+            .request
+            .options
+            .backup
+            .as_ref()
+            .map_or("the current directory", |_| &file);
+        Ok(Some(format!(
+            "The snapshot of the current data is saved to {name}"
+        )))
+    }
+
+    /// The command for the user's goal. It gets their other flags when it is printed.
+    pub(super) fn repeated(&self) -> Command {
+        self.request.command(&self.session.cluster.reference)
+    }
+
+    /// Removes one of the user's flags from the printed commands.
+    pub(super) fn drop_flag(&self, name: &str) {
+        let typed = &mut self.suggestions.borrow_mut().typed;
+        *typed = typed.clone().without(name);
+    }
+}

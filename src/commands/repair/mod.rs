@@ -1,0 +1,272 @@
+//! `baoctl repair`, `baoctl restore` and `baoctl migrate`.
+
+mod ending;
+mod invocation;
+
+use std::{
+    cell::{Cell, RefCell},
+    fs::File,
+    io,
+    pin::pin,
+    time::Duration,
+};
+
+use futures::future::{Either, select};
+
+use self::{
+    ending::failed,
+    invocation::{Ending, Invocation},
+};
+use super::{
+    connect::{
+        Use,
+        first_reads::FirstReads,
+        session::{KubeSession, Session},
+    },
+    output::suggestions::Suggestions,
+    process::{run_id, signals},
+    shown, snapshot,
+};
+use crate::{
+    bao::RepairTransport,
+    cli::recovery::{RecoveryCli, RepairArgs, RequestedRepair},
+    engine::{
+        Stop,
+        repair::{Repairer, Settings},
+    },
+    error::Error,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        intent::StepDownVia,
+        repair::{Event, Goal, Options, Report, Request, Snapshot},
+    },
+    ports::Clock,
+    ui::{self, Screen, document::Document},
+};
+
+const TICK: Duration = Duration::from_millis(250);
+
+type OpenSnapshot = (File, Snapshot);
+
+/// A `repair` or `restore` command line, with its snapshot opened and verified.
+pub(super) struct Input<'a> {
+    cli: &'a RecoveryCli,
+    goal: Option<Goal>,
+    opened: Option<OpenSnapshot>,
+    options: Options,
+    arguments: &'a RepairArgs,
+}
+
+impl<'a> Input<'a> {
+    pub(super) fn open(
+        cli: &'a RecoveryCli,
+        requested: RequestedRepair<'_>,
+        options: Options,
+        arguments: &'a RepairArgs,
+    ) -> Result<Self, Error> {
+        let (goal, opened) = goal_of(requested)?;
+        Ok(Self {
+            cli,
+            goal,
+            opened,
+            options,
+            arguments,
+        })
+    }
+}
+
+/// What a repair needs from the real or simulated process that runs it.
+#[derive(Clone, Copy)]
+pub(super) struct Process<'a> {
+    pub(super) screen: Screen,
+    /// Identifies this process, and the repair if the process starts one.
+    pub(super) nonce: &'a str,
+    /// Starts listening for stop requests. It is called after the confirmation prompt.
+    pub(super) listen: &'a dyn Fn() -> io::Result<Stop>,
+    pub(super) on_event: &'a dyn Fn(&Event),
+}
+
+/// The result of a command. Its suggested commands include the user's connection flags.
+pub(super) struct Outcome {
+    pub(super) document: Document,
+    pub(super) report: Report,
+    shows_plan: bool,
+}
+
+pub(super) async fn run(
+    cli: &RecoveryCli,
+    screen: Screen,
+    name: Option<&str>,
+    requested: RequestedRepair<'_>,
+    options: Options,
+    arguments: &RepairArgs,
+) -> Result<ExitCode, Error> {
+    let target = &cli.target;
+    let input = Input::open(cli, requested, options, arguments)?;
+    let reads = FirstReads::patient(target.request_timeout);
+    let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
+    let cluster = kubernetes.cluster_to_change().await?;
+    let access = (&arguments.access, Use::Repair);
+    let session = kubernetes
+        .open_session(cluster, access, StepDownVia::Direct)
+        .await?;
+    if let Some(error) = session
+        .no_trust
+        .as_ref()
+        .filter(|_| input.goal != Some(Goal::Cancel))
+    {
+        return Err(error.repeated());
+    }
+    session.announce_credentials(screen);
+    let clock = &session.kubernetes.clock;
+    let progress = ui::repair_progress::Progress::new(screen, clock.wall());
+    let process = Process {
+        screen,
+        nonce: &run_id::nonce(),
+        listen: &|| signals::listen(None),
+        // Ignore a failed write: a repair continues even if its output is closed.
+        on_event: &|event| drop(progress.show(event, clock.wall())),
+    };
+    let mut work = Box::pin(execute(input, &session, process));
+    let outcome = loop {
+        if let Either::Left((outcome, _)) = select(&mut work, pin!(clock.sleep(TICK))).await {
+            break outcome;
+        }
+        drop(progress.tick(clock.wall()));
+    };
+    let Outcome {
+        document,
+        report,
+        shows_plan,
+    } = match outcome {
+        Err(error) if progress.has_streamed() => Outcome {
+            document: Document::UpgradeResult(Box::new(failed(&error))),
+            report: Report::default(),
+            shows_plan: false,
+        },
+        outcome => outcome?,
+    };
+    shown(
+        ui::repair::present(&progress, &document, &report, shows_plan),
+        document.exit_code(),
+    )
+}
+
+/// Runs the command on a real or simulated cluster, and returns its result without showing it.
+pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
+    input: Input<'_>,
+    session: &Session<T, C>,
+    process: Process<'_>,
+) -> Result<Outcome, Error> {
+    let Input {
+        cli,
+        goal,
+        opened,
+        options,
+        arguments,
+    } = input;
+    if arguments.allow_root_token {
+        session.nodes.allow_root_token();
+    }
+    let (file, snapshot) = opened.unzip();
+    let kubernetes = &session.kubernetes;
+    let request = Request {
+        goal: goal.clone().unwrap_or(Goal::Cancel),
+        id: process.nonce.to_owned(),
+        user: kubernetes.user().await?,
+        at: kubernetes.clock.wall(),
+        snapshot,
+        options,
+    };
+    let cluster = &session.cluster.reference;
+    let mut flags = Suggestions::of(&cli.typed)
+        .running(&cluster.namespace, kubernetes.operator.as_ref())
+        .on(session.cluster.platform());
+    flags.own = Some(match &goal {
+        Some(goal) => goal.command(cluster, request.file()),
+        None => Command::baoctl("repair quorum", cluster),
+    });
+    let on_event = |mut event: Event| {
+        if let Event::Waiting { advice, .. } = &mut event {
+            *advice = flags.steps(advice);
+        }
+        (process.on_event)(&event);
+    };
+    let settings = Settings {
+        request: &request,
+        file: file.as_ref(),
+        helper_image: arguments.helper_image.as_deref(),
+        helper_labels: &arguments.helper_label,
+        step_timeout: arguments.step_timeout,
+        request_timeout: cli.target.request_timeout,
+        on_event: &on_event,
+    };
+    let invocation = Invocation {
+        engine: Repairer::new(
+            kubernetes.kube.as_ref(),
+            &session.nodes,
+            &kubernetes.clock,
+            settings,
+        ),
+        session,
+        request: &request,
+        arguments,
+        process,
+        suggestions: RefCell::new(flags.clone()),
+        role: Cell::new("repair"),
+    };
+    let work = Box::pin(async {
+        let mut ending = invocation.execute(goal.is_some()).await?;
+        Box::pin(invocation.replace_erased_token(&mut ending.result)).await;
+        Ok::<_, Error>(ending)
+    });
+    let Ending {
+        mut result,
+        report,
+        shows_plan,
+    } = session.leaving_no_token(work).await?;
+    let flags = invocation.suggestions.take();
+    drop(invocation);
+    result.cluster = Some(session.cluster.reference.clone());
+    // Report the restored snapshot only on success. A failure report would present this field as a
+    // snapshot that baoctl had saved.
+    result.snapshot = request
+        .snapshot
+        .map(|it| it.record)
+        .filter(|_| result.error.is_none());
+    result.seconds = kubernetes.clock.monotonic().as_secs();
+    let document = flags.document(Document::UpgradeResult(Box::new(result)));
+    Ok(Outcome {
+        document,
+        report,
+        shows_plan,
+    })
+}
+
+/// Returns the goal (`None` if the user has yet to choose the surviving servers) and, for a
+/// restore, the opened and verified snapshot.
+fn goal_of(requested: RequestedRepair<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
+    let (path, method, seal) = match requested {
+        RequestedRepair::Goal(goal) => return Ok((Some(goal), None)),
+        RequestedRepair::Survivors => return Ok((None, None)),
+        RequestedRepair::Restore { file, method, seal } => (file, method, seal),
+    };
+    // Require a regular file: the snapshot is read twice, which a pipe does not allow.
+    if path.exists() && !path.is_file() {
+        return Err(Error::new(
+            ExitCode::Usage,
+            format!("{} is not a regular file", path.display()),
+        ));
+    }
+    let opened = snapshot::open(path)?;
+    let sha256 = opened.1.record.sha256.clone();
+    Ok((
+        Some(Goal::Restore {
+            sha256,
+            method,
+            seal,
+        }),
+        Some(opened),
+    ))
+}

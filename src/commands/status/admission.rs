@@ -1,0 +1,171 @@
+//! Passes each command that `status` prints through the rules that would admit it.
+
+use std::ffi::OsString;
+
+use crate::{
+    bao::Transport,
+    cli::{self, Cli, output::Format, typed},
+    commands::{
+        connect::session::Session,
+        output::{screen::machine, suggestions::Suggestions},
+        request,
+    },
+    decide::run_choice::{
+        Beginning,
+        admission::{Obstacle, obstacle, required_flags},
+    },
+    engine, k8s,
+    model::{
+        assessment::{Assessment, NewerLeader},
+        command::Command,
+        next_step::NextStep,
+        observation::Observation,
+        record::RunRecord,
+        run_kind::RunKind,
+    },
+    ports::{Clock, within},
+    ui::document::UpgradeStatus,
+};
+
+/// What decides whether a command is accepted.
+struct Admission<'a> {
+    beginning: Beginning<'a>,
+    newer_leader: Option<NewerLeader>,
+    /// The flags that a command needs, if it has them.
+    flags: Vec<&'static str>,
+    /// Impersonates the operator in a kubectl command, if its admission policy would deny that.
+    kubectl: Suggestions,
+}
+
+/// Adds the flags that the printed commands need, and replaces the commands that would be refused.
+pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
+    status: &mut UpgradeStatus,
+    assessment: &mut Assessment,
+    session: &Session<T, C>,
+    observed: &Observation,
+) {
+    let steps = assessment.problems.iter().flat_map(|it| &it.next_steps);
+    let commands = steps
+        .chain(&status.next_steps)
+        .filter_map(|it| it.command.as_ref());
+    let writes: Vec<&Command> = commands
+        .filter(|it| changes_cluster(it) || it.writes_managed_object())
+        .collect();
+    let Some(cluster) = observed.cluster.known().filter(|_| !writes.is_empty()) else {
+        return;
+    };
+    let kubernetes = &session.kubernetes;
+    let is_locked = cluster.platform().has_admission_lock()
+        && status.run.as_ref().map(RunRecord::kind) != Some(RunKind::CrOnly)
+        && engine::is_locked_by_admission(session.ports(), observed).await;
+    let mut operator = None;
+    if is_locked && writes.iter().any(|it| it.writes_managed_object()) {
+        let found = k8s::find_operator(&kubernetes.own);
+        operator = within(&kubernetes.clock, kubernetes.request_timeout, found)
+            .await
+            .ok();
+    }
+    let user = match cluster.pause_requested {
+        Some(_) => kubernetes.user().await.unwrap_or_default(),
+        None => String::new(),
+    };
+    let beginning = Beginning {
+        cluster,
+        observed,
+        user: &user,
+        now: observed.at,
+        id: "",
+    };
+    let uses_job = kubernetes.kube.supplement.borrow().uses_step_down_job == Some(true);
+    let flags = [
+        is_locked.then_some("--as-operator"),
+        cluster.spec.plain_http.then_some("--allow-plain-http"),
+        session
+            .nodes
+            .has_refused_root_token()
+            .then_some("--allow-root-token"),
+        uses_job.then_some("--step-down-via job"),
+    ];
+    let admission = Admission {
+        beginning,
+        newer_leader: assessment.newer_leader.clone(),
+        flags: flags
+            .into_iter()
+            .flatten()
+            .chain(required_flags(&beginning))
+            .collect(),
+        kubectl: Suggestions::default().running(&cluster.reference.namespace, operator.as_ref()),
+    };
+    for problem in &mut assessment.problems {
+        problem.next_steps = admission.steps(&problem.next_steps);
+    }
+    status.advise(admission.steps(&status.next_steps));
+}
+
+/// Only the commands that change a cluster ask for confirmation.
+fn changes_cluster(command: &Command) -> bool {
+    typed::accepts(command, "--yes")
+}
+
+impl Admission<'_> {
+    fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
+        let (mut admitted, mut instead) = (Vec::new(), Vec::new());
+        // An earlier step, such as a change to the template, can make a later command acceptable.
+        let (mut has_precondition, mut has_way) = (false, false);
+        for step in steps.iter().map(|it| self.completed(it)) {
+            let command = step.command.as_ref().filter(|it| changes_cluster(it));
+            match command.and_then(|it| self.obstacle(it)) {
+                Some(Obstacle::Direction(steps)) => instead = steps,
+                Some(Obstacle::State(steps)) if !has_precondition => {
+                    if instead.is_empty() {
+                        instead = steps;
+                    }
+                }
+                _ => {
+                    has_way |= command.is_some();
+                    has_precondition |= command.is_none();
+                    admitted.push(step);
+                }
+            }
+        }
+        if !has_way {
+            admitted.extend(instead.iter().map(|it| self.completed(it)));
+        }
+        admitted
+    }
+
+    fn completed(&self, step: &NextStep) -> NextStep {
+        let complete = |command: Command| {
+            if changes_cluster(&command) {
+                typed::with_flags(command, self.flags.iter().copied())
+            } else {
+                self.kubectl.command(command)
+            }
+        };
+        NextStep {
+            description: step.description.clone(),
+            command: step.command.clone().map(complete),
+        }
+    }
+
+    /// Returns `None` for a repair, whose rules the assessment has applied, and for a command with
+    /// a placeholder in place of its version.
+    fn obstacle(&self, command: &Command) -> Option<Obstacle> {
+        let words = [&command.program].into_iter().chain(&command.args);
+        let words: Vec<OsString> = words.map(Into::into).collect();
+        if !typed::accepts(command, "--end-pause") {
+            return None;
+        }
+        let (cli, screen) = (
+            Cli::without_environment(&words).ok()?,
+            machine(Format::Json),
+        );
+        let request = match &cli.command {
+            cli::Command::Upgrade(it) => request::of_upgrade(&cli.target, screen, it),
+            cli::Command::Resume(it) => request::of_resume(&cli.target, screen, it),
+            _ => return None,
+        };
+        let goal = (&request.goal, request.driver_change);
+        obstacle(goal, &self.beginning, self.newer_leader.as_ref())
+    }
+}

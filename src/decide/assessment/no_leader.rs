@@ -1,0 +1,153 @@
+//! The problem of a cluster without a leader, and what to do first.
+
+use jiff::SignedDuration;
+
+use super::servers::Context;
+use crate::{
+    decide::facts::{held_back, members, server_log, unreached},
+    model::{
+        assessment::{Assessment, Problem, ProblemId, Server},
+        command::Command,
+        names::PodName,
+        next_step::NextStep,
+        node::NodeView,
+    },
+};
+
+/// The slowest election that was measured took 18.9 s (`docs/facts/openbao.md` O30).
+const ELECTION: SignedDuration = SignedDuration::from_secs(20);
+
+/// Whether a server cannot vote again without a repair, or without its node or volume.
+pub(crate) const fn is_lost(condition: Option<ProblemId>) -> bool {
+    use ProblemId::{Blocked, CorruptData, Empty, NodeLost, SeveralClusters, VolumeUnavailable};
+    matches!(
+        condition,
+        Some(Blocked | CorruptData | Empty | NodeLost | SeveralClusters | VolumeUnavailable)
+    )
+}
+
+impl Context<'_> {
+    pub(super) fn no_leader(self, assessment: &Assessment) -> Option<Problem> {
+        let health = Some(&assessment.health).filter(|it| it.is_down())?;
+        let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
+        let message = format!(
+            "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum \
+             requires {quorum}"
+        );
+        let problem = Problem::new(ProblemId::NoLeader, message);
+        // A blue/green upgrade creates and removes its own servers, and an unreadable record could be one.
+        let cluster = (self.observed.cluster.known())
+            .filter(|it| it.run.known().is_some() && !members::are_changing(self.observed))
+            .map(|it| &it.reference);
+        if let Some(cluster) = cluster.filter(|_| self.is_deadlocked(assessment)) {
+            return Some(problem.steps([held_back::remedy(cluster)]));
+        }
+        let recovery = |description| {
+            cluster.map(|it| NextStep::run(description, Command::baoctl("repair quorum", it)))
+        };
+        let unseen = unreached::possible_quorum(self.observed).filter(|_| up < quorum);
+        Some(match (unseen, self.first_to_fix(assessment)) {
+            (_, Some(pod)) => problem.steps([NextStep::note(format!(
+                "Fix the problem of {pod} first. It does not mean that data is lost"
+            ))]),
+            (Some(why), _) => problem.steps([NextStep::note(format!(
+                "The cluster may still accept writes: {why}. Check the connection to those pods \
+                 before you change anything"
+            ))]),
+            _ if up < quorum => problem
+                .steps([NextStep::note(if voters == 1 {
+                    "Fix the problem of the only voter"
+                } else {
+                    "Bring the other voters back"
+                })])
+                .steps(recovery(
+                    "If their data is lost, see what the remaining servers have",
+                )),
+            _ => {
+                // Without a leader, it is unknown which of the running servers are voters.
+                let has_lost = assessment.servers.iter().any(|it| is_lost(it.condition));
+                let description = "If no leader is elected, a running server may lack its vote. \
+                                   To see what each server has";
+                self.no_election(problem)
+                    .steps(recovery(description).filter(|_| has_lost))
+            }
+        })
+    }
+
+    /// Completes the problem of enough running voters that have not elected a leader.
+    fn no_election(self, problem: Problem) -> Problem {
+        let unsealed = self
+            .observed
+            .nodes
+            .iter()
+            .filter(|(_, it)| it.is_unsealed());
+        let pods: Vec<&PodName> = unsealed.map(|(pod, _)| pod).collect();
+        let since = pods
+            .iter()
+            .filter_map(|it| server_log::election_start(self.log(it)));
+        if since
+            .max()
+            .is_some_and(|it| self.observed.at.duration_since(it) < ELECTION)
+        {
+            let wait =
+                "An election has just begun, and can take 20 seconds. Run baoctl status again";
+            return problem.steps([NextStep::note(wait)]);
+        }
+        let check = "The voters do not elect a leader. Fix the errors in their logs, and check \
+                     that they can reach each other's cluster port. Restart no server until then";
+        let errors = pods.iter().flat_map(|it| self.errors_of(it));
+        problem.evidence(errors).steps([NextStep::note(check)])
+    }
+
+    /// A server to fix before any recovery: one whose problem is known not to be in its data, or
+    /// else one that could complete a quorum and is not known to be lost. The newest version comes
+    /// first, because an older one may be unable to lead.
+    fn first_to_fix(self, assessment: &Assessment) -> Option<PodName> {
+        use ProblemId::{CannotLead, CertificateExpired, SealStalled, VolumeFull, Withheld};
+        let has_other_cause = |it: &&Server| {
+            matches!(
+                it.condition,
+                Some(SealStalled | CertificateExpired | VolumeFull | CannotLead)
+            ) || !is_lost(it.condition)
+                && (self.origin(&it.pod).is_some() || self.is_starting(&it.pod))
+        };
+        let known = assessment.servers.iter().rev().filter(has_other_cause);
+        if let Some(newest) = known.max_by_key(|it| self.observed.node(&it.pod)?.version()) {
+            return Some(newest.pod.clone());
+        }
+        let is_down = |it: &&Server| {
+            it.condition.is_some()
+                && !is_lost(it.condition)
+                && !self
+                    .observed
+                    .node(&it.pod)
+                    .is_some_and(NodeView::is_unsealed)
+                && self.observed.possible_voters().any(|voter| voter == it.pod)
+                && self
+                    .observed
+                    .pod(&it.pod)
+                    .map_or(it.condition == Some(Withheld), |pod| {
+                        !pod.terminating && !pod.ready || it.version.is_some()
+                    })
+        };
+        let down: Vec<&Server> = assessment.servers.iter().filter(is_down).collect();
+        let health = &assessment.health;
+        let is_enough = (health.serving..=health.serving + down.len()).contains(&health.quorum)
+            && health.serving < health.quorum;
+        let first = down.iter().find(|it| it.condition != Some(Withheld));
+        first.filter(|_| is_enough).map(|it| it.pod.clone())
+    }
+
+    /// Whether a pod with a claim waits for one that cannot become Ready without a repair.
+    fn is_deadlocked(self, assessment: &Assessment) -> bool {
+        let servers = || assessment.servers.iter();
+        let mut holders = servers()
+            .filter(|it| it.condition == Some(ProblemId::Withheld))
+            .filter_map(|it| held_back::holder(&it.pod, self.observed));
+        let needs_repair = |it: &Server| {
+            is_lost(it.condition) && it.role != crate::model::assessment::Role::Foreign
+                || it.condition == Some(ProblemId::VolumeFull)
+        };
+        holders.any(|pod| servers().any(|it| it.pod == *pod && needs_repair(it)))
+    }
+}

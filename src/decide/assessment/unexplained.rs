@@ -1,0 +1,51 @@
+//! The evidence for a problem whose cause no rule has named.
+
+use super::servers::Context;
+use crate::{
+    decide::facts::{pod_failure, pod_state, server_log},
+    model::{halt::log_evidence, names::PodName, warning::Warning},
+};
+
+/// How many Kubernetes warnings to show.
+const WARNINGS: usize = 3;
+
+impl Context<'_> {
+    /// What Kubernetes reports about a pod now, and the latest errors in the log of its server, or of
+    /// the container that keeps the server from starting.
+    pub(crate) fn unexplained(self, name: &PodName) -> Vec<String> {
+        let Some(pod) = self.observed.pod(name) else {
+            // Only the StatefulSet's events show why a pod cannot be created.
+            let of_set = self.observed.set_of(name).map(|it| &it.warnings);
+            let warnings = self.evidence.warnings.get(name).or(of_set);
+            return events(warnings.into_iter().flatten()).collect();
+        };
+        let state = if pod.terminating {
+            pod_state::kept_by(pod)
+        } else {
+            pod_state::detail(pod).filter(|_| pod_failure::from_events(pod).is_none())
+        };
+        let warnings = self.evidence.warnings.get(name).unwrap_or(&pod.warnings);
+        let current = warnings
+            .iter()
+            .filter(|it| pod_failure::is_current(it, pod));
+        let other = pod_failure::to_blame(pod).map(|it| it.name.as_str());
+        let log = self.evidence.logs.get(name).map_or(&[][..], Vec::as_slice);
+        let has_ended = other.is_some() || pod_failure::has_exited(pod);
+        let lines = server_log::latest_errors(log, has_ended).into_iter();
+        (state.map(|it| format!("pod: {it}")).into_iter())
+            .chain(events(current))
+            .chain(lines.map(|it| log_evidence(other, it)))
+            .collect()
+    }
+
+    /// The latest errors of a server that is not itself the subject of the problem.
+    pub(super) fn errors_of(self, name: &PodName) -> impl Iterator<Item = String> {
+        let lines = server_log::latest_errors(self.log(name), false).into_iter();
+        lines.map(move |it| log_evidence(Some(name.as_str()), it))
+    }
+}
+
+fn events<'a>(warnings: impl IntoIterator<Item = &'a Warning>) -> impl Iterator<Item = String> {
+    let newest = warnings.into_iter().take(WARNINGS);
+    newest.map(|it| format!("event: {it}"))
+}

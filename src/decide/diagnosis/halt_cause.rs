@@ -1,0 +1,134 @@
+//! Takes the cause of a halt and its remedy from the assessment, so that `status` agrees with it.
+
+use crate::{
+    decide::{
+        assessment::{Context, assess},
+        facts::{pod_failure, server_log},
+    },
+    model::{
+        assessment::{Evidence, Problem, ProblemId},
+        halt::{Halt, HaltReason, log_evidence},
+        halt_cause::HaltCause,
+        log_cause::LogCause,
+        next_step::NextStep,
+        observation::Observation,
+    },
+};
+
+/// What the assessment says about a halt.
+#[derive(Debug, Default)]
+pub(crate) struct Diagnosis {
+    pub(crate) cause: Option<HaltCause>,
+    /// The steps that `status` prints for the same problems.
+    pub(crate) remedies: Vec<NextStep>,
+    /// Whether neither waiting nor a rollback clears the problem.
+    pub(crate) is_lasting: bool,
+    /// Whether the evidence points to another container or to the server's environment.
+    pub(crate) clears_image: bool,
+}
+
+impl Diagnosis {
+    pub(crate) fn drop_remedies(&mut self) {
+        (self.remedies, self.is_lasting) = (Vec::new(), false);
+    }
+}
+
+/// Whether the state of the servers can explain a halt. Otherwise, the cause is in the run itself:
+/// its lock, its target, or a check that the user configured.
+pub(crate) const fn is_about_servers(halt: &Halt) -> bool {
+    use HaltReason::{
+        ForeignNode, NoLeader, NoQuorumMargin, NotCaughtUp, Unobservable, VerifyFailed,
+    };
+    match halt.reason {
+        VerifyFailed => false,
+        ForeignNode | NoLeader | NoQuorumMargin | NotCaughtUp | Unobservable => true,
+        _ => halt.pod.is_some() && !halt.is_by_another(),
+    }
+}
+
+/// Adds the cause and the evidence to a halt.
+pub(crate) fn diagnose(halt: &mut Halt, observed: &Observation, evidence: &Evidence) -> Diagnosis {
+    let mut problems = assess(observed, evidence).problems;
+    problems.retain(|problem| {
+        matches!(problem.id, ProblemId::SealStalled | ProblemId::NoLeader)
+            || problem.id != ProblemId::NamespaceSealed
+                && halt
+                    .pod
+                    .as_ref()
+                    .is_none_or(|pod| problem.pods.contains(pod))
+    });
+    // The new version can be why a server cannot lead, and a rollback then clears that.
+    let is_lasting = |it: &Problem| !it.may_clear && it.id != ProblemId::CannotLead;
+    let rank = |it: &&Problem| {
+        (
+            it.id != ProblemId::SealStalled,
+            !is_lasting(it),
+            it.id == ProblemId::NoLeader,
+        )
+    };
+    let main = problems.iter().min_by_key(rank);
+    let mut diagnosis = Diagnosis {
+        is_lasting: main.is_some_and(is_lasting),
+        ..Diagnosis::default()
+    };
+    let mut logged = main.and_then(|it| it.logged);
+    let mut lines = main.map(|it| it.evidence.clone()).unwrap_or_default();
+    if let Some(name) = halt.pod.as_ref() {
+        let context = Context { observed, evidence };
+        diagnosis.clears_image = observed.pod(name).and_then(pod_failure::to_blame).is_some();
+        // The run saw more than the assessment did, so look at the log of its pod directly.
+        let seen = server_log::causes(context.log(name)).find(|it| explains(it.cause, halt.reason));
+        if let Some(seen) = seen.filter(|_| logged.is_none()) {
+            logged = Some((seen.cause, seen.what));
+            let quoted = server_log::quotable(context.log(name), seen).into_iter();
+            lines = quoted.map(|it| log_evidence(None, it)).collect();
+        } else if lines.is_empty() && !diagnosis.is_lasting {
+            lines = context.unexplained(name);
+        }
+    }
+    lines.retain(|it| {
+        let text = it.split_once(": ").map_or(it.as_str(), |it| it.1);
+        !halt.message.contains(text)
+            && !halt
+                .evidence
+                .iter()
+                .any(|shown| it.ends_with(shown.as_str()))
+    });
+    halt.evidence.extend(lines);
+    match (main, logged) {
+        (Some(stall), _) if stall.id == ProblemId::SealStalled => {
+            halt.message = format!("{}; {}", halt.message, stall.message);
+            diagnosis.cause = Some(HaltCause::Seal);
+        }
+        (Some(problem), _) if diagnosis.is_lasting => {
+            halt.message = format!("{}; {}", halt.message, problem.message);
+        }
+        (_, Some((cause, what))) => {
+            let whose = main
+                .and_then(|it| it.pods.first())
+                .filter(|_| halt.pod.is_none());
+            let whose =
+                whose.map_or_else(|| "its log".to_owned(), |pod| format!("the log of {pod}"));
+            halt.message = format!("{}; {whose} shows that {what}", halt.message);
+            (diagnosis.cause, diagnosis.clears_image) = (cause.origin(), true);
+        }
+        _ => {}
+    }
+    diagnosis.remedies = problems.into_iter().flat_map(|it| it.next_steps).collect();
+    diagnosis
+}
+
+/// Whether a logged failure can explain this kind of halt. In other cases the server is working,
+/// and errors in its log may be old.
+fn explains(cause: LogCause, reason: HaltReason) -> bool {
+    use HaltReason::{
+        CannotLead, CrashLoop, NoLeader, PodNotReady, Sealed, StepDownFailed, StepDownIgnored,
+    };
+    match reason {
+        StepDownFailed | StepDownIgnored => true,
+        CannotLead | CrashLoop | NoLeader | PodNotReady | Sealed => {
+            cause != LogCause::StepDownQueued
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,92 @@
+//! Whether a command that `status` is about to print would be refused, and what to print instead.
+
+use super::{
+    Beginning, Goal, RunChoice, choose_with,
+    declared::{self, Stage},
+    upgrade_subcommand,
+};
+use crate::{
+    decide::{facts::versions::is_one_way, safety::irreversible},
+    model::{
+        assessment::NewerLeader, intent::DriverChange, next_step::NextStep, record::RunRecord,
+        version::Version,
+    },
+};
+
+/// Why a command would be refused. Each variant has the steps that work instead.
+#[derive(Debug)]
+pub(crate) enum Obstacle {
+    /// The command has a version that the cluster cannot return to.
+    Direction(Vec<NextStep>),
+    /// Any other refusal. A step before the command may remove its cause.
+    State(Vec<NextStep>),
+}
+
+/// The flags without which an upgrade or a resume would be refused because of who controls the cluster.
+pub(crate) fn required_flags(beginning: &Beginning<'_>) -> impl Iterator<Item = &'static str> {
+    let is_operators =
+        declared::stage(beginning.cluster, beginning.observed) == Some(Stage::Started);
+    let pause = beginning.cluster.pause_requested.as_ref();
+    let is_anothers = pause.is_some_and(|it| !it.is_for(beginning.user, false));
+    [
+        is_operators.then_some("--take-over"),
+        is_anothers.then_some("--end-pause"),
+    ]
+    .into_iter()
+    .flatten()
+}
+
+/// Applies the rules that choose a run to a command that has not been run.
+pub(crate) fn obstacle(
+    (goal, driver_change): (&Goal, DriverChange),
+    beginning: &Beginning<'_>,
+    newer_leader: Option<&NewerLeader>,
+) -> Option<Obstacle> {
+    match choose_with(goal, driver_change, beginning) {
+        Ok(RunChoice::Run { run, .. }) => {
+            let newest = must_stay_on(&run, beginning, newer_leader)?;
+            Some(Obstacle::Direction(vec![return_to(newest, beginning)]))
+        }
+        Ok(_) => None,
+        Err(refusal) => {
+            let reason =
+                NextStep::note(format!("No upgrade can start, because {}", refusal.message));
+            Some(Obstacle::State([vec![reason], refusal.next_steps].concat()))
+        }
+    }
+}
+
+/// Returns `Some` if the run would downgrade the cluster. It has the version to keep, if that is known.
+#[expect(clippy::option_option, reason = "the version can be unknown")]
+fn must_stay_on<'a>(
+    run: &'a RunRecord,
+    beginning: &Beginning<'a>,
+    newer_leader: Option<&'a NewerLeader>,
+) -> Option<Option<&'a Version>> {
+    let to = &run.target.version;
+    match newer_leader {
+        Some(led) if !is_one_way(&led.locks_out, to) => Some(led.version.as_ref()),
+        _ => irreversible::shut_by(to, run, beginning.observed)
+            .or(Some(&run.from).filter(|from| to < from))
+            .map(Some),
+    }
+}
+
+fn return_to(version: Option<&Version>, beginning: &Beginning<'_>) -> NextStep {
+    let name = version.map_or_else(|| "VERSION".to_owned(), ToString::to_string);
+    if beginning.cluster.platform().has_user_template() {
+        let mut step = beginning.change_to(name);
+        step.description
+            .insert_str(0, "Do not downgrade the servers. ");
+        return step;
+    }
+    NextStep::run(
+        format!(
+            "The servers cannot be downgraded. To set the spec back to {name}, and return every \
+             pod to it"
+        ),
+        beginning
+            .command(upgrade_subcommand(beginning.cluster))
+            .flag("--to", name),
+    )
+}
