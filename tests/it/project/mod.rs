@@ -6,6 +6,7 @@ mod compatibility;
 mod documents;
 mod generated_docs;
 pub(crate) mod layering;
+mod line_length;
 mod packaging;
 mod pipelines;
 mod wrong_rules;
