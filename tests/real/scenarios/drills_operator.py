@@ -5,15 +5,15 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
-from fixture import OperatorStandIn, names, workload
+from fixture import OperatorStandIn, names, resource, workload
 from fixture.cluster import OpenBaoCluster
 from fixture.outages import delete_all_pods
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, built, check
+from .base import Baoctl, Scenario, built, check
 from .chart_case import Entry
-from .drill_case import NEWER, TEXT, VERSION, Incident, diagnosed, healthy
+from .drill_case import NEWER, TEXT, VERSION, Incident, diagnosed, healthy, remedies
 from .locked import locked, marks
 from .repair_case import Case
 
@@ -27,12 +27,13 @@ def _with_data(ctx: Context, to: tuple[str, ...] = ()) -> Case:
 
 
 @contextlib.contextmanager
-def _operated(case: Case) -> Iterator[None]:
+def _operated(case: Case, expected: str | None = None) -> Iterator[None]:
     """Remove the token, install the lock and run the stand-in. Then check that the operator is in control again."""
     cluster, case.token = case.cluster, ""
     with locked(cluster, "before0.4"), OperatorStandIn(cluster) as operator:
         yield
-    check(not (found := operator.conflicts + operator.hazards), f"the operator was disturbed: {found}")
+    hazards = [it for it in operator.hazards if not (expected and it.startswith(expected))]
+    check(not (found := operator.conflicts + hazards), f"the operator was disturbed: {found}")
     check(not cluster.resource()["spec"].get("paused"), "the OpenBaoCluster is still paused")
     check(not (left := marks(cluster)), f"annotations are left: {left}")
 
@@ -88,14 +89,35 @@ def _restart_with(cluster: OpenBaoCluster, version: str) -> None:
     check(set(cluster.versions().values()) == {version}, f"the servers run {cluster.versions()}")
 
 
+def return_to_newer(case: Case) -> None:
+    """Check that `status` prints one command for a reverted spec, and that it ends the outage."""
+    status = diagnosed(case, "no-leader", "cannot-lead")
+    commands = {frozenset(it["command"]["args"]) for it in remedies(status)}
+    check(len(commands) == 1 and {"--take-over", NEWER} <= commands.pop(), f"status prints {remedies(status)}")
+    Incident(case, limit=1).resolve(status)
+
+
+def _revert_spec(cluster: OpenBaoCluster) -> None:
+    """Leave what the real operator leaves if the spec returns to 2.6: it replaces the pods, and keeps its lock."""
+    spec = {"version": VERSION, "image": cluster.shape.of(VERSION).image}
+    cluster.patch("openbaoclusters", cluster.name, {"spec": spec})
+    _restart_with(cluster, VERSION)
+    now = resource.now()
+    lock = {"operation": "Upgrade", "holder": names.UPGRADE_LOCK_HOLDER, "acquiredAt": now, "renewedAt": now}
+    error = {"reason": "Error", "message": f"downgrade from {NEWER} to {VERSION} is not allowed", "at": now}
+    status = {"operationLock": {**lock, "message": f"upgrade to {VERSION}"}, "adminOps": {"lastError": error}}
+    resource.apply_status(cluster.api, cluster.shape, names.ADMINOPS, status)
+
+
 def too_old(ctx: Context) -> Entry:
-    """Every pod returns to 2.6 after 2.7 has led."""
+    """The spec returns to 2.6 after 2.7 has led."""
     case = _with_data(ctx, to=(NEWER,))
-    _restart_with(case.cluster, NEWER)
-    case.cluster.wait(90)
-    _restart_with(case.cluster, VERSION)
-    with _operated(case):
-        Incident(case, placeholders={"VERSION": NEWER}).resolve(diagnosed(case, "no-leader", "cannot-lead"))
+    Baoctl(
+        ctx, "upgrade", "rolling", *case.on, "--to", NEWER, "--accept-one-way", "--allow-no-snapshot", "--yes"
+    ).finish()
+    _revert_spec(case.cluster)
+    with _operated(case, expected=f"would upgrade {NEWER} to {VERSION}"):
+        return_to_newer(case)
     return healthy(case, NEWER)
 
 

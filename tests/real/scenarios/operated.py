@@ -14,6 +14,9 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import NAME, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check, entry, image_of
+from .drill_case import NEWER, TEXT
+from .drills_operator import return_to_newer
+from .repair_case import Case
 
 Entry = dict[str, Any]
 
@@ -86,6 +89,23 @@ def declared(ctx: Context) -> Entry:
         check(_servers(cluster) == servers, "an upgrade with no change restarted a pod")
         _check_support_bundle(ctx, cluster)
     return entry(FROM, TO, [changed, unchanged], beside)
+
+
+def reverted(ctx: Context) -> Entry:
+    """The spec returns to 2.6 after 2.7 has led, and the operator replaces every pod."""
+    cluster, _ = built(ctx, TO, NEWER, make=build_operated, namespace=ctx.name)
+    # The first command also shows that a snapshot needs no earlier upgrade.
+    _baoctl(ctx, cluster, "snapshot save", "first.snap", output="json")
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    case.token = ""
+    _baoctl(ctx, cluster, "upgrade rolling", "--to", NEWER, "--accept-one-way", "--allow-no-snapshot", *_UPGRADE_FLAGS)
+    cluster.declare(TO)
+    until(lambda: list(cluster.versions().values()) == [TO] * 3, 300, "every server is old again", every=1)
+    return_to_newer(case)
+    _check_settled(ctx, cluster, NEWER)
+    check(case.read() == TEXT, "the secret is lost")
+    return entry(TO, NEWER, exit_code=0)
 
 
 @contextlib.contextmanager
@@ -211,6 +231,7 @@ SCENARIOS = [
     for name, summary, body in (
         ("operator-rolling-stuck", "roll back or correct a rolling upgrade to a missing image", rolling_stuck),
         ("operator-bluegreen-promoted", "finish a blue/green upgrade after the operator stops", blue_green_promoted),
+        ("operator-reverted", "end the outage after the spec returns to a version that cannot lead", reverted),
         ("operator-declared", "upgrade to the version in the spec; exit 0 if it already runs", declared),
         ("operator-bluegreen-stuck", "abort a blue/green upgrade to a missing image", blue_green_stuck),
     )

@@ -4,7 +4,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                chart_disturbed, chart_fidelity, chart_healthy, chart_image, chart_keys, chart_login, chart_tokenless,
                chart_rolling_update, chart_unsafe, chart_versions,
                claim_retention, claims, colours_killed, configurations, disturbed, drills, drills_configuration,
-               drills_inventory, drills_migrate, drills_operator, drills_postgresql, drills_storage, first_upgrade,
+               drills_diagnosis, drills_inventory, drills_migrate, drills_operator, drills_postgresql, drills_storage, first_upgrade,
                fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, migrate, migrate_speed,
@@ -36,4 +36,5 @@ def all_scenarios():
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
-            *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS]
+            *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS,
+            *drills_diagnosis.SCENARIOS]
