@@ -374,12 +374,17 @@ impl State {
             .map(|driver| {
                 let mem = &driver.mem;
                 format!(
-                    "{:?} begun={} quiet={} published={:?} leader_since={:?} down={:?} counts={:?} pending={:?}",
+                    "{:?} begun={} quiet={} published={:?} leader_since={:?} down={:?} \
+                     counts={:?} pending={:?}",
                     driver.life,
                     mem.begun,
                     mem.quiet,
                     mem.published,
-                    mem.leader_since.map(|leader_since| (leader_since.pod, leader_since.age, leader_since.witnessed)),
+                    mem.leader_since.map(|leader_since| (
+                        leader_since.pod,
+                        leader_since.age,
+                        leader_since.witnessed
+                    )),
                     mem.down.map(|down| (down.pod, down.age, down.settled)),
                     &mem.readings.map(|reading| reading.count)[..usize::from(n)],
                     driver.pending.map(|pending| pending.act),
@@ -387,7 +392,8 @@ impl State {
             })
             .collect();
         format!(
-            "[{}] led={} agreed={} stepping={} set={:?}/{} observed={} cr={:?} lease={:?}/{} {} wrong={:?}",
+            "[{}] led={} agreed={} stepping={} set={:?}/{} observed={} cr={:?} lease={:?}/{} {} \
+             wrong={:?}",
             pods.join(" "),
             self.led,
             self.agreed,

@@ -275,8 +275,8 @@ impl State {
         };
         let nodes: Vec<String> = (0..2 * n).map(mark).collect();
         format!(
-            "[{}] settled={} stepping={} rests={:?} front={:?} parts={:?} status={:?} declared={:?} \
-             record={:?} mem={:?}/{:?} pending={:?} wrong={:?} end={:?}",
+            "[{}] settled={} stepping={} rests={:?} front={:?} parts={:?} status={:?} \
+             declared={:?} record={:?} mem={:?}/{:?} pending={:?} wrong={:?} end={:?}",
             nodes.join(" "),
             self.settled,
             self.stepping,
