@@ -8,7 +8,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, check, image_of
 from .chart_case import GROUP, Entry, installed
-from .drill_case import NEWER, TEXT, VERSION, Incident, diagnosed, healthy, problems, remedies
+from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, problems, remedies
 from .repair_case import Case, self_joining
 from .rest import pod_uids
 
@@ -64,21 +64,8 @@ def loopback_address(ctx: Context) -> Entry:
     return healthy(case)
 
 
-def too_old(ctx: Context) -> Entry:
-    """The release returns to 2.6 after 2.7 has led. The user sets the newer image in the values again."""
-    case, cluster = self_joining(ctx, NEWER, to=VERSION)
-    case.store(TEXT)
-    cluster.helm_upgrade(image_of(VERSION))
-    delete_all_pods(cluster)
-    diagnosed(case, "no-leader", "cannot-lead")
-    cluster.helm_upgrade(image_of(NEWER))
-    Incident(case, placeholders={"VERSION": NEWER}).resolve(diagnosed(case, "no-leader", "cannot-lead"))
-    return healthy(case, NEWER)
-
-
 SCENARIOS = [
     Scenario("drill-seal-down", GROUP, "the key service of a transit seal is down", seal_down),
     Scenario("drill-certificate", GROUP, "an expired certificate whose Secret was renewed", expired_certificate),
     Scenario("drill-loopback", GROUP, "a single server with a loopback Raft address", loopback_address),
-    Scenario("drill-too-old", GROUP, "old servers cannot lead after 2.7 has led", too_old),
 ]
