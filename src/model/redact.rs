@@ -68,7 +68,24 @@ struct Form {
     confirm: fn(&str, &str, &str) -> bool,
 }
 
-const FORMS: [Form; 11] = [
+const FORMS: [Form; 14] = [
+    // A shell that runs with `set -x` prints the operands of its commands.
+    Form {
+        hints: &["unseal"],
+        pattern: r#"(?-u)\bunseal(?: +-[\w=:/.-]+)* +['"]?([A-Za-z0-9+/]{40,}=*)"#,
+        confirm: |_, _, _| true,
+    },
+    Form {
+        hints: &["curl"],
+        pattern: r#"\bcurl\b[^\n]* (?:-[a-zA-Z]*u|--user) *['"]?[^\s:]*:([^\s'"]+)"#,
+        confirm: |_, _, _| true,
+    },
+    // A static seal's key that was mistaken for the name of its file or variable.
+    Form {
+        hints: &["file://", "env://", "environment variable"],
+        pattern: r"(?-u)(?:://|open |variable )([0-9a-fA-F]{64}\b|[A-Za-z0-9+/]{43}=)",
+        confirm: |_, _, _| true,
+    },
     Form {
         hints: &["PRIVATE KEY"],
         // Matches a whole key, or a partial key at the start or end of a truncated text.
@@ -532,6 +549,11 @@ mod tests {
         for case in [
             "used §s.PLANTED0123456789abcdefg§.",
             "§hvs.PLANTED-0123456789_abcdefg§",
+            "+ bao operator unseal -tls-skip-verify \
+             '§PLANTED0123456789abcdefgPLANTED0123456789ab==§'",
+            "+ curl -fsS -u admin:§PLANTED§ registry/plugin",
+            "at file://§PLANTED0123456789abcdefgPLANTED0123456789ab=§: open \
+             §PLANTED0123456789abcdefgPLANTED0123456789ab=§: no such file",
             "\u{1b}[1m§s.plantedplantedplantedplanted§",
             r"rejected\n§s.PLANTEDplantedPLANTEDplanted§",
             "jwt §eyJhbGc.PLANTED.sig-1§ expired",
