@@ -82,8 +82,13 @@ impl<C: Clock + 'static> Kube<C> {
             let known = running.and_then(|(config, details)| {
                 choose(route, details, config.gap.as_ref(), container)
             });
-            let found =
-                known.map_or_else(|| inferred(container, template, endpoints.next), endpoint);
+            let is_ready = (workload.pods.iter()).any(|it| it.pod.uid == uid && it.ready);
+            let mut guess = inferred(container, template, endpoints.next);
+            // The probe shows that the pod still listens there, whatever its ConfigMap says now.
+            if is_ready && probes_default_port(container) {
+                guess.port = DEFAULT_PORT;
+            }
+            let found = known.map_or(guess, endpoint);
             endpoints.running.insert(uid, found);
             endpoints.certificate_file = endpoints.certificate_file.or(known.and_then(certificate));
         }
@@ -161,6 +166,18 @@ fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoi
             next.is_plain
         },
     }
+}
+
+/// Whether the readiness probe connects to the default port, directly or through `bao status`.
+fn probes_default_port(container: &Container) -> bool {
+    let runs_bao = (container.readiness_probe.iter())
+        .filter_map(|it| it.exec.as_ref()?.command.as_ref())
+        .flatten()
+        .any(|it| it.contains("bao status"));
+    let address = (container.env.iter().flatten()).rfind(|it| it.name == "BAO_ADDR");
+    let address = address.and_then(|it| it.value.as_deref());
+    probed_port(container) == Some(DEFAULT_PORT)
+        || runs_bao && address.is_some_and(|it| it.ends_with(&format!(":{DEFAULT_PORT}")))
 }
 
 fn probed_port(container: &Container) -> Option<u16> {
