@@ -8,7 +8,10 @@ pub(super) enum Class {
     Carried,
     /// Added only if the printed command repeats the user's command.
     Kept,
-    /// Like `Kept`, with a placeholder, because the value can contain secrets.
+    /// Like `Kept`, but only adds protection or output, so a command that is suggested in place of
+    /// a refused one gets it too.
+    Protective,
+    /// Like `Protective`, with a placeholder, because the value can contain secrets.
     Masked,
     /// Never added.
     Omitted,
@@ -36,9 +39,9 @@ pub(super) fn of(name: &str) -> Option<Class> {
         // What an upgrade does, and the risks that the user accepts for it.
         "to" | "image" | "set-image" | "restart" | "take-over" | "cr-only" | "hand-over"
         | "order" | "until" | "until-point-of-no-return" | "soak" | "delete-blue-volumes"
-        | "delete-leftover-volumes" | "dry-run" | "snapshot" | "force" | "trial" | "no-trial"
+        | "delete-leftover-volumes" | "no-trial"
         | "no-verify" | "ignore-check" | "allow-downtime" | "allow-no-snapshot"
-        | "accept-one-way" | "wait-for-unseal" | "no-token" | "record" | "log-file"
+        | "accept-one-way" | "no-token"
         // The same for a repair.
         | "survivor" | "lost" | "reinitialize" | "different-seal-key" | "backup" | "new-volume"
         | "node-off" | "skip-unreachable" | "accept-new-version" | "allow-unread-config"
@@ -52,6 +55,9 @@ pub(super) fn of(name: &str) -> Option<Class> {
         | "matches" | "fail" | "replicas" | "leader" | "scenario" | "seed" | "seeds" | "speed"
         | "chart" | "from-cluster" | "save" | "crashes" | "unpauses" | "standstills" | "back"
         | "any-cluster" | "faults" => Class::Kept,
+        "dry-run" | "snapshot" | "force" | "trial" | "wait-for-unseal" | "record" | "log-file" => {
+            Class::Protective
+        }
         "verify" => Class::Masked,
         // Consent applies to the plan or the loss that the user has seen, and not to the next one.
         "yes" | "accept-data-loss"

@@ -133,7 +133,10 @@ pub(super) fn with_overrides(command: clap::Command) -> clap::Command {
         let is_harmless = matches!(
             (class, argument.get_action()),
             (Some(Class::Carried), ArgAction::Set)
-                | (Some(Class::Carried | Class::Kept), ArgAction::SetTrue)
+                | (
+                    Some(Class::Carried | Class::Kept | Class::Protective),
+                    ArgAction::SetTrue
+                )
         );
         let id =
             Some(argument.get_id().clone()).filter(|_| is_harmless && !argument.is_global_set());
@@ -224,8 +227,22 @@ impl Typed {
 
     /// Adds the other flags, to a command that repeats the user's.
     pub(crate) fn keep(&self, command: Command) -> Command {
-        let flags = self.shared_with(&command, |it| matches!(it, Class::Kept | Class::Masked));
+        let flags = self.shared_with(&command, |it| {
+            matches!(it, Class::Kept | Class::Protective | Class::Masked)
+        });
         appended(command, flags)
+    }
+
+    /// Adds the protective flags, to a command that replaces the user's.
+    pub(crate) fn protect(&self, command: Command) -> Command {
+        let flags = self.shared_with(&command, |it| {
+            matches!(it, Class::Protective | Class::Masked)
+        });
+        if command.program == Command::BAOCTL {
+            appended(command, flags)
+        } else {
+            command
+        }
     }
 
     /// The flags of these classes that mean the same in `command`. The name alone does not show that:

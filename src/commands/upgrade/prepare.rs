@@ -347,7 +347,13 @@ fn choice<T, C>(
             let pause = pause_to_end(beginning.cluster, beginning.user, true)?;
             Ok(pause.map_or(RunChoice::Nothing(why), RunChoice::EndPause))
         }
-        (choice, None) => Ok(choice?),
+        (Ok(choice), None) => Ok(choice),
+        (Err(mut refusal), None) => {
+            for step in &mut refusal.next_steps {
+                step.command = step.command.take().map(|it| request.typed.protect(it));
+            }
+            Err(refusal.into())
+        }
     }
 }
 

@@ -68,6 +68,21 @@ fn commands(steps: &[NextStep]) -> impl Iterator<Item = &Command> {
 }
 
 #[test]
+fn a_command_that_replaces_a_refused_one_keeps_its_protections_but_not_its_consent() {
+    let mut cluster = super::configurations::chart("2.6.3");
+    let flags = "--dry-run --snapshot r.snap --verify true --accept-one-way";
+    for command in ["rolling --restart", "bluegreen --to 2.6.3"] {
+        let ended = cluster.paste(&format!("baoctl upgrade {command} prod -n vault {flags}"));
+        assert_eq!(ended, REFUSED, "{}", cluster.report());
+        let error = cluster.refusal.clone().expect("an error");
+        let printed = commands(&error.next_steps).next().expect("a command");
+        let expected = format!("{UPGRADE} --dry-run --snapshot r.snap --verify COMMAND");
+        assert_eq!(printed.to_string(), expected);
+        assert_eq!(cluster.paste(&expected), DONE, "{}", cluster.report());
+    }
+}
+
+#[test]
 fn the_list_has_every_simulated_fault() {
     let error = serde_json::from_value::<Fault>(json!({ "none": {} })).expect_err("no such fault");
     let error = error.to_string();
@@ -115,8 +130,12 @@ fn a_halt_and_status_agree_on_each_simulated_fault() {
                     "{fault}: {command} is not in {halt:#?}"
                 );
             }
+            let is_in_message = |it: &String| {
+                it.split_once(": ")
+                    .is_some_and(|it| halt.message.contains(it.1))
+            };
             assert!(
-                problem.evidence.is_empty() || !halt.evidence.is_empty(),
+                problem.evidence.iter().all(is_in_message) || !halt.evidence.is_empty(),
                 "{fault}: {halt:#?}"
             );
             compared += 1;
