@@ -20,11 +20,15 @@ const REFUSED_LOGINS: u32 = 3;
 /// How many times longer to wait if a pod is starting.
 const STARTS: u32 = 3;
 
+/// How long a server may need to catch up once its pod has started.
+const CATCH_UP: Duration = Duration::from_secs(15);
+
 pub(super) struct Retry<'a, C> {
     clock: &'a C,
     began: Duration,
     patience: Duration,
-    has_waited_for_pod: bool,
+    /// When a pod was last seen starting.
+    started: Option<Duration>,
     refused_logins: u32,
 }
 
@@ -34,7 +38,7 @@ impl<'a, C: Clock> Retry<'a, C> {
             clock,
             began: clock.monotonic(),
             patience,
-            has_waited_for_pod: false,
+            started: None,
             refused_logins: 0,
         }
     }
@@ -59,7 +63,10 @@ impl<'a, C: Clock> Retry<'a, C> {
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
             || (needs_servers && is_permanently_unreachable(&survey.observed));
         let waited = self.clock.monotonic().saturating_sub(self.began) + PAUSE;
-        self.has_waited_for_pod |= pod_failure::is_any_starting(&survey.observed);
+        if pod_failure::is_any_starting(&survey.observed) {
+            self.started = Some(waited);
+        }
+        let is_starting = self.started.is_some_and(|it| waited <= it + CATCH_UP);
         let has_failed = survey
             .observed
             .workloads()
@@ -67,16 +74,12 @@ impl<'a, C: Clock> Retry<'a, C> {
             .any(|it| pod_failure::class(it).is_some());
         // The user must learn at once that Kubernetes replaces pods without any check.
         let is_rolling = causes(findings).any(|id| id == check_id::CHART_STRATEGY);
-        // Once the pod is Ready, its server still needs a moment to catch up.
-        let again = if self.has_waited_for_pod
-            && !has_failed
-            && !is_rolling
-            && causes(findings).any(is_about_health)
-        {
-            waited <= self.patience * STARTS
-        } else {
-            only_unknown(findings) && !cannot_clear && waited <= self.patience
-        };
+        let again =
+            if is_starting && !has_failed && !is_rolling && causes(findings).any(is_about_health) {
+                waited <= self.patience * STARTS
+            } else {
+                only_unknown(findings) && !cannot_clear && waited <= self.patience
+            };
         if again {
             tracing::info!("a pod is starting, or some checks could not be evaluated; retrying");
             self.clock.sleep(PAUSE).await;

@@ -94,8 +94,8 @@ pub(crate) const fn has_exited(pod: &Pod) -> bool {
         && (pod.restarts > 0 || matches!(pod.container, ContainerState::Terminated { .. }))
 }
 
-/// Whether a pod is being replaced, or is new and has not failed yet. A server that waits for its
-/// unseal keys does not count.
+/// Whether a pod is being replaced, or is new and has not failed yet. A sealed server does not
+/// count, because it may never unseal.
 pub(crate) fn is_any_starting(observed: &Observation) -> bool {
     const NEW: SignedDuration = SignedDuration::from_mins(2);
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
@@ -108,7 +108,7 @@ pub(crate) fn is_any_starting(observed: &Observation) -> bool {
             .is_some_and(|it| observed.at.duration_since(it) < NEW)
             && !pod.ready
             && !has_exited(pod)
-            && health.is_none_or(|it| it.keys.is_none());
+            && health.is_none_or(|it| !it.sealed);
         is_new || pod.terminating && pod.finalizers.is_empty()
     })
 }
