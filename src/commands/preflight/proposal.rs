@@ -75,9 +75,11 @@ fn entries(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
     for entry in directory.read_dir()? {
         let entry = entry?;
         let path = entry.path();
-        let is_manifest = path
-            .extension()
-            .is_some_and(|it| it == "yaml" || it == "yml" || it == "json");
+        let is_manifest = path.extension().is_some_and(|it| {
+            ["yaml", "yml", "json"]
+                .iter()
+                .any(|known| it.eq_ignore_ascii_case(known))
+        });
         // A link to a directory is not followed, because it can form a cycle.
         if entry.file_type()?.is_dir() || is_manifest && path.is_file() {
             found.insert(path);
