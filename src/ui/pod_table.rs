@@ -31,7 +31,11 @@ pub fn write(out: &mut dyn Write, look: Look, pods: &[PodStatus]) -> io::Result<
             pod.role.word().to_owned(),
             or_dash(pod.version.as_ref().map(ToString::to_string)),
             or_dash(pod.image.clone()),
-            pod.state.clone(),
+            // The scheduler's message is long, and the pod's problem has it.
+            match pod.state.split_once(": ") {
+                Some((state @ "unschedulable", _)) => state.to_owned(),
+                _ => pod.state.clone(),
+            },
             or_dash(pod.lag.map(|lag| lag.to_string())),
         ]);
     }

@@ -154,7 +154,7 @@ fn facts(
         status.pause_requested.as_ref().map(|pause| {
             let reason = pause.reason.as_deref().unwrap_or("no reason given");
             format!(
-                "requested by {} at {}: {reason}; to end the pause, pass --end-pause to resume",
+                "requested by {} at {}: {reason}; another user needs --end-pause to end it",
                 pause.by,
                 moment(pause.at)
             )
