@@ -62,6 +62,8 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
             shares,
         ))
         .await,
+        has_read_only_data: (session.kubernetes.kube.server_details().iter())
+            .any(|it| it.next.has_read_only_data),
         repair,
         servers,
         ..evidence

@@ -44,6 +44,12 @@ pub(crate) struct NewerLeader {
 }
 
 impl Assessment {
+    /// Whether a server cannot write to a volume that it has. The pod template can cause that too.
+    pub(crate) fn has_broken_volume(&self, pod: &PodName) -> bool {
+        let mut problems = self.problems.iter().filter(|it| it.pods.contains(pod));
+        problems.any(|it| matches!(it.logged, Some((LogCause::BrokenVolume, _))))
+    }
+
     /// Whether data or availability is at risk.
     pub(crate) fn is_at_risk(&self) -> bool {
         let is_critical = |problem: &Problem| problem.severity == Severity::Critical;
@@ -293,7 +299,7 @@ problems! {
         "A standby is behind the leader and applies no entries.",
         "Read the leader's log for the reason.";
     Unavailable "unavailable" Error true,
-        "A pod is missing or terminating, or its server does not respond.",
+        "A pod is missing, terminating or not Ready, or its server does not respond.",
         "Wait if the pod is restarting. Otherwise, read its events.";
     VoterWithoutPod "voter-without-pod" Error true,
         "Raft lists a voter that matches no pod. It counts towards the quorum.",
@@ -362,6 +368,8 @@ pub(crate) struct Evidence {
     pub(crate) markers: BTreeMap<PodName, bool>,
     /// The sealed servers that hold the temporary cluster of a cancelled `restore --reinitialize`.
     pub(crate) temporary: Vec<PodName>,
+    /// Whether the pod template mounts the data volume read-only.
+    pub(crate) has_read_only_data: bool,
     pub(crate) inventory: Inventory,
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,

@@ -23,6 +23,7 @@ pub(crate) struct ServerDetails {
 
 /// The additional settings for one `ServerConfig`. They contain no credentials.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct ConfigDetails {
     pub(crate) listeners: Vec<ApiListener>,
     /// The CA files with which the servers verify each other.
@@ -51,6 +52,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) liveness_limit: Option<Duration>,
     /// The containers and hooks that could initialize an empty server.
     pub(crate) scripts: Vec<PodScript>,
+    /// Whether the pod's spec makes the storage's directory read-only.
+    pub(crate) has_read_only_data: bool,
     /// Whether a running server's settings come from an object that may have changed since it started.
     pub(crate) is_assumed: bool,
     /// The ConfigMaps that the manifests of `preflight -f` lack, and that were read from the cluster.

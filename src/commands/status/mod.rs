@@ -23,7 +23,7 @@ use crate::{
     bao::Transport,
     cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        assessment::{assess, label_problem, rollout_problem, template_problem},
+        assessment::{assess, rollout_problem, routing_problems, template_problem},
         diagnosis::login_advice,
         facts::{
             absence::nobody_answers, absent_servers, image_version, leadership, storage_advice,
@@ -191,7 +191,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let problems = &mut assessment.problems;
     problems.extend(rollout_problem(&observed, &hold, storage.is_none()));
     problems.extend(template_problem(&observed, &servers, &details));
-    problems.extend(label_problem(&observed));
+    problems.extend(routing_problems(&observed, &evidence, &assessment.servers));
     problems.sort_by_key(|it| (it.severity, it.id));
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);

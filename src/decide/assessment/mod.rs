@@ -4,11 +4,11 @@ mod certificate;
 mod claims;
 mod clusters;
 mod infrastructure;
-mod label;
 mod no_leader;
 mod pending_change;
 mod repair;
 mod rollout;
+mod routing;
 mod servers;
 mod storage;
 mod template;
@@ -19,10 +19,10 @@ mod unexplained;
 
 pub(crate) use self::{
     clusters::{ways_to_keep, without},
-    label::label_problem,
     no_leader::is_lost,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
+    routing::routing_problems,
     servers::{Context, lagging, shows_symptom},
     template::template_problem,
 };

@@ -45,7 +45,7 @@ impl Context<'_> {
         let recovery = |description| {
             cluster.map(|it| NextStep::run(description, Command::baoctl("repair quorum", it)))
         };
-        let unseen = unreached::possible_quorum(self.observed).filter(|_| up < quorum);
+        let unseen = unreached::possible_quorum(self.observed);
         Some(match (unseen, self.first_to_fix(assessment)) {
             (_, Some(pod)) => problem.steps([NextStep::note(format!(
                 "Fix the problem of {pod} first. It does not mean that data is lost"
@@ -68,26 +68,26 @@ impl Context<'_> {
                 let has_lost = assessment.servers.iter().any(|it| is_lost(it.condition));
                 let description = "If no leader is elected, a running server may lack its vote. \
                                    To see what each server has";
-                self.no_election(problem)
+                self.no_election(problem, quorum)
                     .steps(recovery(description).filter(|_| has_lost))
             }
         })
     }
 
     /// Completes the problem of enough running voters that have not elected a leader.
-    fn no_election(self, problem: Problem) -> Problem {
+    fn no_election(self, problem: Problem, quorum: usize) -> Problem {
         let unsealed = self
             .observed
             .nodes
             .iter()
             .filter(|(_, it)| it.is_unsealed());
         let pods: Vec<&PodName> = unsealed.map(|(pod, _)| pod).collect();
-        let since = pods
-            .iter()
-            .filter_map(|it| server_log::election_start(self.log(it)));
-        if since
-            .max()
-            .is_some_and(|it| self.observed.at.duration_since(it) < ELECTION)
+        let start = |it: &&PodName| server_log::election_start(self.log(it), ELECTION);
+        let mut since: Vec<_> = pods.iter().filter_map(start).collect();
+        since.sort_unstable();
+        // An election can succeed only once a quorum takes part.
+        if (since.iter().take(quorum).next_back())
+            .is_some_and(|it| self.observed.at.duration_since(*it) < ELECTION)
         {
             let wait =
                 "An election has just begun, and can take 20 seconds. Run baoctl status again";
@@ -116,19 +116,18 @@ impl Context<'_> {
             return Some(newest.pod.clone());
         }
         let is_down = |it: &&Server| {
+            let is_intact = match self.observed.pod(&it.pod) {
+                Some(pod) => !pod.terminating && !pod.ready || it.version.is_some(),
+                None => self.evidence.inventory.may_have_volume(&it.pod),
+            };
             it.condition.is_some()
-                && !is_lost(it.condition)
+                && (!is_lost(it.condition) || assessment.has_broken_volume(&it.pod))
                 && !self
                     .observed
                     .node(&it.pod)
                     .is_some_and(NodeView::is_unsealed)
                 && self.observed.possible_voters().any(|voter| voter == it.pod)
-                && self
-                    .observed
-                    .pod(&it.pod)
-                    .map_or(it.condition == Some(Withheld), |pod| {
-                        !pod.terminating && !pod.ready || it.version.is_some()
-                    })
+                && is_intact
         };
         let down: Vec<&Server> = assessment.servers.iter().filter(is_down).collect();
         let health = &assessment.health;

@@ -90,7 +90,9 @@ impl<'a> Context<'a> {
             problem.id,
             Empty | NotReplicating | Sealed | StartFailing | Unavailable
         );
-        if is_symptom && problem.logged.is_none() {
+        let health = self.observed.node(name).and_then(|it| it.health.known());
+        let awaits_keys = health.is_some_and(|it| it.initialized && it.keys.is_some());
+        if is_symptom && !awaits_keys && problem.logged.is_none() {
             let is_new = |it: &String| {
                 (it.strip_prefix("pod: ")).is_none_or(|state| !problem.message.contains(state))
             };
@@ -269,27 +271,30 @@ impl<'a> Context<'a> {
         self.exiting(name, &message)
     }
 
-    /// The step for a pod that keeps an image that cannot be pulled, although the template has
-    /// another. An unfinished run replaces such a pod itself.
+    /// The step for a pod whose server has never started, and whose template has changed since. An
+    /// unfinished run replaces such a pod itself.
     fn recreation(self, pod: &Pod) -> Option<NextStep> {
         let (name, cluster) = (&pod.pod.name, self.observed.cluster.known()?);
-        let set = self.observed.set_of(name)?;
-        let image = set
-            .image
-            .as_ref()
-            .filter(|_| pod.revision != set.update_revision && pod.image != set.image)?;
+        let set = (self.observed.set_of(name)).filter(|it| pod.revision != it.update_revision)?;
         let is_idle = cluster.platform().has_user_template()
             && cluster.run == Fact::Known(None)
             && leadership::is_claimed(self.observed);
-        (is_idle && pod_failure::never_ran(pod)).then(|| {
-            NextStep::run(
-                format!(
-                    "To recreate the pod with the template's {image}. If that is a new version, \
-                     save a snapshot first"
-                ),
-                self.kubectl("delete pod").arg(name),
-            )
-        })
+        let is_unstarted = pod.restarts == 0
+            && matches!(
+                pod.container,
+                ContainerState::Absent | ContainerState::Waiting { .. }
+            );
+        let description = match set.image.as_ref().filter(|_| pod.image != set.image) {
+            Some(image) if pod_failure::never_ran(pod) => format!(
+                "To recreate the pod with the template's {image}. If that is a new version, save \
+                 a snapshot first"
+            ),
+            None if is_unstarted => {
+                "If the current template corrects this, recreate the pod".to_owned()
+            }
+            _ => return None,
+        };
+        is_idle.then(|| NextStep::run(description, self.kubectl("delete pod").arg(name)))
     }
 
     /// Whether the server's log shows a failure of its seal or of a plugin.
@@ -322,7 +327,9 @@ impl<'a> Context<'a> {
         let problem = match logged.cause {
             LogCause::CorruptData => Problem::new(ProblemId::CorruptData, cannot_start),
             LogCause::Blocked => Problem::new(ProblemId::Blocked, cannot_start),
-            LogCause::BrokenVolume => broken_volume(cannot_start),
+            LogCause::BrokenVolume if !self.evidence.has_read_only_data => {
+                broken_volume(cannot_start)
+            }
             _ => failing(format!("{message}; {}", logged.what)),
         };
         self.because(problem, name, logged)
@@ -487,8 +494,8 @@ impl<'a> Context<'a> {
 }
 
 fn broken_volume(message: String) -> Problem {
-    let fix = "Check that the pod template mounts the volume as writable, and that its node \
-               reports no disk error. Then restart the pod";
+    let fix = "Check that the volume is mounted as writable, and that its node reports no disk \
+               error. Then restart the pod";
     Problem::new(ProblemId::VolumeUnavailable, message).steps([NextStep::note(fix)])
 }
 

@@ -302,7 +302,7 @@ fn a_crash_with_an_unknown_cause_quotes_the_distinct_errors() {
     case.expect(
         &["start-failing"],
         &["core: odd", "core: once"],
-        &["00.000Z", "[INFO]", "pod: CrashLoopBackOff"],
+        &["00.000Z", "pod: CrashLoopBackOff"],
     );
 }
 
@@ -681,4 +681,26 @@ fn a_standby_is_ahead_only_if_the_leader_is_still_behind_it_afterwards() {
     case.evidence.leader_later = Some(index + 16);
     case.expect(&["ahead-of-leader"], &["prod-2 --accept-data-loss"], &[]);
     assert!(case.assessed().is_at_risk());
+}
+
+#[test]
+fn an_election_that_keeps_failing_is_not_reported_as_new() {
+    let mut case = Case::healthy();
+    case.raft(0).is_self = false;
+    case.health(0).standby = true;
+    let now = case.world.observed.at;
+    for (ages, said, unsaid) in [
+        (&[300, 5][..], "just begun", "do not elect"),
+        (&[35, 20, 5], "do not elect", "just begun"),
+    ] {
+        let line = |age| {
+            let at = now - jiff::SignedDuration::from_secs(age);
+            format!("{at} [WARN]  storage.raft: heartbeat timeout reached, starting election")
+        };
+        for ordinal in 0..3 {
+            let log = ages.iter().copied().map(line).collect();
+            case.evidence.logs.insert(pod(ordinal), log);
+        }
+        case.expect(&["no-leader"], &[said], &[unsaid]);
+    }
 }

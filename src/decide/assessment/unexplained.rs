@@ -1,13 +1,17 @@
 //! The evidence for a problem whose cause no rule has named.
 
+use jiff::SignedDuration;
+
 use super::servers::Context;
 use crate::{
     decide::facts::{pod_failure, pod_state, server_log},
-    model::{halt::log_evidence, names::PodName, warning::Warning},
+    model::{halt::log_evidence, names::PodName, node::NodeView, warning::Warning},
 };
 
 /// How many Kubernetes warnings to show.
 const WARNINGS: usize = 3;
+/// Raft repeats a lasting error within this time.
+const RECENT: SignedDuration = SignedDuration::from_mins(2);
 
 impl Context<'_> {
     /// What Kubernetes reports about a pod now, and the latest errors in the log of its server, or of
@@ -30,8 +34,8 @@ impl Context<'_> {
             .filter(|it| pod_failure::is_current(it, pod));
         let other = pod_failure::to_blame(pod).map(|it| it.name.as_str());
         let log = self.evidence.logs.get(name).map_or(&[][..], Vec::as_slice);
-        let has_ended = other.is_some() || pod_failure::has_exited(pod);
-        let lines = server_log::latest_errors(log, has_ended).into_iter();
+        let is_serving = self.observed.node(name).is_some_and(NodeView::is_unsealed);
+        let lines = server_log::latest_errors(log, other.is_some() || !is_serving).into_iter();
         (state.map(|it| format!("pod: {it}")).into_iter())
             .chain(events(current))
             .chain(lines.map(|it| log_evidence(other, it)))
@@ -40,7 +44,8 @@ impl Context<'_> {
 
     /// The latest errors of a server that is not itself the subject of the problem.
     pub(super) fn errors_of(self, name: &PodName) -> impl Iterator<Item = String> {
-        let lines = server_log::latest_errors(self.log(name), false).into_iter();
+        let recent = server_log::since(self.log(name), self.observed.at - RECENT);
+        let lines = server_log::latest_errors(recent, false).into_iter();
         lines.map(move |it| log_evidence(Some(name.as_str()), it))
     }
 }

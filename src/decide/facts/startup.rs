@@ -50,6 +50,8 @@ pub(crate) fn next_fault(
     (running().as_ref() != Some(&fault)).then_some(fault)
 }
 
+pub(crate) const READ_ONLY_DATA: &str = "the pod template mounts the data volume read-only";
+
 /// Why a pod from the template would not start with `version`.
 pub(crate) fn template_fault(
     server: &Server,
@@ -59,6 +61,9 @@ pub(crate) fn template_fault(
 ) -> Option<(String, Option<Plugin>)> {
     if server.next.gap.is_some() {
         return Some((details.next.syntax_error.clone()?, None));
+    }
+    if details.next.has_read_only_data {
+        return Some((READ_ONLY_DATA.to_owned(), None));
     }
     let removed = |kind| VersionData::built_in().removed(kind, &Version::new(0, 0, 0), version);
     // A custom build can still include the seal.

@@ -158,6 +158,13 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
         let why = format!("{pod} keeps its data in {now}, but its next pod would use {location}");
         return Err(Refusal::new(why).hint("Undo that change to the pod template or configuration"));
     }
+    if view
+        .details(pod)
+        .is_some_and(|it| it.next.has_read_only_data)
+    {
+        let refusal = Refusal::new(crate::decide::facts::startup::READ_ONLY_DATA);
+        return Err(refusal.hint("Correct the pod template, and then restart the pod"));
+    }
     let log = format!("{}/raft", location.path.trim_end_matches('/'));
     let is_split = next
         .mounts

@@ -135,7 +135,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     };
     if let Some(pod) = uncompared::unexplained(view) {
         return Refusal::new(format!(
-            "{pod} is down for an unknown reason, and may have intact and newer data"
+            "{pod} is down, but nothing shows that its data is lost, and that data may be newer"
         ))
         .steps(view.remedies())
         .run(format!("Fix {pod} first. To see the evidence"), status)

@@ -26,14 +26,14 @@ pub(crate) fn has_restarting_voter(view: &View) -> bool {
     })
 }
 
-/// One of them whose pod fails, although nothing shows that its node, volume or data is lost.
+/// One of them whose pod fails or is missing, although nothing shows that its node or data is lost.
 pub(super) fn unexplained(view: &View) -> Option<PodName> {
     pods(view).into_iter().find(|name| {
-        view.observed.pod(name).is_some_and(|it| !it.terminating)
-            && matches!(
+        view.observed.pod(name).is_none_or(|it| !it.terminating)
+            && (matches!(
                 view.condition(name),
                 Some(ProblemId::StartFailing | ProblemId::Unavailable)
-            )
+            ) || view.whole.has_broken_volume(name))
     })
 }
 

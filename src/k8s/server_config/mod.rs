@@ -49,6 +49,7 @@ use crate::{
     model::{
         cluster::Cluster,
         names::{PodName, Pool},
+        plugin_settings::Contents as FolderContents,
         server_config::Server,
         server_details::{ConfigDetails, ServerDetails},
         workload::{ContainerState, Workload},
@@ -148,6 +149,8 @@ impl<C: Clock + 'static> Kube<C> {
                 });
                 described.details.not_proposed = live.map(|it| it.to_string()).collect();
             }
+            described.details.has_read_only_data = (described.config.path.as_ref().zip(next_spec))
+                .is_some_and(|(path, spec)| is_mounted_read_only(path, template, spec));
             let spec = next.pod.and_then(|pod| pod.spec.as_ref());
             let details = ServerDetails {
                 pod: pod.clone(),
@@ -203,6 +206,12 @@ impl<C: Clock + 'static> Kube<C> {
             .extend(start.map(|it| (it, copy.clone())));
         Ok(copy)
     }
+}
+
+/// A relative path is left out, because other storage types also have a `path`.
+fn is_mounted_read_only(path: &str, server: &Container, spec: &PodSpec) -> bool {
+    let folder = plugins::folder(path, server, spec);
+    path.starts_with('/') && folder.is_read_only && folder.contents != FolderContents::Image
 }
 
 /// Replaces the live ConfigMaps and Secrets with the proposed ones.

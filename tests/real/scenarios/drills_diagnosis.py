@@ -112,6 +112,14 @@ def root_token_without_leader(ctx: Context) -> Entry:
     return healthy(case)
 
 
+def _both_fail(case: Case, problem: str) -> Document:
+    def explained() -> Document | None:
+        status = diagnosed(case, "no-leader", problem, tolerated=("template-cannot-start",))
+        return status if len(affected(status, problem)) == 2 else None
+
+    return dict(until(explained, 90, "both servers fail", every=2))
+
+
 def unknown_cause(ctx: Context) -> Entry:
     """Two servers exit before they log anything, and later a pod with an old event has a mistyped tag."""
     case, cluster = self_joining(ctx, leader=0)
@@ -128,11 +136,7 @@ def unknown_cause(ctx: Context) -> Entry:
 
     restart_standbys(f"exit 137\n{script}")
 
-    def explained() -> Document | None:
-        status = diagnosed(case, "no-leader", "start-failing")
-        return status if len(affected(status, "start-failing")) == 2 else None
-
-    status = until(explained, 90, "both servers fail", every=2)
+    status = _both_fail(case, "start-failing")
     evidence = " ".join(_problem(status, "start-failing")["evidence"])
     check("exited with code 137" in evidence, f"the evidence is {evidence}")
     check(not remedies(status), f"status suggests {remedies(status)}")
@@ -142,6 +146,57 @@ def unknown_cause(ctx: Context) -> Entry:
     restart_standbys(script)
     cluster.wait()
     return _mistyped_tag(case, cluster)
+
+
+def wrong_template(ctx: Context) -> Entry:
+    """Changes of the pod template stop servers whose data is intact. No output may lead to a recovery."""
+    case, cluster = self_joining(ctx, leader=0)
+    case.store(TEXT)
+    original = cluster.object("statefulsets", "prod")["spec"]["template"]["spec"]
+
+    def restart(ordinals: tuple[int, ...], **changes: object) -> None:
+        patch = [{"op": "replace", "path": "/spec/template/spec", "value": {**original, **changes}}]
+        ctx.stack.kubectl("-n", "vault", "patch", "statefulset", "prod", "--type=json", "-p", json.dumps(patch))
+        for ordinal in ordinals:
+            ctx.stack.kubectl("-n", "vault", "delete", "pod", f"prod-{ordinal}", "--ignore-not-found")
+
+    (server,) = original["containers"]
+    mounts = [{**it, "readOnly": True} if it["name"] == "data" else it for it in server["volumeMounts"]]
+    changes: tuple[tuple[str, dict[str, object]], ...] = (
+        ("unavailable", {"serviceAccountName": "missing"}),
+        ("start-failing", {"containers": [{**server, "volumeMounts": mounts}]}),
+    )
+    for problem, change in changes:
+        restart((1, 2), **change)
+        status = _both_fail(case, problem)
+        check(not remedies(status), f"status suggests {remedies(status)}")
+        refusal = case.run("repair quorum", expect=(2, 3))
+        check(ACCEPT not in json.dumps(refusal), f"repair quorum leads to a loss: {refusal['error']}")
+    restart((1, 2))
+    cluster.wait()
+
+    restart((2,), **changes[1][1])
+    check(not remedies(diagnosed(case, "template-cannot-start", "start-failing")), "status suggests a repair")
+    case.refused("repair member", "prod-2", "--new-volume", saying="read-only")
+    restart((2,))
+    cluster.wait()
+
+    restart((2,), nodeSelector={"missing": "true"})
+    diagnosed(case, "start-failing")
+    restart(())
+    Incident(case, limit=1).resolve(diagnosed(case, "start-failing"))
+
+    restart((2,), containers=[{**server, "readinessProbe": {"exec": {"command": ["false"]}}}])
+    until(lambda: "works, but" in str(problems(diagnosed(case, "unavailable"))), 150, "it is reported", every=2)
+    restart((2,))
+    cluster.wait()
+
+    config = cluster.object("configmaps", "prod-config")["data"]
+    moved = {name: text.replace("[::]:8200", "[::]:8300") for name, text in config.items()}
+    check(moved != config, "the ConfigMap has no listener")
+    cluster.patch("configmaps", "prod-config", {"data": moved})
+    diagnosed(case)
+    return healthy(case)
 
 
 def _mistyped_tag(case: Case, cluster: ChartCluster) -> Entry:
@@ -266,6 +321,7 @@ SCENARIOS = [
     Scenario("drill-wrong-label", GROUP, "a standby has the active label", wrong_label),
     Scenario("drill-root-no-leader", GROUP, "lost quorum, and only the root token", root_token_without_leader),
     Scenario("drill-unknown-cause", GROUP, "servers that exit without a message, and an old event", unknown_cause),
+    Scenario("drill-wrong-template", GROUP, "pod templates that stop servers with intact data", wrong_template),
     Scenario("drill-reverted-values", GROUP, "the values return to a version that cannot lead", reverted_values),
     Scenario("drill-held-by-pipeline", GROUP, "another user's hold, and a downgrade under it", held_by_pipeline),
     Scenario("drill-partial-input", GROUP, "manifests in several files, or without the ConfigMap", partial_input),

@@ -72,14 +72,36 @@ fn time(line: &str) -> Option<Timestamp> {
     time?.parse().ok()
 }
 
-/// When a server last lost its leader, or began to look for one.
-pub(crate) fn election_start(log: &[String]) -> Option<Timestamp> {
+/// When a server began to look for a leader. An attempt within `pause` of another one continues it.
+pub(crate) fn election_start(log: &[String], pause: SignedDuration) -> Option<Timestamp> {
     let marks = [
         "heartbeat timeout reached",
         "stepping down",
         "vault is unsealed",
     ];
-    time(log.iter().rfind(|line| contains_any(line, &marks))?)
+    let attempts = log.iter().filter(|line| contains_any(line, &marks));
+    attempts
+        .filter_map(|line| time(line))
+        .map(|at| (at, at))
+        .reduce(|(first, last), (at, _)| {
+            (
+                if at.duration_since(last) < pause {
+                    first
+                } else {
+                    at
+                },
+                at,
+            )
+        })
+        .map(|it| it.0)
+}
+
+/// The end of a log, without the lines from before `since`.
+pub(crate) fn since(log: &[String], since: Timestamp) -> &[String] {
+    let older = log
+        .iter()
+        .rposition(|it| time(it).is_some_and(|at| at < since));
+    &log[older.map_or(0, |it| it + 1)..]
 }
 
 fn contains_any(line: &str, texts: &[&str]) -> bool {
@@ -304,9 +326,9 @@ pub(crate) fn quotable<'a>(log: &'a [String], logged: Logged<'a>) -> Vec<&'a str
     messages.map(String::as_str).collect()
 }
 
-/// The latest distinct errors, oldest first. The last lines are included if there is no error, or
-/// if the process `has_exited`, because it prints a fatal error without a level.
-pub(crate) fn latest_errors(log: &[String], has_exited: bool) -> Vec<&str> {
+/// The latest distinct errors, oldest first. The last lines are included if the process is silent
+/// or has exited, because it prints a fatal error without a level.
+pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> {
     const ERRORS: usize = 3;
     const LAST_LINES: usize = 4;
     let mut shapes = BTreeSet::new();
@@ -324,7 +346,7 @@ pub(crate) fn latest_errors(log: &[String], has_exited: bool) -> Vec<&str> {
     let mut shown: BTreeSet<usize> = messages
         .flat_map(|at| at..at + message(&log[at..]).len())
         .collect();
-    if shown.is_empty() || has_exited {
+    if with_last_lines {
         // One server's list of members may be outdated.
         let last = (0..log.len())
             .rev()

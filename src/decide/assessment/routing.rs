@@ -1,10 +1,12 @@
-//! Compares the label that routes clients with what the servers report.
+//! Compares what routes clients to a pod, its label and its readiness, with what its server reports.
 
-use super::clusters::joined;
+use jiff::SignedDuration;
+
+use super::{clusters::joined, servers::Context};
 use crate::{
     decide::facts::leadership,
     model::{
-        assessment::{Problem, ProblemId},
+        assessment::{Evidence, Problem, ProblemId, Server},
         command::Command,
         names::PodName,
         next_step::NextStep,
@@ -14,8 +16,40 @@ use crate::{
     },
 };
 
+/// A readiness probe notices a working server within this time.
+const PROBED: SignedDuration = SignedDuration::from_mins(1);
+
+/// The problems of the servers that work, but that clients do not reach as intended.
+pub(crate) fn routing_problems(
+    observed: &Observation,
+    evidence: &Evidence,
+    servers: &[Server],
+) -> Vec<Problem> {
+    let context = Context { observed, evidence };
+    let working = servers.iter().filter(|it| it.condition.is_none());
+    let unready = working
+        .filter_map(|it| observed.pod(&it.pod))
+        .filter(|pod| {
+            let is_lasting = |since| observed.at.duration_since(since) > PROBED;
+            !pod.ready
+                && pod.ready_since.is_some_and(is_lasting)
+                && leadership::is_claimed(observed)
+        });
+    let problems = unready.map(|pod| {
+        let name = &pod.pod.name;
+        let message = format!("the server of {name} works, but its pod is not Ready");
+        Problem {
+            pods: vec![name.clone()],
+            ..Problem::new(ProblemId::Unavailable, message)
+                .evidence(context.unexplained(name))
+                .steps([context.details(name)])
+        }
+    });
+    problems.chain(label_problem(observed)).collect()
+}
+
 /// The problem of the pods whose label contradicts the leader that all servers agree on.
-pub(crate) fn label_problem(observed: &Observation) -> Option<Problem> {
+fn label_problem(observed: &Observation) -> Option<Problem> {
     let (cluster, leader) = (
         observed.cluster.known()?,
         leadership::leader(observed).ok()?.pod,
