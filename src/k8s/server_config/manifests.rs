@@ -287,11 +287,8 @@ mod tests {
     #[test]
     fn a_claim_size_is_an_immutable_change_only_if_its_value_differs() {
         let sized = |size| {
-            select(&format!(
-                    "{SET}  volumeClaimTemplates:\n  - spec:\n      resources:\n        \
-                     requests:\n          storage: {size}"
-                ))
-            .expect(size)
+            let claim = format!("{{spec: {{resources: {{requests: {{storage: {size}}}}}}}}}");
+            select(&format!("{SET}  volumeClaimTemplates: [{claim}]")).expect(size)
         };
         let live = &sized("1Gi").set;
         assert_eq!(sized("1024Mi").immutable_change(live), None);

@@ -297,8 +297,8 @@ impl Kubernetes {
         let Some(pod) = self.object(helper).cloned() else {
             return false;
         };
-        let terms = &pod["spec"]["affinity"]["nodeAffinity"]
-            ["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"];
+        let node = &pod["spec"]["affinity"]["nodeAffinity"];
+        let terms = &node["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"];
         let wanted = terms[0]["matchFields"][0]["values"][0].as_str();
         let claim = pod["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"].as_str();
         let node = match claim.and_then(|it| it.strip_prefix("data-")) {
