@@ -14,6 +14,7 @@ from stack import images, main, operator, scenarios_run
 from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
+    "operator-reverted",
     "operator-rolling-stuck",
     "operator-bluegreen-stuck",
     "operator-bluegreen-promoted",
