@@ -15,7 +15,8 @@ fn is_literal(line: &str) -> bool {
 fn no_line_of_code_is_too_long() {
     let mut long = Vec::new();
     for (_, file, _) in sources() {
-        let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(&file)).unwrap();
+        let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(&file))
+            .expect("a source file");
         for (index, line) in text.lines().enumerate() {
             if line.chars().count() > COLUMNS && !is_literal(line) {
                 long.push(format!("{file}:{}", index + 1));
