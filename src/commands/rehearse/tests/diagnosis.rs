@@ -76,9 +76,10 @@ fn a_command_that_replaces_a_refused_one_keeps_its_protections_but_not_its_conse
         assert_eq!(ended, REFUSED, "{}", cluster.report());
         let error = cluster.refusal.clone().expect("an error");
         let printed = commands(&error.next_steps).next().expect("a command");
-        let expected = format!("{UPGRADE} --dry-run --snapshot r.snap --verify COMMAND");
+        let expected = format!("{UPGRADE} --snapshot r.snap --verify COMMAND --dry-run");
         assert_eq!(printed.to_string(), expected);
-        assert_eq!(cluster.paste(&expected), DONE, "{}", cluster.report());
+        let pasted = expected.replace("COMMAND", "true");
+        assert_eq!(cluster.paste(&pasted), DONE, "{}", cluster.report());
     }
 }
 
