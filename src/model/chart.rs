@@ -9,8 +9,15 @@ use super::{command::Command, record::RunRecord};
 /// The label that names the chart and its version.
 pub(crate) const CHART_LABEL: &str = "helm.sh/chart";
 
-/// The command that applies a release again with its current values. `chart` is the value of
-/// [`CHART_LABEL`]. Without a version, Helm would also upgrade the chart, and with it the default image.
+/// Explains the placeholders of [`helm_upgrade`].
+pub(crate) const PLACEHOLDERS: &str =
+    "CHART is your chart, such as openbao/openbao, and VALUES is the file with all your values";
+
+/// The command that applies the user's own values file. A change that bypassed that file would be
+/// undone by the user's next upgrade, which can return every server to a version that cannot lead.
+///
+/// `chart` is the value of [`CHART_LABEL`]. Without a version, Helm would also upgrade the chart,
+/// and with it the default image.
 pub(crate) fn helm_upgrade(release: &str, namespace: &str, chart: Option<&str>) -> Command {
     let version = chart.and_then(|it| it.strip_prefix("openbao-"));
     Command::new(Command::HELM, "upgrade")
@@ -18,7 +25,7 @@ pub(crate) fn helm_upgrade(release: &str, namespace: &str, chart: Option<&str>) 
         .arg("CHART")
         .flag("-n", namespace)
         .flag("--version", version.unwrap_or("VERSION").replace('_', "+"))
-        .arg("--reuse-values")
+        .words("-f VALUES")
 }
 
 /// The details of a Helm chart cluster, which has no `OpenBaoCluster`.

@@ -5,7 +5,10 @@ use std::time::Duration;
 use crate::{
     error::Error,
     k8s,
-    model::{chart::helm_upgrade, exit_code::ExitCode},
+    model::{
+        chart::{PLACEHOLDERS, helm_upgrade},
+        exit_code::ExitCode,
+    },
     ports::{Clock, PortError, within},
 };
 
@@ -38,8 +41,7 @@ pub(super) async fn remains(
     };
     let description = format!(
         "Sync the release {release} again, or install it with the same values if it was \
-         uninstalled. With Helm, CHART is your chart, such as openbao/openbao, and `helm list` \
-         shows its version"
+         uninstalled. With Helm, {PLACEHOLDERS}. `helm list` shows the chart's version"
     );
     Some(error.run(
         description,

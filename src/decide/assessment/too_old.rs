@@ -148,14 +148,12 @@ impl<'a> Context<'a> {
                 .arg(format!("openbao={}:{tag}", repository(template)));
             return Some(NextStep::run(RETURN, command));
         };
-        let server = self.evidence.servers.first();
-        Some(NextStep {
-            description: format!(
+        Some(match self.evidence.servers.first() {
+            Some(server) => Release { cluster, server }.set_tag(RETURN, tag),
+            None => NextStep::note(format!(
                 "{RETURN}, set server.image.tag to {tag} in your values for {owner}, and apply \
                  them"
-            ),
-            command: server
-                .and_then(|server| Release { cluster, server }.set_tag(RETURN, tag).command),
+            )),
         })
     }
 }

@@ -3,7 +3,7 @@
 use super::leadership;
 use crate::model::{
     assessment::{Assessment, Severity},
-    chart::{CHART_LABEL, TemplateOwner, helm_upgrade},
+    chart::{CHART_LABEL, PLACEHOLDERS, TemplateOwner, helm_upgrade},
     cluster::Cluster,
     command::Command,
     next_step::NextStep,
@@ -121,7 +121,7 @@ pub(crate) fn new_raft_store(config: &ServerConfig, found: &[FoundStore]) -> Opt
         .find(|new| found.iter().all(|it| !is_used(new, &it.store)))
 }
 
-/// The Helm release of a standalone server.
+/// The Helm release of a server.
 #[derive(Clone, Copy)]
 pub(crate) struct Release<'a> {
     pub(crate) cluster: &'a Cluster,
@@ -137,58 +137,62 @@ impl Release<'_> {
         store: &Store,
         tag: Option<&str>,
     ) -> Vec<NextStep> {
+        let tag = tag
+            .map(|it| format!(", set server.image.tag to {it}"))
+            .unwrap_or_default();
         let stanza = store.stanza();
-        let Some(helm) = self.helm(tag) else {
-            let tag = tag
-                .map(|it| format!(", and set server.image.tag to {it}"))
-                .unwrap_or_default();
-            return vec![NextStep::note(format!(
-                "{purpose}, replace the storage stanza in server.standalone.config with \
-                 `{stanza}`{tag}. Then apply the values"
+        if self.helm().is_none() {
+            return vec![self.apply(&format!(
+                "{purpose}, replace the storage stanza in server.standalone.config of your values \
+                 with `{stanza}`{tag}"
             ))];
-        };
-        let label = match store.kind {
-            StoreKind::Raft => store.path.rsplit('/').next().unwrap_or_default(),
-            kind => kind.name(),
-        };
-        let file = format!("{}-{label}.yaml", self.cluster.reference.name);
+        }
+        let file = self.values_file(store);
         let write = Goal::Migrate
             .command(&self.cluster.reference, "")
             .flag("--write-values", &file)
             .flag("--storage", store.argument());
         vec![
             NextStep::run(
-                format!(
-                    "{purpose}, write Helm values that put `{stanza}` in server.standalone.config"
-                ),
+                format!("{purpose}, write a server.standalone.config that has `{stanza}`"),
                 write,
             ),
-            NextStep::run(
-                format!(
-                    "{purpose}, apply them, and copy the change to your own values. CHART is your \
-                     chart, such as openbao/openbao"
-                ),
-                helm.flag("-f", file),
-            ),
+            self.apply(&format!("{purpose}, copy {file} into your values{tag}")),
         ]
     }
 
+    /// The name of the file for the configuration with this storage.
+    pub(crate) fn values_file(self, store: &Store) -> String {
+        let label = match store.kind {
+            StoreKind::Raft => store.path.rsplit('/').next().unwrap_or_default(),
+            kind => kind.name(),
+        };
+        format!("{}-{label}.yaml", self.cluster.reference.name)
+    }
+
     pub(crate) fn set_tag(self, purpose: &str, tag: &str) -> NextStep {
-        NextStep {
-            description: format!("{purpose}, set server.image.tag to {tag}"),
-            command: self.helm(Some(tag)),
+        self.apply(&format!(
+            "{purpose}, set server.image.tag to {tag} in your values"
+        ))
+    }
+
+    /// The step that applies the values after the user has made the `change`.
+    pub(crate) fn apply(self, change: &str) -> NextStep {
+        match (self.helm(), self.cluster.template_owner()) {
+            (Some(helm), _) => {
+                NextStep::run(format!("{change}, and apply them. {PLACEHOLDERS}"), helm)
+            }
+            (None, Some(owner)) => NextStep::note(format!("{change}, and let {owner} apply them")),
+            (None, None) => NextStep::note(format!("{change}, and apply them")),
         }
     }
 
-    fn helm(self, tag: Option<&str>) -> Option<Command> {
+    pub(crate) fn helm(self) -> Option<Command> {
         let TemplateOwner::HelmRelease(release) = self.cluster.template_owner()? else {
             return None;
         };
         let chart = self.server.next_labels.get(CHART_LABEL).map(String::as_str);
-        let command = helm_upgrade(release, &self.cluster.reference.namespace, chart);
-        Some(command.optional(
-            "--set-string",
-            tag.map(|it| format!("server.image.tag={it}")),
-        ))
+        let namespace = &self.cluster.reference.namespace;
+        Some(helm_upgrade(release, namespace, chart))
     }
 }

@@ -11,8 +11,7 @@ use crate::{
         chart_hold::ALL_PODS,
         command::Command,
         fact::Fact,
-        image::is_mirror,
-        image::{repository, tag},
+        image::{is_mirror, repository, tag},
         next_step::NextStep,
         repair::{Goal, Pins, Repair, Stage, Step, Volume},
         server_config::Gap,
@@ -260,13 +259,13 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
         "the pod template has {now}, but the data belongs to {expected}, and a repair does not \
          change versions"
     ));
-    // After `kubectl set image`, Helm 4 would refuse the next change of the image as a conflict.
-    let helm = || {
-        let server = view.servers.known()?.first()?;
-        let tag = tag(expected)
-            .filter(|_| repository(expected) == repository(now) && !expected.contains('@'))?;
-        Release { cluster, server }.set_tag("", tag).command
+    let tag = tag(expected)
+        .filter(|_| repository(expected) == repository(now) && !expected.contains('@'));
+    let change = match tag {
+        Some(tag) => format!("Set server.image.tag to {tag} in your values"),
+        None => format!("Set the image to {expected} in your values"),
     };
+    let server = view.servers.known().and_then(|it| it.first());
     Err(match cluster.template_owner() {
         // By the time that the user acts, the new version may have led.
         _ if cluster.platform().has_user_template()
@@ -282,13 +281,13 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
             "Set the image to {expected} in the source of {owner}, and restart no pod. Then \
              repeat this command"
         )),
-        Some(owner) => refusal.steps([NextStep {
-            description: format!(
-                "Set the image to {expected} in the values of {owner}, and apply them. Then \
-                 repeat this command"
-            ),
-            command: helm(),
-        }]),
+        // After `kubectl set image`, Helm 4 would refuse the next change of the image as a conflict.
+        Some(_) => refusal
+            .steps([match server {
+                Some(server) => Release { cluster, server }.apply(&change),
+                None => NextStep::note(format!("{change}, and apply them")),
+            }])
+            .hint("Then repeat this command"),
         None => refusal.run("Set that image, then repeat this command", command),
     })
 }

@@ -53,9 +53,12 @@ impl Beginning<'_> {
     }
 
     pub(super) fn image_change(&self, target: impl std::fmt::Display) -> String {
-        let owner = self.cluster.template_owner();
-        let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
-        format!("Change the image to {target} in {owner}")
+        match self.cluster.template_owner() {
+            Some(owner) => {
+                format!("Change the image to {target} in your values for {owner}, and apply them")
+            }
+            None => format!("Change the image to {target} in the StatefulSet"),
+        }
     }
 
     /// The step that upgrades an operator cluster with an image that the user names.

@@ -20,7 +20,7 @@ from .chart import token
 from .chart_case import GROUP, Entry, check_secret, installed
 from .chart_rolling_update import check_strategy_restored
 from .drill_case import NEWER, TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies
-from .migrate_case import printed, suggested
+from .migrate_case import instruction, printed, suggested
 from .repair_case import ACCEPT, Case, self_joining
 from .rest import pod_uids
 from .terminal import Terminal, shell
@@ -31,7 +31,8 @@ _CHART_VERSION = "0.29.2"
 def _run_helm(ctx: Context, cluster: ChartCluster, command: list[str]) -> None:
     ctx.say(f"  $ {' '.join(command)}")
     words = [_CHART_VERSION if it == "VERSION" else it for it in command[1:]]
-    cluster.values = chart_release.run_printed(ctx.stack, cluster.api, cluster.values, words, ctx.workdir)
+    change = instruction(command)
+    cluster.values = chart_release.run_printed(ctx.stack, cluster.api, cluster.values, words, ctx.workdir, change)
 
 
 def _problem(status: Document, problem_id: str) -> Document:
@@ -47,7 +48,7 @@ def deleted_set(ctx: Context) -> Entry:
         for name in (("prod",), ()):
             result = case.start("status", *name, "-n", cluster.namespace).finish(10).result
             check(remains in result["error"]["message"], f"status says {result['error']}")
-        _run_helm(ctx, cluster, suggested(result, "--reuse-values"))
+        _run_helm(ctx, cluster, suggested(result, "VALUES"))
         cluster.wait()
     return healthy(case)
 
@@ -228,8 +229,8 @@ def reverted_values(ctx: Context) -> Entry:
     cluster.helm_upgrade(image_of(VERSION))
     delete_all_pods(cluster)
     status = diagnosed(case, "no-leader", "cannot-lead")
-    helm = suggested(status, "--reuse-values")
-    check(f"server.image.tag={NEWER}" in helm, f"{helm} does not name {NEWER}")
+    helm = suggested(status, "VALUES")
+    check(f"server.image.tag to {NEWER}" in instruction(helm), f"{instruction(helm)} does not name {NEWER}")
     _run_helm(ctx, cluster, helm)
     Incident(case, limit=1).resolve(diagnosed(case, "no-leader", "cannot-lead"))
     result = healthy(case, NEWER)

@@ -42,6 +42,15 @@ fn commands(steps: &[NextStep]) -> String {
     next_step::commands(steps).join("\n")
 }
 
+/// Whether a step has the user put this tag into their values, and apply that file.
+fn sets_tag(steps: &[NextStep], tag: &str) -> bool {
+    steps.iter().any(|it| {
+        it.description
+            .contains(&format!("server.image.tag to {tag}"))
+            && commands(std::slice::from_ref(it)).ends_with("-f VALUES")
+    })
+}
+
 impl Case {
     fn use_chart(&mut self) {
         self.world.observed.membership = Fact::Unknown("no Raft".to_owned());
@@ -279,10 +288,10 @@ fn cancelling_with_a_stopped_server_needs_the_old_storage_and_version() {
     case.configure("file:/data");
     assert!(case.cancelled(&repair).is_ok());
     case.world.voters_mut().image = Some(image("2.7.2"));
-    assert!(
-        commands(&case.cancelled(&repair).expect_err("2.7").next_steps)
-            .contains("server.image.tag=2.6.2")
-    );
+    assert!(sets_tag(
+        &case.cancelled(&repair).expect_err("2.7").next_steps,
+        "2.6.2"
+    ));
 }
 
 #[test]
@@ -395,7 +404,7 @@ fn the_old_image_is_not_suggested_while_kubernetes_rolls_out_a_new_one() {
         (set.image, set.update_revision) = (Some(image("2.7.2")), "new".to_owned());
         let refusal = case.plan(Some(&repair)).expect_err("another image");
         assert_eq!(
-            commands(&refusal.next_steps).contains("server.image.tag=2.6.2"),
+            sets_tag(&refusal.next_steps, "2.6.2"),
             is_suggested,
             "{refusal:?}"
         );
@@ -603,10 +612,7 @@ fn a_return_to_raft_needs_its_version_and_ends_only_when_the_server_serves() {
     case.request.goal = Goal::Use { store };
     case.find("file . 1 2.6.2;raft ./raft 0 2.7.2 locked");
     let steps = case.plan(None).expect_err("another version").next_steps;
-    assert!(
-        commands(&steps).contains("server.image.tag=2.7.2"),
-        "{steps:?}"
-    );
+    assert!(sets_tag(&steps, "2.7.2"), "{steps:?}");
     case.find("file . 1 2.6.2;raft ./raft 0 2.6.2 locked");
     let repair = case.at_stage(Stage::Serve);
     case.run_on("raft:/data/raft");

@@ -74,10 +74,20 @@ fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
             .iter()
             .any(|start| it.description.starts_with(start))
     };
+    // A flag stands for the edit of the values file that precedes a Helm command.
+    let edited = |it: &NextStep| {
+        let tag = it.description.split_once("server.image.tag to ");
+        let edit = tag.and_then(|it| it.1.split([' ', ',']).next());
+        Some(
+            it.command
+                .clone()?
+                .optional("--set", edit.map(|it| format!("server.image.tag={it}"))),
+        )
+    };
     let lines = steps
         .iter()
         .filter(|it| !is_optional(it))
-        .filter_map(|it| it.command.as_ref());
+        .filter_map(edited);
     let changes = |it: &Vec<String>| match it[0].as_str() {
         "baoctl" => matches!(it[1].as_str(), "repair" | "restore" | "upgrade") && !has(it, "POD"),
         // The simulated key holders unseal servers without being asked.
