@@ -59,6 +59,7 @@ pub mod record;
 pub(crate) mod record_supplement;
 pub(crate) mod redact;
 mod released;
+pub(crate) mod remark;
 pub(crate) mod repair;
 pub mod retention;
 pub mod revision;

@@ -59,8 +59,9 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
         let text = change.to_string();
         writeln!(out, "{}", look.line("  config   ", Tone::Notice, &text))?;
     }
-    for waiver in &plan.waivers {
-        let text = format!("{waiver}");
+    if !plan.waivers.is_empty() {
+        let waivers: Vec<String> = plan.waivers.iter().map(ToString::to_string).collect();
+        let text = waivers.join(" ");
         writeln!(out, "{}", look.line("  waived   ", Tone::Notice, &text))?;
     }
     writeln!(out)?;

@@ -7,6 +7,7 @@ use textwrap::core::display_width;
 use crate::model::{
     exit_code::ExitCode,
     finding::{Finding, Verdict, reported},
+    remark::{self, Remark},
 };
 
 use super::{
@@ -15,6 +16,62 @@ use super::{
     style::{Look, Tone, tone},
     wording::count,
 };
+
+/// The findings that a person reads. The others are only named or counted.
+#[derive(Default)]
+struct Digest {
+    findings: Vec<Finding>,
+    accepted: Vec<&'static str>,
+    minor: u64,
+    /// The date of the version data, which is removed from the messages.
+    date: Option<String>,
+}
+
+impl Digest {
+    /// With `is_whole`, every finding keeps its row.
+    fn of(all: &[Finding], is_whole: bool) -> Self {
+        // If none passed, as can happen with `--only`, the other findings are the whole result.
+        let is_whole = is_whole || all.iter().all(|it| it.verdict != Verdict::Pass);
+        let mut digest = Self::default();
+        for finding in all {
+            let mut shown = finding.clone();
+            if let Some((text, date)) = remark::split_date(&finding.message) {
+                text.clone_into(&mut shown.message);
+                digest.date = Some(date.to_owned());
+            }
+            match remark::of(finding, all).filter(|_| !is_whole) {
+                None => digest.findings.push(shown),
+                Some(Remark::Accepted(risk)) if !digest.accepted.contains(&risk) => {
+                    digest.accepted.push(risk);
+                }
+                Some(Remark::Minor) => digest.minor += 1,
+                Some(Remark::Accepted(_) | Remark::OtherPlatform) => {}
+            }
+        }
+        digest
+    }
+
+    fn summary(&self) -> String {
+        let notes = (self.minor > 0).then(|| format!(", {} with -v", count(self.minor, "note")));
+        let date = self.date.as_ref().map(|it| format!(" ({it})"));
+        let (notes, date) = (notes.unwrap_or_default(), date.unwrap_or_default());
+        format!("{}{notes}{date}", summary(&self.findings))
+    }
+
+    fn write_accepted(&self, out: &mut dyn Write, look: Look, indent: &str) -> io::Result<()> {
+        if self.accepted.is_empty() {
+            return Ok(());
+        }
+        let (front, risks) = (format!("{indent}accepted: "), self.accepted.join(", "));
+        writeln!(out, "{}", look.line(&front, Tone::Normal, &risks))
+    }
+}
+
+/// The line above the rows of [`notable`].
+pub(crate) fn heading(look: Look, findings: &[Finding]) -> String {
+    let digest = Digest::of(findings, look.is_verbose());
+    format!("preflight: {}", digest.summary())
+}
 
 /// Writes the findings, grouped by category, and a summary line.
 ///
@@ -37,8 +94,11 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         return writeln!(out, "\nNothing was checked: there is nothing to upgrade.");
     }
     let mut category = "";
-    let width = id_width(&report.findings);
-    for (finding, blocked) in reported(&report.findings) {
+    // With `--fail-on warn`, every warning is a cause of the failure.
+    let is_whole = look.is_verbose() || report.exit_code == ExitCode::PreflightWarned;
+    let digest = Digest::of(&report.findings, is_whole);
+    let width = id_width(&digest.findings);
+    for (finding, blocked) in reported(&digest.findings) {
         if is_brief && matches!(finding.verdict, Verdict::Pass | Verdict::Skipped) {
             continue;
         }
@@ -58,11 +118,12 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         ExitCode::PreflightWarned => ids(|it| it == Verdict::Warn),
         _ => ids(Verdict::stops),
     };
-    let (tone, text) = match (summary(&report.findings), causes.is_empty()) {
+    let (tone, text) = match (digest.summary(), causes.is_empty()) {
         (summary, true) => (Tone::Good, summary),
         (summary, false) => (Tone::Bad, format!("{summary}; see {}", causes.join(", "))),
     };
     writeln!(out)?;
+    digest.write_accepted(out, look, "")?;
     if is_brief {
         let hint = "To see the checks that passed, and why others were skipped, pass -v.";
         writeln!(out, "{}", look.line("", Tone::Normal, hint))?;
@@ -75,15 +136,19 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
 /// # Errors
 /// When the output cannot be written to.
 pub fn notable(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Result<()> {
-    let width = id_width(findings);
-    reported(findings)
-        .into_iter()
-        .filter(|(finding, _)| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped))
-        .try_for_each(|(finding, blocked)| row(out, look, finding, blocked, width))
+    let digest = Digest::of(findings, look.is_verbose());
+    let mut rows = reported(&digest.findings);
+    rows.retain(|(finding, _)| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped));
+    let width = id_width(rows.iter().map(|(finding, _)| *finding));
+    for (finding, blocked) in rows {
+        row(out, look, finding, blocked, width)?;
+    }
+    digest.write_accepted(out, look, "  ")
 }
 
 /// Writes only the IDs of the checks that warned.
 pub(crate) fn warning_ids(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Result<()> {
+    let findings = Digest::of(findings, false).findings;
     let warnings = findings.iter().filter(|it| it.verdict == Verdict::Warn);
     let ids: Vec<&str> = warnings.map(|it| it.id.as_str()).collect();
     if ids.is_empty() {
@@ -152,9 +217,9 @@ pub fn summary(findings: &[Finding]) -> String {
     parts.join(", ")
 }
 
-fn id_width(findings: &[Finding]) -> usize {
+fn id_width<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> usize {
     findings
-        .iter()
+        .into_iter()
         .map(|finding| finding.id.chars().count())
         .max()
         .unwrap_or_default()
@@ -192,7 +257,10 @@ fn row(
 mod tests {
     use crate::{
         model::next_step::NextStep,
-        ui::document::{ErrorBody, UpgradeResult},
+        ui::{
+            document::{ErrorBody, UpgradeResult},
+            style::Detail,
+        },
     };
 
     use super::*;
@@ -237,6 +305,60 @@ mod tests {
         assert!(error.message.contains("auth.login"), "{error:?}");
         assert!(!error.message.contains("root token"), "{error:?}");
         assert!(error.hint.is_none() && error.next_steps.is_empty());
+    }
+
+    #[test]
+    fn only_findings_that_need_attention_get_a_row_unless_verbose_or_failing_on_warnings() {
+        let dated = |text| format!("{text} ({} 2026-11-19)", remark::DATA_DATE);
+        let findings = vec![
+            Finding::pass("auth.login", ""),
+            Finding::skipped("cluster.claim", remark::NO_OPERATOR),
+            Finding::warn("version.one-way-pair", dated(remark::ACCEPTED)),
+            Finding::warn("version.behavior", dated("PKI changes")),
+            Finding::warn("workload.termination-grace", "10 s"),
+            Finding::warn("bao.tls", remark::NO_TLS),
+            Finding::warn("bao.auto-unseal", "the configuration could not be read"),
+        ];
+        let shown = |code, detail| {
+            let (mut out, look) = (
+                Vec::new(),
+                Look {
+                    detail,
+                    ..Look::default()
+                },
+            );
+            write(
+                &mut out,
+                look,
+                &PreflightReport::new(code, findings.clone()),
+            )
+            .expect("written");
+            String::from_utf8(out).expect("UTF-8")
+        };
+        let rows = |text: &str| -> Vec<&str> {
+            let ids = findings.iter().map(|it| it.id.as_str());
+            ids.filter(|id| text.contains(&format!("] {id}")) || text.contains(&format!("   {id}")))
+                .collect()
+        };
+        let brief = shown(ExitCode::Ok, Detail::Usual);
+        assert_eq!(
+            rows(&brief),
+            ["auth.login", "version.behavior", "bao.auto-unseal"]
+        );
+        assert!(
+            brief.ends_with(
+                "accepted: irreversible upgrade, plain HTTP\n1 passed, 2 warnings, 1 note with -v \
+                 (version data as of 2026-11-19)\n"
+            ),
+            "{brief}"
+        );
+        for whole in [
+            shown(ExitCode::Ok, Detail::Verbose),
+            shown(ExitCode::PreflightWarned, Detail::Usual),
+        ] {
+            assert_eq!(rows(&whole).len(), findings.len(), "{whole}");
+            assert_eq!(whole.matches(remark::DATA_DATE).count(), 1, "{whole}");
+        }
     }
 
     #[test]

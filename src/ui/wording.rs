@@ -24,10 +24,9 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
     let arrow = look.arrow();
     let verbose = look.is_verbose();
     Some(match event {
-        EventKind::PreflightDone { findings } => (
-            Tone::Normal,
-            format!("preflight: {}", preflight_table::summary(findings)),
-        ),
+        EventKind::PreflightDone { findings } => {
+            (Tone::Normal, preflight_table::heading(look, findings))
+        }
         EventKind::Planned { plan } => (Tone::Normal, format!("plan for {}", plan.cluster)),
         EventKind::RunStarted {
             run,

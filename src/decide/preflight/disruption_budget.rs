@@ -5,7 +5,7 @@ use crate::{
     decide::facts::downtime,
     model::{
         budget::DisruptionBudget, check_id, command::Command, fact::Fact, finding::Finding,
-        intent::Order, next_step::NextStep,
+        intent::Order, next_step::NextStep, remark,
     },
 };
 
@@ -40,7 +40,7 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     };
     let needs_deletion = downtime::needs_deletion(run, observed);
     if needs_deletion && downtime::is_accepted(run) {
-        let message = format!("{message}; with --allow-downtime, baoctl deletes each pod instead");
+        let message = format!("{message}; {}", remark::DELETES_PODS);
         return Finding::warn(ID, message);
     }
     if preflight.resuming || run.order != Order::LeaderLast {

@@ -60,6 +60,7 @@ use crate::model::{
     next_step::NextStep,
     record::RunRecord,
     record_supplement::RecordSupplement,
+    remark,
     server_details::ServerDetails,
     survey::Survey,
     trial::TrialMode,
@@ -274,7 +275,7 @@ fn if_applicable(
     if catalog::applies(id, preflight.run.kind()) {
         evaluate()
     } else {
-        Finding::skipped(id, "this cluster is not managed by the operator")
+        Finding::skipped(id, remark::NO_OPERATOR)
     }
 }
 

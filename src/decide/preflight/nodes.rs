@@ -11,6 +11,7 @@ use crate::{
         finding::{Finding, Verdict},
         names::{PodName, Pool},
         node::NodeView,
+        remark,
         run_kind::TargetSource,
         server_config::{SHAMIR, Server},
         waiver::Waiver,
@@ -136,8 +137,10 @@ fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
     match voters.map(|workload| &workload.spares_sealed) {
         Some(Fact::Known(true)) => Finding::warn(
             ID,
-            "each new pod stays sealed until you unseal it, and the cluster is missing one voter \
-             during that time",
+            format!(
+                "{}, and the cluster is missing one voter during that time",
+                remark::STAYS_SEALED
+            ),
         )
         .remedy("Have the unseal key holders ready. baoctl prints the unseal command for each pod"),
         Some(Fact::Known(false)) => Finding::fail(
@@ -178,8 +181,11 @@ fn tls(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     if spec.is_some_and(|spec| spec.plain_http) {
         return Finding::warn(
             ID,
-            "the servers do not use TLS, so requests, including the token, can be read or \
-             modified between the kubelet and the pod",
+            format!(
+                "{}, so requests, including the token, can be read or modified between the \
+                 kubelet and the pod",
+                remark::NO_TLS
+            ),
         );
     }
     match preflight.survey.certificate.as_ref().map(|it| &it.expires) {

@@ -21,6 +21,7 @@ use crate::{
         finding::{Finding, Verdict},
         next_step::NextStep,
         record_supplement::RecordSupplement,
+        remark,
         run_kind::TargetSource,
         version::Version,
         version_data::{Feature, VersionData},
@@ -337,7 +338,7 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
          can lead after that; {when}"
     );
     if accepted {
-        Finding::warn(ID, format!("{what}; you accepted this"))
+        Finding::warn(ID, format!("{what}; {} this", remark::ACCEPTED))
     } else if preflight.invoker.asked {
         Finding::warn(
             ID,

@@ -11,6 +11,7 @@ use crate::{
         finding::{Finding, Verdict},
         kube_node::KubeNode,
         names::Pool,
+        remark,
         survey::Permission,
         waiver::Waiver,
         workload::{UpdateStrategy, Workload},
@@ -48,7 +49,10 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
             .needs("--allow-downtime"),
             (1, true) => Finding::warn(
                 check_id::WORKLOAD_DOWNTIME,
-                "the cluster has only one voter; you accepted the downtime",
+                format!(
+                    "the cluster has only one voter; {} the downtime",
+                    remark::ACCEPTED
+                ),
             ),
             (2, false) => Finding::fail(
                 check_id::WORKLOAD_DOWNTIME,
@@ -59,7 +63,10 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
             .needs("--allow-downtime"),
             (2, true) => Finding::warn(
                 check_id::WORKLOAD_DOWNTIME,
-                "the cluster has only two voters; you accepted the downtime",
+                format!(
+                    "the cluster has only two voters; {} the downtime",
+                    remark::ACCEPTED
+                ),
             ),
             _ => Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available"),
         }

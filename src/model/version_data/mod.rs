@@ -40,7 +40,7 @@ impl Default for VersionData {
 
 impl fmt::Display for VersionData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "version data as of {}", self.as_of())?;
+        write!(f, "{} {}", super::remark::DATA_DATE, self.as_of())?;
         let mut file = self.file.iter();
         file.try_for_each(|file| write!(f, ", with {}", file.display()))
     }

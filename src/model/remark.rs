@@ -1,0 +1,53 @@
+//! The findings that need no action, and that tell the user nothing new. Human output shortens them.
+//!
+//! A recording stores only a finding's ID, verdict and message, so the checks build their messages
+//! from the phrases here.
+
+use super::{
+    check_id,
+    finding::{Finding, Verdict},
+};
+
+pub(crate) const ACCEPTED: &str = "you accepted";
+pub(crate) const DELETES_PODS: &str = "with --allow-downtime, baoctl deletes each pod instead";
+pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unseal it";
+pub(crate) const NO_TLS: &str = "the servers do not use TLS";
+pub(crate) const NO_OPERATOR: &str = "this cluster is not managed by the operator";
+pub(crate) const DATA_DATE: &str = "version data as of";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Remark {
+    /// A risk that the user has accepted with a flag.
+    Accepted(&'static str),
+    /// A default of the chart that the run allows for, or that its plan reports.
+    Minor,
+    OtherPlatform,
+}
+
+/// Returns `None` if the finding must be shown in full. `all` has the findings of the same report.
+pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
+    let says = |phrase| finding.message.contains(phrase);
+    let has_sent_token =
+        || (all.iter()).any(|it| it.id == check_id::AUTH_LOGIN && it.verdict == Verdict::Pass);
+    let risk = match (finding.verdict, finding.id.as_str()) {
+        (Verdict::Skipped, _) if says(NO_OPERATOR) => return Some(Remark::OtherPlatform),
+        (
+            Verdict::Warn,
+            check_id::WORKLOAD_TERMINATION_GRACE | check_id::SERVICE_NOT_READY_ADDRESSES,
+        ) => return Some(Remark::Minor),
+        (Verdict::Warn, check_id::VERSION_ONE_WAY_PAIR) if says(ACCEPTED) => "irreversible upgrade",
+        (Verdict::Warn, check_id::WORKLOAD_DOWNTIME) if says(ACCEPTED) => "downtime",
+        (Verdict::Warn, check_id::WORKLOAD_DISRUPTION_BUDGET) if says(DELETES_PODS) => "downtime",
+        (Verdict::Warn, check_id::BAO_AUTO_UNSEAL) if says(STAYS_SEALED) => "manual unsealing",
+        (Verdict::Warn, check_id::BAO_TLS) if says(NO_TLS) && has_sent_token() => "plain HTTP",
+        (Verdict::Ignored, check_id::BACKUP_SNAPSHOT) => "no snapshot",
+        _ => return None,
+    };
+    Some(Remark::Accepted(risk))
+}
+
+/// Splits a message into its text and the date of the version data that it is based on.
+pub(crate) fn split_date(message: &str) -> Option<(&str, &str)> {
+    let at = message.find(&format!(" ({DATA_DATE} "))?;
+    Some((&message[..at], message[at + 2..].strip_suffix(')')?))
+}
