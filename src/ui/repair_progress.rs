@@ -11,12 +11,15 @@ use serde::Serialize;
 
 use super::{
     Closing, Format, Screen, bar::Transfer, document::SupplementedDocument, ndjson::Ndjson,
-    next_steps::Steps, repair::warning, style::Tone,
+    next_steps::Steps, repair::warning, status_line::StatusLine, style::Tone,
 };
 use crate::model::{next_step::NextStep, repair::Event};
 
-/// The silence after which `tick` shows that baoctl is still working.
+/// The silence after which the event stream gets a heartbeat.
 const SILENCE: Duration = Duration::from_secs(4);
+
+/// The silence after which plain progress repeats what the repair waits for.
+const PLAIN_SILENCE: Duration = Duration::from_secs(30);
 
 /// One event of a repair or restore.
 #[derive(Serialize)]
@@ -67,28 +70,42 @@ enum RepairEventKind {
     },
 }
 
+/// The step that is running.
+struct Current {
+    /// The step's position, such as `step 2 of 6`.
+    position: String,
+    /// The step's description, and later its latest reason to wait.
+    activity: String,
+    began: Timestamp,
+}
+
 pub(crate) struct Progress {
     screen: Screen,
+    current: RefCell<Option<Current>>,
+    /// The live view. It starts with the first step, so that it does not cover the prompt.
+    status: RefCell<Option<StatusLine>>,
     /// The bar of the current transfer, and its position.
     transfer: RefCell<Option<(Transfer, u64)>>,
     /// The wait reasons already printed for the current step, so that each is printed once.
     shown: RefCell<Vec<String>>,
     stream: RefCell<Ndjson<io::Stdout>>,
     streamed: Cell<u64>,
-    began: Timestamp,
     last_output: Cell<Timestamp>,
+    last_line: Cell<Timestamp>,
 }
 
 impl Progress {
     pub(crate) fn new(screen: Screen, now: Timestamp) -> Self {
         Self {
             screen,
+            current: RefCell::default(),
+            status: RefCell::default(),
             transfer: RefCell::default(),
             shown: RefCell::default(),
             stream: RefCell::new(Ndjson::new(io::stdout())),
             streamed: Cell::new(0),
-            began: now,
             last_output: Cell::new(now),
+            last_line: Cell::new(now),
         }
     }
 
@@ -100,6 +117,7 @@ impl Progress {
         let mut shown = self.shown.borrow_mut();
         let event = match event.clone() {
             Event::Transfer { bytes, total } => {
+                self.status.take();
                 let bar =
                     transfer.map_or_else(|| Transfer::new(self.screen.is_live(), total), |it| it.0);
                 bar.reached(bytes);
@@ -109,6 +127,11 @@ impl Progress {
             Event::Warning(message) => RepairEventKind::Warning { message },
             Event::Step { number, of, step } => {
                 shown.clear();
+                self.current.replace(Some(Current {
+                    position: format!("step {number} of {of}"),
+                    activity: step.to_string(),
+                    began: now,
+                }));
                 RepairEventKind::Step {
                     number,
                     of,
@@ -116,6 +139,9 @@ impl Progress {
                 }
             }
             Event::Waiting { why, advice } => {
+                if let Some(current) = self.current.borrow_mut().as_mut() {
+                    current.activity.clone_from(&why);
+                }
                 // Compare reasons without their Raft indexes, which change on every poll.
                 let gist = why.split(" index ").next().unwrap_or(&why).to_owned();
                 if shown.contains(&gist) {
@@ -132,11 +158,29 @@ impl Progress {
     }
 
     pub(crate) fn tick(&self, now: Timestamp) -> io::Result<()> {
+        self.draw(now);
         if now.duration_since(self.last_output.get()).unsigned_abs() < SILENCE {
             return Ok(());
         }
         let bytes = self.transfer.borrow().as_ref().map(|it| it.1);
         self.emit(RepairEventKind::Heartbeat { bytes }, now)
+    }
+
+    /// The current step's position, its seconds so far and its activity.
+    fn activity(&self, now: Timestamp) -> Option<(String, i64, String)> {
+        let current = self.current.borrow();
+        let it = current.as_ref()?;
+        let seconds = now.duration_since(it.began).as_secs();
+        Some((it.position.clone(), seconds, it.activity.clone()))
+    }
+
+    fn draw(&self, now: Timestamp) {
+        let is_shown = self.screen.is_live() && self.transfer.borrow().is_none();
+        if let Some((position, seconds, activity)) = self.activity(now).filter(|_| is_shown) {
+            let mut status = self.status.borrow_mut();
+            let status = status.get_or_insert_with(|| StatusLine::new(self.screen.err));
+            status.rows(&[format!("{position}, for {seconds} s"), activity]);
+        }
     }
 
     fn emit(&self, event: RepairEventKind, at: Timestamp) -> io::Result<()> {
@@ -153,16 +197,30 @@ impl Progress {
     }
 
     fn print(&self, event: &RepairEventKind, at: Timestamp) -> io::Result<()> {
-        let (out, look) = (&mut io::stderr(), self.screen.err);
-        let (is_shown, is_live) = (self.screen.shows_progress(), self.screen.is_live());
-        let seconds = at.duration_since(self.began).as_secs();
+        let mut lines = Vec::new();
+        self.write(&mut lines, event, at)?;
+        if lines.is_empty() {
+            return Ok(());
+        }
+        self.last_line.set(at);
+        let print = || io::stderr().write_all(&lines);
+        match self.status.borrow().as_ref() {
+            Some(status) => status.aside(print),
+            None => print(),
+        }
+    }
+
+    fn write(&self, out: &mut dyn Write, event: &RepairEventKind, at: Timestamp) -> io::Result<()> {
+        let (look, is_shown) = (self.screen.err, self.screen.shows_progress());
+        let is_plain = is_shown && !self.screen.is_live();
+        let is_silent = at.duration_since(self.last_line.get()).unsigned_abs() >= PLAIN_SILENCE;
         match event {
             RepairEventKind::Warning { message } => warning(out, look, message),
-            // A wait with advice does not end until the user acts, so it is always shown.
+            // A wait with advice does not end until the user acts, so it always gets a line.
             RepairEventKind::Waiting {
                 message,
                 next_steps,
-            } if is_shown || !next_steps.is_empty() => {
+            } if is_plain || !next_steps.is_empty() => {
                 writeln!(out, "{}", look.line("    waiting: ", Tone::Faint, message))?;
                 Steps::of(next_steps, []).write(out, look, "    ", "      ")
             }
@@ -175,12 +233,11 @@ impl Progress {
                 "{}",
                 look.line(&format!("[{number}/{of}] "), Tone::Normal, description)
             ),
-            // The next line overwrites this one, so an unseal command stays on the screen.
-            RepairEventKind::Heartbeat { bytes: None } if is_live => {
-                write!(out, "{seconds:>5} s\r")
-            }
-            RepairEventKind::Heartbeat { .. } if is_shown && !is_live => {
-                writeln!(out, "    still working after {seconds} s")
+            RepairEventKind::Heartbeat { .. } if is_plain && is_silent => {
+                self.activity(at).map_or(Ok(()), |(_, seconds, activity)| {
+                    let text = format!("still waiting after {seconds} s: {activity}");
+                    writeln!(out, "{}", look.line("    ", Tone::Faint, &text))
+                })
             }
             _ => Ok(()),
         }
@@ -191,8 +248,9 @@ impl Progress {
         self.streamed.get() > 0
     }
 
-    /// Removes the progress bar, and returns the screen for the result.
+    /// Removes the live view, and returns the screen for the result.
     pub(super) fn end(&self) -> Screen {
+        self.status.take();
         self.transfer.take();
         self.screen
     }

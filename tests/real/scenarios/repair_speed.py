@@ -22,10 +22,10 @@ _RUN_SECONDS = 180
 
 
 def _longest_silence(run: Baoctl) -> float:
-    """Wait until a run succeeds, and return the longest time in seconds for which it printed no progress."""
+    """Wait until a run succeeds, and return the longest time in seconds for which its event stream was silent."""
     size, times = 0, [run.began]
     while run.running and time.monotonic() - run.began < _RUN_SECONDS:
-        if (current := run.stderr_path.stat().st_size) != size:
+        if (current := len(run.events)) != size:
             size = current
             times.append(time.monotonic())
         time.sleep(0.05)
@@ -79,7 +79,7 @@ def quorum(ctx: Context) -> Entry:
 
     def with_baoctl() -> None:
         words = case.words("repair quorum", "--survivor", "prod-2", "--lost", "prod-0,prod-1")
-        silences.append(_longest_silence(case.start(*words)))
+        silences.append(_longest_silence(case.start(*words, output="ndjson")))
 
     # The survivors differ, because the kubelet delays the second restart of a container.
     bare_first, bare_total = _recovery(case, cluster, 1, manually)
@@ -109,7 +109,7 @@ def restore(ctx: Context) -> Entry:
         cluster.wait()
     case.store(_LATER)
     with Writer(cluster) as writer:
-        silence = _longest_silence(case.start(*case.words("restore", file)))
+        silence = _longest_silence(case.start(*case.words("restore", file), output="ndjson"))
         cluster.wait()
     case.check_whole(_TEXT)
     gap, bare_gap = writer.report["longest_gap_ms"], bare.report["longest_gap_ms"]
