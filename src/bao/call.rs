@@ -72,6 +72,14 @@ impl Call {
         })
     }
 
+    /// A DELETE that a standby may forward to the active server.
+    pub(super) fn delete(path: &str) -> Self {
+        Self {
+            method: Method::DELETE,
+            ..Self::read(path).forwarded()
+        }
+    }
+
     /// Sets the JSON body.
     pub(super) fn with(self, body: &impl Serialize) -> Result<Self, PortError> {
         let body = serde_json::to_vec(body).map_err(|error| PortError::Other(error.to_string()))?;

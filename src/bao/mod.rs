@@ -25,6 +25,7 @@ mod settings;
 mod skeleton;
 mod snapshot;
 mod state;
+mod temporary_token;
 mod tls;
 pub(crate) mod token_scope;
 mod transport;
@@ -39,6 +40,7 @@ pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};
 pub(crate) use skeleton::reduce;
 pub(crate) use snapshot::FIRST_BYTE;
+pub(crate) use temporary_token::TemporaryToken;
 pub use tls::{ServerNames, TlsTransport};
 #[cfg(test)]
 pub(crate) use transport::PeerRoute;

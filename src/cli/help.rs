@@ -25,6 +25,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "fail-on",
     "faults",
     "file",
+    "filename",
     "for",
     "from",
     "from-cluster",
@@ -129,14 +130,13 @@ pub(super) fn first_examples(examples: &str) -> String {
 
 pub(super) const ROOT_EXAMPLES: &str = "\
 Examples:
+  Upgrade a cluster, and answer baoctl's questions:
+    baoctl upgrade
   Try an upgrade on a simulated cluster:
     baoctl rehearse rolling --to 2.7.2
-  Check whether a cluster is ready to upgrade:
+  Check, then upgrade, in a pipeline:
     baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  Upgrade a Helm chart cluster, after helm upgrade:
-    baoctl upgrade rolling prod -n vault --accept-one-way --snapshot prod.snap
-  Preview the upgrade of an operator cluster:
-    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
+    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --yes
   Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
     baoctl resume prod -n vault
@@ -144,6 +144,16 @@ Examples:
     baoctl repair member prod prod-2 -n vault
     baoctl repair quorum prod -n vault
     baoctl restore prod prod.snap -n vault";
+
+pub(super) const UPGRADE_EXAMPLES: &str = "\
+Without a subcommand, baoctl needs a terminal. It finds the cluster, asks for what the upgrade \
+                                           needs, and prints the commands for a pipeline. You can \
+                                           answer in advance with the connection flags and \
+                                           waivers of `upgrade rolling`.
+
+Examples:
+  baoctl upgrade
+  baoctl upgrade vault/prod --to 2.7.2 --ca-cert ca.pem";
 
 pub(super) const FLEET_EXAMPLES: &str = "\
 Examples:
@@ -207,8 +217,12 @@ Examples:
 
 pub(super) const PAUSE_EXAMPLES: &str = "\
 Examples:
-  baoctl pause prod -n vault --reason 'storage maintenance until noon'
-  baoctl resume prod -n vault";
+  Hold a rollout while you apply new Helm values, then upgrade:
+    baoctl pause prod -n vault --require-hold
+    baoctl upgrade rolling prod -n vault
+  Pause for maintenance:
+    baoctl pause prod -n vault --reason 'storage maintenance until noon'
+    baoctl resume prod -n vault";
 
 pub(super) const RESUME_EXAMPLES: &str = "\
 Examples:

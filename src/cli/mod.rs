@@ -6,6 +6,7 @@ pub mod change;
 mod cluster;
 pub mod duration;
 pub mod fleet;
+pub(crate) mod guide;
 pub mod help;
 pub mod kind;
 mod misspelt;
@@ -258,6 +259,7 @@ fn without_variables(command: clap::Command, is_ignored: fn(&OsStr) -> bool) -> 
 pub enum Command {
     /// Check whether a cluster is ready to upgrade, without changing it
     #[command(
+        display_order = 3,
         after_help = help::PREFLIGHT_EXAMPLES,
         after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES),
         arg = preflight::manifests_flag(),
@@ -265,14 +267,26 @@ pub enum Command {
         arg = VersionDataArgs::flag()
     )]
     Preflight(Box<PreflightArgs>),
-    /// Upgrade a cluster
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
+    /// Upgrade a cluster. Without a subcommand, baoctl guides you through the upgrade
+    #[command(
+        subcommand,
+        subcommand_required = true,
+        arg_required_else_help = true,
+        display_order = 1,
+        override_usage = "baoctl upgrade [CLUSTER] [--to VERSION]\n       baoctl upgrade [OPTIONS] <COMMAND>",
+        after_help = help::UPGRADE_EXAMPLES
+    )]
     Upgrade(UpgradeCommand),
     /// Show versions, leader, pods, locks, pauses and any unfinished upgrade
-    #[command(after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
+    #[command(display_order = 2, after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
     Status(Box<StatusArgs>),
-    /// Pause the operator, and stop a running upgrade at its next safe point
-    #[command(after_help = help::PAUSE_EXAMPLES, arg = require_hold_flag())]
+    /// Hold a Helm chart's rollout, pause the operator, or stop a running upgrade
+    ///
+    /// A running upgrade stops at its next safe point, and other users cannot start one. On a Helm
+    /// chart cluster with RollingUpdate, run this before you change the values: Kubernetes then
+    /// replaces no pod until you run the upgrade. On an operator cluster, the operator stops
+    /// reconciling. `baoctl resume` ends the pause.
+    #[command(display_order = 4, after_help = help::PAUSE_EXAMPLES, arg = require_hold_flag())]
     Pause(PauseArgs),
     /// Finish an interrupted upgrade, or end a pause
     ///
@@ -280,34 +294,43 @@ pub enum Command {
     /// the operator started, pass --take-over. If no upgrade is unfinished, this command ends a
     /// pause set with `baoctl pause`.
     #[command(
+        display_order = 5,
         after_help = help::RESUME_EXAMPLES,
         after_long_help = help::with_exit_codes(help::RESUME_EXAMPLES)
     )]
     Resume(Box<ResumeArgs>),
     /// Upgrade many clusters in waves
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, after_help = help::FLEET_EXAMPLES)]
+    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 20, after_help = help::FLEET_EXAMPLES)]
     Fleet(FleetCommand),
     /// Run an upgrade against a simulated cluster
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
+    #[command(
+        subcommand,
+        subcommand_required = true,
+        arg_required_else_help = true,
+        display_order = 22
+    )]
     Rehearse(RehearseCommand),
     /// Print the events of a recorded run
+    #[command(display_order = 24)]
     Replay(ReplayArgs),
     /// Show the result of a recorded run
     ///
     /// Supports every format of --output.
+    #[command(display_order = 23)]
     Report(ReplayArgs),
     /// Collect status, objects and logs in one archive, with credentials redacted
     ///
     /// This works with partial permissions and on a cluster that is down. The
     /// result lists what could not be read. The exit code is 0 if the archive was
     /// written.
-    #[command(after_help = help::SUPPORT_BUNDLE_EXAMPLES)]
+    #[command(display_order = 14, after_help = help::SUPPORT_BUNDLE_EXAMPLES)]
     SupportBundle(Box<SupportBundleArgs>),
     /// Print a least-privilege Kubernetes Role or OpenBao policy
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
     #[command(
+        display_order = 21,
         after_help = help::RBAC_EXAMPLES,
         arg = rbac::rolling_update_flag(),
         arg = rbac::self_init_flag(),
@@ -315,16 +338,17 @@ pub enum Command {
     )]
     Rbac(RbacArgs),
     /// Print a shell completion script
-    #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]
+    #[command(alias = "completion", display_order = 30, after_help = help::COMPLETIONS_EXAMPLES)]
     Completions(CompletionsArgs),
     /// Show the baoctl version and the versions it was tested with
+    #[command(display_order = 31)]
     Version,
 }
 
 /// Flags of `baoctl pause`.
 #[derive(Debug, Clone, Args)]
 pub struct PauseArgs {
-    /// Name of the OpenBaoCluster
+    /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
     /// Reason for the pause, shown to other users
     #[arg(long, value_name = "TEXT")]

@@ -38,7 +38,7 @@ pub(crate) enum RecoveryCommand {
         subcommand,
         subcommand_required = true,
         arg_required_else_help = true,
-        display_order = 500,
+        display_order = 11,
         after_help = help::SNAPSHOT_EXAMPLES
     )]
     Snapshot(SnapshotCommand),
@@ -50,7 +50,7 @@ pub(crate) enum RecoveryCommand {
     /// command again.
     #[command(
         override_usage = "baoctl restore [OPTIONS] [CLUSTER] <FILE>",
-        display_order = 501,
+        display_order = 13,
         after_help = help::RESTORE_EXAMPLES,
         after_long_help = help::with_exit_codes(help::RESTORE_EXAMPLES)
     )]
@@ -60,7 +60,7 @@ pub(crate) enum RecoveryCommand {
         subcommand,
         subcommand_required = true,
         arg_required_else_help = true,
-        display_order = 502,
+        display_order = 12,
         after_help = help::REPAIR_EXAMPLES
     )]
     Repair(Box<RepairCommand>),
@@ -70,7 +70,7 @@ pub(crate) enum RecoveryCommand {
     /// server, copies its data into a new directory, starts the server, and checks it. The old
     /// storage is kept, and locked so that no server starts on it. If the migration is interrupted,
     /// run the same command again.
-    #[command(display_order = 503, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
+    #[command(display_order = 10, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
     #[command(mut_arg("accept_new_version", |it| {
         it.help("Start the server with another version than the one that last used its data")
             .long_help(None)

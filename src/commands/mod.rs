@@ -4,6 +4,7 @@ pub mod completions;
 mod connect;
 mod evidence;
 mod fleet;
+mod guide;
 mod output;
 mod pause;
 mod platform;
@@ -43,6 +44,7 @@ use self::{
 use crate::{
     cli::{
         Cli, CliSupplement, Command, Parsed,
+        guide::GuideCli,
         output::{Format, OutputArgs},
         recovery::{RecoveryCli, Task},
         rehearse::RehearseCommand,
@@ -69,7 +71,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     match Cli::supplemented(arguments) {
         Ok(Parsed::Released(cli, supplement)) => run_with(&cli, &supplement),
         Ok(Parsed::Recovery(cli)) => run_recovery(&cli),
-        Err(error) => usage(&error, arguments),
+        Err(error) => match GuideCli::of(arguments).filter(has_person) {
+            Some(cli) => run_guide(&cli),
+            None => usage(&error, arguments),
+        },
     }
 }
 
@@ -93,6 +98,28 @@ fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
     logging::start(output.verbose, screen.err.color, log);
     memory::keep_private();
     (screen, opened)
+}
+
+/// Whether a person at a terminal reads the output, and can answer questions.
+fn has_person(cli: &GuideCli) -> bool {
+    let screen = screen_of(&cli.output);
+    ui::prompt::can_ask()
+        && screen.err.terminal
+        && screen.format == ui::Format::Human
+        && screen.shows_progress()
+}
+
+fn run_guide(cli: &GuideCli) -> ExitCode {
+    let (screen, opened) = start(&cli.output);
+    let data = &cli.arguments.change.supplement.version_data;
+    let run = || {
+        let versions = version_data::load(data.file.as_deref())?;
+        wait_for(Box::pin(guide::run(cli, screen, &versions)))
+    };
+    let flags = Suggestions::of(&cli.typed);
+    opened
+        .and_then(|()| defect::caught(run))
+        .unwrap_or_else(|error| fail((&flags, Kind::Result), screen, &error, None))
 }
 
 fn run_recovery(cli: &RecoveryCli) -> ExitCode {

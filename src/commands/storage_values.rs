@@ -9,12 +9,15 @@ use std::{
 
 use serde_json::Value;
 
-use super::{connect::session::KubeSession, output::suggestions::Suggestions, shown};
+use super::{
+    connect::session::KubeSession, output::suggestions::Suggestions, process::clock::SystemClock,
+    shown,
+};
 use crate::{
     cli::{recovery::MigrateArgs, target::TargetArgs},
     decide::facts::storage_advice,
     error::Error,
-    model::{exit_code::ExitCode, names::Pool, yaml},
+    model::{cluster::Cluster, exit_code::ExitCode, names::Pool, store::Store, yaml},
     ports::{Freshness, Inspection, Workloads as _},
     ui::{
         Screen,
@@ -30,12 +33,7 @@ pub(super) async fn write(
 ) -> Result<ExitCode, Error> {
     let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
     let (cluster, kube) = (kubernetes.cluster().await?, kubernetes.with_deadlines());
-    let refused = |why: &str| {
-        Error::new(
-            ExitCode::PreflightFailed,
-            format!("no values for {} were written: {why}", cluster.reference),
-        )
-    };
+    let refused = |why: &str| refused(&cluster, why);
     let servers = match kube
         .workload(&cluster, Pool::Voters, Freshness::Fresh)
         .await?
@@ -54,22 +52,7 @@ pub(super) async fn write(
         .or_else(|| storage_advice::new_raft_store(&server.next, &[]));
     let store = store
         .ok_or_else(|| refused("its storage is not known to be on a PersistentVolumeClaim"))?;
-    let values = kubernetes
-        .kube
-        .values_with_storage(&cluster, &store)
-        .await
-        .map_err(|why| {
-            refused(&why).hint(format!(
-                "Replace the storage stanza yourself, with: {}",
-                store.stanza()
-            ))
-        })?;
-    create(file, &values).map_err(|error| {
-        Error::new(ExitCode::Usage, format!("cannot create {}", file.display()))
-            .because(error)
-            .hint("Pass the name of a new file")
-    })?;
-
+    save(&kubernetes, &cluster, &store, file).await?;
     let mut result = UpgradeResult::new(ExitCode::Ok);
     result.message = Some(format!(
         "wrote the Helm values for {store} to {}",
@@ -80,6 +63,32 @@ pub(super) async fn write(
         .on(cluster.platform())
         .document(Document::UpgradeResult(Box::new(result)));
     shown(screen.present(&document), ExitCode::Ok)
+}
+
+fn refused(cluster: &Cluster, why: &str) -> Error {
+    let message = format!("no values for {} were written: {why}", cluster.reference);
+    Error::new(ExitCode::PreflightFailed, message)
+}
+
+/// Writes the values that give the server this storage.
+pub(super) async fn save(
+    kubernetes: &KubeSession<SystemClock>,
+    cluster: &Cluster,
+    store: &Store,
+    file: &Path,
+) -> Result<(), Error> {
+    let values = kubernetes.kube.values_with_storage(cluster, store).await;
+    let values = values.map_err(|why| {
+        refused(cluster, &why).hint(format!(
+            "Replace the storage stanza yourself, with: {}",
+            store.stanza()
+        ))
+    })?;
+    create(file, &values).map_err(|error| {
+        Error::new(ExitCode::Usage, format!("cannot create {}", file.display()))
+            .because(error)
+            .hint("Rename the existing file, or choose another name")
+    })
 }
 
 /// Never overwrites a file that could be the user's own values.

@@ -3,7 +3,7 @@
 
 use std::fmt::Debug;
 
-use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Namespace};
 use kube::{Api, Client, ResourceExt, api::ListParams, core::DynamicObject};
 use serde::de::DeserializeOwned;
 
@@ -85,6 +85,15 @@ pub(crate) async fn each_cluster(
         other => Err(other),
     };
     errors.map(tolerated).collect()
+}
+
+pub(crate) async fn namespaces(client: &Client) -> Result<Vec<String>, PortError> {
+    let (api, mut names) = (Api::<Namespace>::all(client.clone()), Vec::new());
+    each_object(&api, "namespaces", None, async |it| {
+        names.push(it.name_any());
+    })
+    .await?;
+    Ok(names)
 }
 
 /// Calls `found` for each OpenBaoCluster of one group.

@@ -36,7 +36,7 @@ pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{by_statefulset, clusters_in};
 pub(crate) use job_state::{JobState, WaveJob, wave_job};
 pub use kube::Client;
-pub(crate) use listing::{ClusterFilter, each_cluster};
+pub(crate) use listing::{ClusterFilter, each_cluster, namespaces};
 pub use operator::account::find_operator;
 pub use operator::schema::Schema;
 #[cfg(test)]

@@ -45,6 +45,11 @@ impl Command {
         command.flag("-n", &cluster.namespace)
     }
 
+    /// The guided upgrade. With its namespace, the cluster's name cannot be taken for a subcommand.
+    pub(crate) fn guided_upgrade(cluster: &ClusterRef) -> Self {
+        Self::new(Self::BAOCTL, "upgrade").arg(cluster)
+    }
+
     /// `kubectl -n NAMESPACE WORDS`.
     pub(crate) fn kubectl(namespace: &str, words: &'static str) -> Self {
         Self::new(Self::KUBECTL, "-n").arg(namespace).words(words)

@@ -23,6 +23,7 @@ pub mod pod_table;
 pub mod policy;
 pub mod preflight_table;
 pub mod prompt;
+pub(crate) mod questions;
 pub mod rehearsal_table;
 #[doc(hidden)]
 mod released;
@@ -45,7 +46,7 @@ use std::io::{self, Write};
 
 use crate::{
     event::{Event, EventKind},
-    model::{halt_cause::SharedCause, json_template::JsonTemplate},
+    model::{halt_cause::SharedCause, json_template::JsonTemplate, next_step::NextStep},
 };
 
 use self::{
@@ -194,6 +195,14 @@ impl Screen {
         out.flush()
     }
 
+    /// Ends a result for a person with what they would do next.
+    pub(crate) fn suggest(self, steps: &[NextStep]) -> io::Result<()> {
+        match self.format {
+            Format::Human => outcome::steps(&mut io::stdout(), self.out, "Next", steps),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns these settings with progress turned off.
     #[must_use]
     pub const fn quiet(self) -> Self {
@@ -217,7 +226,7 @@ impl Screen {
     /// Like [`Self::announce`], but dimmed, for information that needs no action.
     pub(crate) fn note(self, text: &str) -> io::Result<()> {
         match self.progress() {
-            Some(_) => writeln!(io::stderr(), "{}", self.err.paint(Tone::Faint, text)),
+            Some(_) => writeln!(io::stderr(), "{}", self.err.line("", Tone::Faint, text)),
             None => Ok(()),
         }
     }

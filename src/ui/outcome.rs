@@ -2,7 +2,9 @@
 
 use std::io::{self, Write};
 
-use crate::model::{cluster_health::ClusterHealth, fleet::ClusterId, names::PodName};
+use crate::model::{
+    cluster_health::ClusterHealth, fleet::ClusterId, names::PodName, next_step::NextStep,
+};
 
 use super::{
     cluster_table,
@@ -246,6 +248,16 @@ fn saved_snapshot(run: &UpgradeResult) -> Option<String> {
         "snapshot saved to {}, index {}",
         snapshot.file, snapshot.index
     ))
+}
+
+/// Prints next steps under a heading, if there are any.
+pub(crate) fn steps(
+    out: &mut dyn Write,
+    look: Look,
+    title: &str,
+    steps: &[NextStep],
+) -> io::Result<()> {
+    Steps::of(steps, []).section(out, look, title)
 }
 
 pub(super) fn section(

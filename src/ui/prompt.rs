@@ -66,11 +66,13 @@ pub fn ask(
     input: &mut dyn BufRead,
     out: &mut dyn Write,
 ) -> Result<Consent, PromptError> {
-    let question = look.paint(Tone::Strong, question);
-    match word {
-        None => write!(out, "{question} [y/N] ")?,
-        Some(word) => write!(out, "{question} [type {word} to accept] ")?,
-    }
+    let question = look.line("", Tone::Strong, question);
+    let choice = word.map_or_else(|| "[y/N]".to_owned(), |it| format!("[type {it} to accept]"));
+    // Keep the choice and the answer on one line.
+    let used = textwrap::core::display_width(question.lines().last().unwrap_or_default());
+    let needed = used + choice.len() + word.unwrap_or("yes").len() + 2;
+    let fits = look.columns.now().is_none_or(|columns| needed < columns);
+    write!(out, "{question}{}{choice} ", if fits { " " } else { "\n" })?;
     out.flush()?;
     let mut answer = String::new();
     if input.read_line(&mut answer)? == 0 {

@@ -84,7 +84,10 @@ fn definition(words: &[String]) -> &'static clap::Command {
             None => break,
         }
     }
-    found
+    // The guided upgrade has the flags of this subcommand.
+    let is_guided = words.first().is_some_and(|it| it == "upgrade") && found.has_subcommands();
+    let guided = found.find_subcommand("rolling").filter(|_| is_guided);
+    guided.unwrap_or(found)
 }
 
 fn name_of(argument: &Arg) -> Option<String> {
@@ -189,8 +192,18 @@ impl Typed {
         self.flags.push(Flag { name, value });
     }
 
-    fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.flags.iter().any(|it| it.name == name)
+    }
+
+    /// Whether every flag either says how baoctl reaches the cluster and works, or is among `others`.
+    pub(crate) fn only_selects_access_or(&self, others: &[&str]) -> bool {
+        self.flags.iter().all(|it| {
+            matches!(
+                class::of(&it.name),
+                Some(Class::Connection { .. } | Class::Carried)
+            ) || others.contains(&it.name.as_str())
+        })
     }
 
     /// Adds a flag, written as `--name` or `--name VALUE`, as if the user had typed it.

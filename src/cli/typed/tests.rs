@@ -18,7 +18,10 @@ pub(crate) fn assert_parses(command: &Command) {
         "IMAGE" => "openbao:2.7.2",
         word => word,
     });
-    if let Err(error) = DEFINITIONS.clone().try_get_matches_from(words) {
+    let words: Vec<OsString> = words.map(Into::into).collect();
+    if let Err(error) = DEFINITIONS.clone().try_get_matches_from(&words)
+        && crate::cli::guide::GuideCli::of(&words).is_none()
+    {
         assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
     }
 }

@@ -30,6 +30,9 @@ const TOKEN_FLAG: &str = "--token-file FILE";
 
 type Source = TokenSource<AccountJwt<SystemClock>>;
 
+/// A credential that does not come from the flags or the environment.
+pub(in crate::commands) type GivenToken = Source;
+
 /// What a command does with its credential.
 #[derive(Clone, Copy)]
 pub(in crate::commands) enum Use<'a> {
@@ -83,6 +86,7 @@ impl From<ImplicitToken> for Credential {
 /// chart clusters.
 pub(super) async fn choose(
     (access, used): (&AccessArgs, Use<'_>),
+    given: Option<GivenToken>,
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
@@ -115,7 +119,8 @@ pub(super) async fn choose(
             .await
             .map(Credential::from)
     };
-    let mut credential = match explicit(access, kubernetes, cluster)? {
+    let given = given.map_or_else(|| explicit(access, kubernetes, cluster), |it| Ok(Some(it)))?;
+    let mut credential = match given {
         Some(source) => Some(source.into()),
         None if is_waived => None,
         None if role.is_none() => implicit(BaoCli::of(access)).await,

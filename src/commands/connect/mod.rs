@@ -5,6 +5,7 @@ mod bao_cli;
 mod ca_reload;
 mod credential;
 mod deleted;
+pub(super) mod elsewhere;
 pub(super) mod first_reads;
 mod implicit_token;
 pub(super) mod lease_holder;
@@ -14,7 +15,7 @@ pub(super) mod session;
 
 use std::rc::Rc;
 
-pub(super) use self::credential::Use;
+pub(super) use self::credential::{GivenToken, Use};
 use self::{
     api_server::{ApiServer, logged_in, unconfigured},
     first_reads::FirstReads,
@@ -165,9 +166,21 @@ impl KubeSession<SystemClock> {
     /// `--client-cert`, in which case the error is returned.
     pub(super) async fn open_session(
         self,
+        cluster: Cluster,
+        access: (&AccessArgs, Use<'_>),
+        step_down: StepDownVia,
+    ) -> Result<Session<Tls, SystemClock>, Error> {
+        self.open_session_with(cluster, access, step_down, None)
+            .await
+    }
+
+    /// Like `open_session`. `token` replaces the credential that the flags would select.
+    pub(super) async fn open_session_with(
+        self,
         mut cluster: Cluster,
         (access, used): (&AccessArgs, Use<'_>),
         step_down: StepDownVia,
+        token: Option<GivenToken>,
     ) -> Result<Session<Tls, SystemClock>, Error> {
         let route = if forwards(access, self.in_cluster) {
             Route::PortForward
@@ -194,7 +207,8 @@ impl KubeSession<SystemClock> {
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let transport =
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
-        let credential = Box::pin(credential::choose((access, used), &self, &cluster)).await?;
+        let credential =
+            Box::pin(credential::choose((access, used), token, &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
         // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
         // token. Omit it if that token is only a fallback for the login.

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use super::{api_server::ApiServer, deleted, first_reads::FirstReads, session::not_served};
+use super::{api_server::ApiServer, deleted, elsewhere, first_reads::FirstReads};
 use crate::{
     commands::process::clock::SystemClock,
     error::Error,
     k8s,
-    model::{command::Command, exit_code::ExitCode, platform::ApiGroup, rights::ClusterKind},
+    model::{exit_code::ExitCode, platform::ApiGroup, rights::ClusterKind},
     ports::PortError,
 };
 
@@ -56,27 +56,17 @@ pub(super) async fn only_cluster(
             return Err(error);
         }
     }
-    let missing = match kind {
-        Some(ClusterKind::StatefulSet) => CHART,
+    let missing = match (kind, group) {
+        (Some(ClusterKind::StatefulSet), _) => CHART,
+        (None, None) => "OpenBao cluster",
         _ => "OpenBaoCluster",
     };
     match found {
-        Ok(_) => Err(Error::new(
-            ExitCode::Usage,
-            format!("namespace {namespace} has no {missing}"),
-        )
-        .hint("Specify the namespace with -n NAMESPACE")
-        .run(
-            "To list the clusters in all namespaces",
-            Command::new(Command::BAOCTL, "status -A"),
-        )),
-        Err(error) => {
-            let unserved = match error {
-                PortError::NotFound(_) => not_served(client, &clock, first_reads).await,
-                _ => None,
-            };
-            Err(unserved.unwrap_or_else(|| server.unread(error)))
+        Ok(_) | Err(PortError::NotFound(_)) => {
+            let missing = format!("namespace {namespace} has no {missing}");
+            Err(elsewhere::not_found(client, (&clock, first_reads), namespace, missing).await)
         }
+        Err(error) => Err(server.unread(error)),
     }
 }
 

@@ -4,7 +4,7 @@ use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
-use super::{api_server::ApiServer, deleted, first_reads::FirstReads};
+use super::{api_server::ApiServer, deleted, elsewhere, first_reads::FirstReads};
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{operator::migration, planning::permissions::Access},
@@ -14,7 +14,7 @@ use crate::{
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
         cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
-        platform::ApiGroup, rights::ClusterKind,
+        next_step::NextStep, platform::ApiGroup, rights::ClusterKind,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
@@ -149,7 +149,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             return Ok(cluster);
         }
         Err(match error {
-            PortError::NotFound(_) => self.unread(error).await,
+            PortError::NotFound(_) => self.not_found().await,
             _ => self.server.unread(error),
         })
     }
@@ -207,7 +207,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
     }
 
     /// Builds the error for a cluster that was not found, with hints on the likely cause.
-    async fn unread(&self, error: PortError) -> Error {
+    async fn not_found(&self) -> Error {
         let reference = self.kube.reference();
         let namespace = &reference.namespace;
         let charts = self
@@ -228,18 +228,13 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
                 charts.join(", ")
             ));
         }
-        if let Some(error) = not_served(&self.own, &self.clock, self.first_reads).await {
-            return error;
-        }
-        Error::from(error)
-            .hint(match self.api_group {
-                Some(_) => "Check the cluster name, the namespace (-n NAMESPACE) and --api-group",
-                None => "Check the cluster name and the namespace (-n NAMESPACE)",
-            })
-            .run(
-                "To list all OpenBaoClusters",
-                Command::new(Command::BAOCTL, "status -A"),
-            )
+        let reads = (&self.clock, self.first_reads);
+        let missing = format!("namespace {namespace} has no cluster {}", reference.name);
+        let error = Box::pin(elsewhere::not_found(&self.own, reads, namespace, missing)).await;
+        error.steps(
+            self.api_group
+                .map(|_| NextStep::note("Also check --api-group")),
+        )
     }
 
     /// Returns the current user's name, as the API server reports it.
@@ -391,22 +386,5 @@ pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
     migration::obstacle(cluster).map_or(Ok(()), |(message, steps)| {
         let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
         Err(error.hint("This command changed nothing"))
-    })
-}
-
-/// Returns an error if the OpenBaoCluster CRD is not installed. Without this check, a missing CRD
-/// would be reported as a wrong cluster name.
-pub(crate) async fn not_served<C: Clock>(
-    client: &k8s::Client,
-    clock: &C,
-    first_reads: FirstReads,
-) -> Option<Error> {
-    let served = first_reads
-        .read(clock, || k8s::serves_clusters(client))
-        .await;
-    (served == Ok(false)).then(|| {
-        let message = "the OpenBaoCluster CRD is not installed in this Kubernetes cluster";
-        Error::new(ExitCode::Unreachable, message)
-            .hint("Check that --context selects the intended Kubernetes cluster")
     })
 }

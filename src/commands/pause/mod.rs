@@ -8,7 +8,7 @@ use std::pin::pin;
 
 use futures::future::{Either, select};
 
-use self::hold::Rollout;
+pub(super) use self::hold::Rollout;
 use super::{
     connect::{
         first_reads::{FirstReads, PAUSE},
@@ -31,7 +31,7 @@ use crate::{
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
-        Screen,
+        Format, Screen,
         document::{Document, UpgradeResult},
     },
 };
@@ -87,6 +87,23 @@ pub(super) async fn run(
     }
     if requires_hold && code == ExitCode::Ok && rollout == Rollout::Unheld {
         code = ExitCode::PreflightFailed;
+    }
+    let is_idle_chart = async || {
+        let cluster = kubernetes.cluster().await;
+        cluster.is_ok_and(|it| it.platform().has_user_template() && it.run == Fact::Known(None))
+    };
+    // Any further step is about a template that has already changed, or about a missing hold.
+    if screen.format == Format::Human
+        && result.next_steps.len() == 1
+        && rollout == Rollout::Controlled
+        && is_idle_chart().await
+    {
+        let upgrade = Command::baoctl("upgrade rolling", kubernetes.kube.reference());
+        let step = NextStep::run(
+            "To upgrade, apply your new Helm values, and then run",
+            upgrade,
+        );
+        result.advise(result.next_steps.iter().cloned().chain([step]).collect());
     }
     result.ended(code);
     let document = Document::UpgradeResult(Box::new(result));

@@ -71,7 +71,7 @@ pub(crate) fn with_flags(
 
 /// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist and is not the
 /// `recorded` name. The recorded snapshot may exist on another machine.
-fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
+pub(crate) fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
     let numbered = |number: u32| {
         let mut name = file.as_os_str().to_owned();
         name.push(format!(".{number}"));

@@ -5,7 +5,7 @@ pub(super) mod evaluation;
 pub(super) mod first_observation;
 pub(super) mod flags;
 pub(super) mod outdated_config;
-mod proposal;
+pub(super) mod proposal;
 pub(super) mod refusal;
 mod retry;
 mod targets;
@@ -52,12 +52,14 @@ use crate::{
     k8s::Manifests,
     model::{
         cluster::Cluster,
+        command::Command,
         exit_code::ExitCode,
         fact::Fact,
         finding::Finding,
         fleet::FleetStrategy,
         halt_cause::SharedCause,
         intent::{Intent, OrderChoice, StepDownVia},
+        next_step::NextStep,
         observation::Observation,
         run_kind::RunKind,
         trial::{Assignment, Reason},
@@ -108,18 +110,28 @@ pub(super) async fn run(
             manifests: manifests.as_ref(),
             trial: supplement.trial,
             screen: Some(screen),
+            is_guided: false,
         };
         let report = report(&session, arguments, extras, versions, |it| {
             goal(arguments, it.cluster)
         });
         let report = Box::pin(report).await?;
-        let flags = Suggestions::of(&supplement.typed);
-        let document = flags.on(session.cluster.platform()).document(report);
+        let flags = Suggestions::of(&supplement.typed).on(session.cluster.platform());
+        let document = flags.document(report);
         // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
         quiet.out.terminal |= is_quiet;
         let mut shows = reports::beside(quiet, &arguments.reports, SharedCause::default());
-        shown(shows.close(&document), document.exit_code())
+        let mut written = shows.close(&document);
+        if matches!(&document, Document::PreflightReport(it) if it.findings.is_empty()) {
+            let command = Command::baoctl("preflight", &session.cluster.reference);
+            let step = NextStep::run(
+                "To see the versions to check with --to",
+                command.arg("--list-targets"),
+            );
+            written = written.and_then(|()| screen.suggest(&flags.steps(&[step])));
+        }
+        shown(written, document.exit_code())
     });
     session
         .leaving_no_token(signals::unless_stopped(work))
@@ -133,6 +145,9 @@ pub(super) struct Extras<'a> {
     pub(super) trial: TrialArgs,
     /// Shows the progress of a trial.
     pub(super) screen: Option<Screen>,
+    /// Whether the upgrade follows, and asks for confirmation. A template that is yet to be applied
+    /// then gets the upgrade's trial as soon as the other checks pass.
+    pub(super) is_guided: bool,
 }
 
 /// Runs the checks and returns the report. `goal` chooses which upgrade to check, given the
@@ -213,12 +228,13 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         is_trial_forced: has_trial,
         invoker: Invoker {
             user: &first.user,
-            asked: false,
+            asked: extras.is_guided,
         },
     };
     let evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
     let (mut findings, observed) = (evaluation.findings, &evaluation.survey.observed);
-    if let Some(screen) = trial_screen
+    let is_due = extras.is_guided && proposal.is_some() && refusal(&findings).is_none();
+    if let Some(screen) = trial_screen.or(extras.screen.filter(|_| is_due))
         && let Some(planned) = checks.plan_trial(&run, observed, evaluation.trial).await
     {
         let tried = match after_refused_seal(&findings) {

@@ -17,7 +17,7 @@ use crate::{
     k8s::{Kube, Manifests, Proposed},
     model::{
         check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
-        observation::Observation, survey::Survey, workload::Workload,
+        observation::Observation, survey::Survey, version::Version, workload::Workload,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},
 };
@@ -88,6 +88,26 @@ fn entries(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
     Ok(found)
 }
 
+/// The template's image with the version `to`. Returns `None` unless it is known to have another one.
+pub(crate) fn image_of(to: &Version, observed: &Observation) -> Option<String> {
+    let set = observed.voters.known()?;
+    let current = set.image.as_deref()?;
+    let running = set
+        .pods
+        .iter()
+        .filter(|it| it.revision == set.update_revision)
+        .find_map(|it| observed.node(&it.pod.name)?.version());
+    let from = image_version::contradiction(current, to, observed).or_else(|| {
+        running
+            .filter(|it| *it != to && image_version::by_tag(current, observed).is_none())
+            .cloned()
+    })?;
+    Some(
+        swap_tag(current, &from, to)
+            .unwrap_or_else(|| format!("{}:{to}", image::repository(current))),
+    )
+}
+
 impl Proposal {
     /// Returns `None` if the checks apply to the cluster as it is.
     pub(super) fn of(
@@ -138,24 +158,7 @@ impl Proposal {
 
     fn of_image(arguments: &PreflightArgs, observed: &Observation) -> Option<Self> {
         let set = observed.voters.known()?;
-        let current = set.image.as_deref()?;
-        let derived = || {
-            let to = arguments.to.as_ref()?;
-            let running = set
-                .pods
-                .iter()
-                .filter(|it| it.revision == set.update_revision)
-                .find_map(|it| observed.node(&it.pod.name)?.version());
-            let from = image_version::contradiction(current, to, observed).or_else(|| {
-                running
-                    .filter(|it| *it != to && image_version::by_tag(current, observed).is_none())
-                    .cloned()
-            })?;
-            Some(
-                swap_tag(current, &from, to)
-                    .unwrap_or_else(|| format!("{}:{to}", image::repository(current))),
-            )
-        };
+        let derived = || image_of(arguments.to.as_ref()?, observed);
         let image = Some(arguments.image.clone().or_else(derived)?);
         Some(Self {
             workload: Workload {

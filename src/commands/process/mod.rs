@@ -2,6 +2,7 @@
 
 pub(super) mod clock;
 pub mod defect;
+pub(super) mod input;
 pub(super) mod memory;
 pub(super) mod run_id;
 pub(super) mod signals;

@@ -248,7 +248,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let hold = self.session.kubernetes.kube.chart_hold();
         if let Some(migration) = &repair.migration {
             let view = self.engine.view(Some(repair)).await;
-            return after_migration(repair, migration, cluster, &hold, &view);
+            return after_migration(repair, migration, cluster, &view);
         }
         let (message, mut steps) = after_success(
             repair,

@@ -17,6 +17,7 @@ use crate::{
         connect::session::{AccountJwt, Session},
         output::suggestions::Suggestions,
         preflight::refusal::refusal,
+        process::input,
         snapshot,
         trial::{LeaderAccess, Planned},
     },
@@ -39,11 +40,7 @@ use crate::{
         trial::{Assignment, Reason},
     },
     ports::Clock,
-    ui::{
-        self,
-        document::UpgradeResult,
-        prompt::{self, Consent},
-    },
+    ui::{self, document::UpgradeResult, prompt::Consent},
 };
 
 pub(super) struct Invocation<'a, T, C> {
@@ -63,6 +60,16 @@ pub(super) struct Ending {
     pub(super) report: Report,
     /// Whether the result must include the plan, because it has not been shown yet.
     pub(super) shows_plan: bool,
+}
+
+/// Runs work that precedes the first change, until a signal arrives.
+async fn unless_stopped<T>(work: impl Future<Output = T>, stop: &Stop) -> Result<T, Error> {
+    match select(Box::pin(work), pin!(stop.asked())).await {
+        Either::Left((done, _)) => Ok(done),
+        Either::Right((why, _)) => {
+            Err(Error::new(why.exit_code(), why.text()).hint("This command changed nothing"))
+        }
+    }
 }
 
 impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
@@ -122,7 +129,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let target = self.session.kubernetes.server.describe(cluster);
         let question = format!("{verb} this {} on {target}?", plan.repair.goal.noun());
-        if prompt::consent(&question, None, self.arguments.yes, screen.err)? == Consent::Declined {
+        let stop = (self.process.listen)()?;
+        let consent = input::consent(question, None, self.arguments.yes, screen.err);
+        if unless_stopped(consent, &stop).await?? == Consent::Declined {
             return Err(Error::new(
                 ExitCode::Declined,
                 "the plan was declined, and nothing was changed",
@@ -132,7 +141,6 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             "baoctl/{}/{}/{}",
             self.request.user, plan.repair.id, self.process.nonce
         );
-        let stop = (self.process.listen)()?;
         if let Some(trial) = &trial {
             warnings.extend(Box::pin(self.try_first(trial, &view, &stop)).await?);
         }
@@ -195,14 +203,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             &view.observed,
             LeaderAccess::None,
         );
-        let findings = match select(Box::pin(work), pin!(stop.asked())).await {
-            Either::Left((findings, _)) => findings,
-            Either::Right((why, _)) => {
-                return Err(
-                    Error::new(why.exit_code(), why.text()).hint("This command changed nothing")
-                );
-            }
-        };
+        let findings = unless_stopped(work, stop).await?;
         if let Some(error) = refusal(&findings) {
             return Err(error);
         }

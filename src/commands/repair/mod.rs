@@ -19,12 +19,12 @@ use self::{
 };
 use super::{
     connect::{
-        Use,
+        Tls, Use,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
     output::suggestions::Suggestions,
-    process::{run_id, signals},
+    process::{clock::SystemClock, run_id, signals},
     shown, snapshot,
 };
 use crate::{
@@ -40,9 +40,10 @@ use crate::{
         exit_code::ExitCode,
         intent::StepDownVia,
         repair::{Event, Goal, Options, Report, Request, Snapshot},
+        store::Store,
     },
     ports::Clock,
-    ui::{self, Screen, document::Document},
+    ui::{self, Screen, document::Document, repair_progress::Progress},
 };
 
 const TICK: Duration = Duration::from_millis(250);
@@ -82,7 +83,7 @@ pub(super) struct Process<'a> {
     pub(super) screen: Screen,
     /// Identifies this process, and the repair if the process starts one.
     pub(super) nonce: &'a str,
-    /// Starts listening for stop requests. It is called after the confirmation prompt.
+    /// Starts listening for stop requests. It is called before the confirmation prompt.
     pub(super) listen: &'a dyn Fn() -> io::Result<Stop>,
     pub(super) on_event: &'a dyn Fn(&Event),
 }
@@ -119,27 +120,72 @@ pub(super) async fn run(
         return Err(error.repeated());
     }
     session.announce_credentials(screen);
+    let finished = perform(input, &session, screen, &|| signals::listen(None));
+    Box::pin(finished).await?.present()
+}
+
+/// A command whose result is yet to be shown.
+pub(super) struct Finished {
+    progress: Progress,
+    outcome: Outcome,
+}
+
+impl Finished {
+    pub(super) fn is_success(&self) -> bool {
+        self.outcome.document.exit_code() == ExitCode::Ok
+    }
+
+    /// Where a migration that may run puts the data.
+    pub(super) fn destination(&self) -> Option<Store> {
+        let destination = self.outcome.report.destination.clone();
+        destination.filter(|_| self.is_success())
+    }
+
+    /// The last step of a result says how to undo it.
+    pub(super) fn keep_only_the_last_step(&mut self) {
+        if let Document::UpgradeResult(result) = &mut self.outcome.document {
+            result.advise(Vec::from_iter(result.next_steps.last().cloned()));
+        }
+    }
+
+    pub(super) fn present(self) -> Result<ExitCode, Error> {
+        let Outcome {
+            document,
+            report,
+            shows_plan,
+        } = self.outcome;
+        shown(
+            ui::repair::present(&self.progress, &document, &report, shows_plan),
+            document.exit_code(),
+        )
+    }
+}
+
+/// Runs the command on a real cluster, and shows its progress.
+pub(super) async fn perform(
+    input: Input<'_>,
+    session: &Session<Tls, SystemClock>,
+    screen: Screen,
+    listen: &dyn Fn() -> io::Result<Stop>,
+) -> Result<Finished, Error> {
     let clock = &session.kubernetes.clock;
-    let progress = ui::repair_progress::Progress::new(screen, clock.wall());
+    let progress = Progress::new(screen, clock.wall());
     let process = Process {
         screen,
         nonce: &run_id::nonce(),
-        listen: &|| signals::listen(None),
+        listen,
         // Ignore a failed write: a repair continues even if its output is closed.
         on_event: &|event| drop(progress.show(event, clock.wall())),
     };
-    let mut work = Box::pin(execute(input, &session, process));
+    let mut work = Box::pin(execute(input, session, process));
     let outcome = loop {
         if let Either::Left((outcome, _)) = select(&mut work, pin!(clock.sleep(TICK))).await {
             break outcome;
         }
         drop(progress.tick(clock.wall()));
     };
-    let Outcome {
-        document,
-        report,
-        shows_plan,
-    } = match outcome {
+    drop(work);
+    let outcome = match outcome {
         Err(error) if progress.has_streamed() => Outcome {
             document: Document::UpgradeResult(Box::new(failed(&error))),
             report: Report::default(),
@@ -147,10 +193,7 @@ pub(super) async fn run(
         },
         outcome => outcome?,
     };
-    shown(
-        ui::repair::present(&progress, &document, &report, shows_plan),
-        document.exit_code(),
-    )
+    Ok(Finished { progress, outcome })
 }
 
 /// Runs the command on a real or simulated cluster, and returns its result without showing it.

@@ -38,18 +38,21 @@ use crate::{
     model::{
         assessment::Assessment,
         cluster::{Cluster, Condition},
+        command::Command,
         exit_code::ExitCode,
         fact::Fact,
         intent::StepDownVia,
         login_failure::{LoginFailure, NoJwt},
+        next_step::NextStep,
         observation::Observation,
         record::RunRecord,
+        repair::Goal,
         run_kind::RunKind,
         version_data::VersionData,
     },
     ports::{Checkpoints as _, Clock, Freshness, Leases as _, repair::RepairKube as _, within},
     ui::{
-        Screen,
+        Format, Screen,
         document::{Document, SupplementedDocument, UpgradeStatus},
     },
 };
@@ -152,6 +155,9 @@ pub(super) async fn run(
             status.ended(code);
         }
         let code = status.exit_code;
+        if screen.format == Format::Human && code == ExitCode::Ok && !has_problem {
+            suggest_upgrade(&mut status, &session.cluster, data);
+        }
         let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));
         let assessment = suggestions.assessment(assessment);
         let result = SupplementedDocument::assessed(&document, &assessment);
@@ -160,6 +166,27 @@ pub(super) async fn run(
     session
         .leaving_no_token(signals::unless_stopped(once))
         .await
+}
+
+/// For a healthy cluster that has nothing else to do, suggests the upgrade to a newer version.
+fn suggest_upgrade(status: &mut UpgradeStatus, cluster: &Cluster, data: &VersionData) {
+    let current = status
+        .current_version
+        .as_deref()
+        .and_then(|it| it.parse().ok());
+    let has_newer = current.is_some_and(|it| !versions::offered(data, &it).is_empty());
+    // The guided upgrade includes the migration.
+    let is_migration =
+        |it: &NextStep| it.command == Some(Goal::Migrate.command(&cluster.reference, ""));
+    if has_newer && status.run.is_none() && status.next_steps.iter().all(is_migration) {
+        let description = if status.next_steps.is_empty() {
+            "To upgrade"
+        } else {
+            "To migrate and then upgrade"
+        };
+        let step = NextStep::run(description, Command::guided_upgrade(&cluster.reference));
+        status.advise(status.next_steps.iter().cloned().chain([step]).collect());
+    }
 }
 
 /// One observation, as `status` reports it.

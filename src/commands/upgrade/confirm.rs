@@ -1,24 +1,16 @@
 //! The confirmation prompt before a run, and the message for a run that stopped on request.
 
-use std::{
-    io::{self, Write as _},
-    thread,
-};
-
-use tokio::sync::oneshot;
-
 use crate::{
     bao::Transport,
-    commands::{connect::session::Session, request::Request},
+    commands::{connect::session::Session, process::input, request::Request},
     decide::{facts::versions::may_be_one_way, safety::irreversible},
     engine::StopReason,
     error::Error,
     model::{observation::Observation, record::RunRecord, waiver::Waiver},
     ports::Clock,
     ui::{
-        prompt::{self, Consent, PromptError},
+        prompt::{self, Consent},
         run_text::RunText,
-        style::Look,
     },
 };
 
@@ -53,45 +45,11 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     if !(yes && word.is_none()) && prompt::can_ask() {
         session.forget_token().await;
     }
-    let given = answered(question, word.clone(), yes, look).await?;
+    let given = input::consent(question, word.clone(), yes, look).await?;
     if given == Consent::Given && word.is_some() {
         record.waivers.push(Waiver::AcceptOneWay);
     }
     Ok(given)
-}
-
-/// Prompts on a separate thread, so that a signal can end the command while it waits for input.
-async fn answered(
-    question: String,
-    word: Option<String>,
-    yes: bool,
-    look: Look,
-) -> Result<Consent, PromptError> {
-    let at_once = yes && word.is_none();
-    let ask = move || prompt::consent(&question, word.as_deref(), yes, look);
-    if !prompt::can_ask() || at_once {
-        return ask();
-    }
-    let mut line = OpenLine(true);
-    let (sender, answer) = oneshot::channel();
-    thread::spawn(move || {
-        // The receiver is gone if a signal arrived first.
-        let _ = sender.send(ask());
-    });
-    let answer = answer.await;
-    line.0 = false;
-    answer.unwrap_or(Ok(Consent::Declined))
-}
-
-/// Ends the prompt's line when dropped, if the prompt is still unanswered.
-struct OpenLine(bool);
-
-impl Drop for OpenLine {
-    fn drop(&mut self) {
-        if self.0 {
-            let _ = writeln!(io::stderr());
-        }
-    }
 }
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.

@@ -17,7 +17,7 @@ use self::{
 };
 use super::{
     connect::{
-        Tls, Use,
+        GivenToken, Tls, Use,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
@@ -47,15 +47,24 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
         return Ok(code);
     }
-    let session = open_session(&request, kubernetes).await?;
+    let session = open_session(&request, kubernetes, None).await?;
+    run_on(&request, &session).await
+}
+
+/// Like [`run`], on an open session.
+pub(super) async fn run_on(
+    request: &Request,
+    session: &Session<Tls, SystemClock>,
+) -> Result<ExitCode, Error> {
+    session.announce_credentials(request.screen);
     let begun = Arc::new(Notify::new());
     let cause = SharedCause::default();
     let screen = reports::beside(request.screen, &request.change.reports, cause.clone());
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
-    let mut invocation = Invocation::new(&request, &session, Box::new(screen), stop.clone(), begun);
+    let mut invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
     invocation.show.cause = cause;
-    let ended = Box::pin(execute(&request, &session, invocation)).await;
+    let ended = Box::pin(execute(request, session, invocation)).await;
     let ended = ended.map(|result| result.exit_code());
     match read_out(read, &stop, &session.kubernetes.clock).await {
         Some(written) => ended.and_then(|code| shown(written, code)),
@@ -66,7 +75,17 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
 
 /// Connects to the request's cluster. The caller handles output and signals itself.
 pub(super) async fn connect(request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
-    open_session(request, open(request).await?).await
+    let session = connect_with(request, None).await?;
+    session.announce_credentials(request.screen);
+    Ok(session)
+}
+
+/// Connects without a message. `token` replaces the credential that the request would select.
+pub(super) async fn connect_with(
+    request: &Request,
+    token: Option<GivenToken>,
+) -> Result<Session<Tls, SystemClock>, Error> {
+    open_session(request, open(request).await?, token).await
 }
 
 pub(super) async fn open(request: &Request) -> Result<KubeSession<SystemClock>, Error> {
@@ -90,15 +109,15 @@ pub(super) async fn open(request: &Request) -> Result<KubeSession<SystemClock>, 
 async fn open_session(
     request: &Request,
     kubernetes: KubeSession<SystemClock>,
+    token: Option<GivenToken>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
     let waivers = Use::Upgrade(&request.change.waivers);
     let cluster = kubernetes.cluster().await?;
-    let session = kubernetes
-        .open_session(cluster, (&request.change.access, waivers), step_down)
-        .await?;
-    session.announce_credentials(request.screen);
-    Ok(session)
+    let access = (&request.change.access, waivers);
+    kubernetes
+        .open_session_with(cluster, access, step_down, token)
+        .await
 }
 
 /// The output, stop requests and identity of one `upgrade` or `resume` command, whether real or

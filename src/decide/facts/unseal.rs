@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use crate::model::{command::Command, names::PodName, record::RunRecord, waiver::Waiver};
+use crate::model::{
+    command::Command, names::PodName, next_step::NextStep, observation::Observation,
+    record::RunRecord, waiver::Waiver,
+};
 
 /// How long to wait for each pod to be unsealed, unless the start timeout is longer.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(30 * 60);
@@ -19,4 +22,17 @@ pub(crate) fn command(pod: &PodName, namespace: Option<&str>) -> Command {
         .words("exec -it")
         .arg(pod)
         .words("-- bao operator unseal")
+}
+
+/// The commands that unseal the servers which wait for keys.
+pub(crate) fn steps(observed: &Observation, namespace: &str) -> Vec<NextStep> {
+    let waiting = observed.nodes.iter().filter(|(_, node)| {
+        let health = node.health.known();
+        health.is_some_and(|it| it.initialized && it.sealed && it.keys.is_some())
+    });
+    let step = |(pod, _)| {
+        let description = format!("To unseal {pod}, run this once for each key");
+        NextStep::run(description, command(pod, Some(namespace)))
+    };
+    waiting.map(step).collect()
 }

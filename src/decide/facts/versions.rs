@@ -27,6 +27,28 @@ pub(crate) fn may_be_one_way(data: &VersionData, from: &Version, to: &Version) -
     from.line() < to.line() && !data.knows_minor_version(to)
 }
 
+/// The known releases that a cluster on `from` can upgrade to, newest first.
+pub(crate) fn offered<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Version> {
+    let is_allowed = |to: &&Version| {
+        *to > from
+            && data.bad_pair(from, to).is_none()
+            && data.is_irreversible(from, to) == is_one_way(from, to)
+    };
+    data.releases()
+        .into_iter()
+        .rev()
+        .filter(is_allowed)
+        .collect()
+}
+
+/// The position of the newest offered release that skips no minor version, or else of the oldest.
+pub(crate) fn recommended(from: &Version, offered: &[&Version]) -> Option<usize> {
+    let (major, minor) = from.line();
+    let mut releases = offered.iter();
+    let near = releases.position(|it| it.line() <= (major, minor.saturating_add(1)));
+    near.or(offered.len().checked_sub(1))
+}
+
 /// Whether the run has yet to pass a point of no return: the upgrade is irreversible, the record
 /// does not show that the new version has led, and the run does not stop before promoting green.
 #[must_use]
@@ -76,6 +98,23 @@ mod tests {
 
     fn v(text: &str) -> Version {
         text.parse().expect("a version")
+    }
+
+    #[test]
+    fn the_recommended_version_is_the_newest_that_skips_no_minor_version() {
+        let data = VersionData::built_in();
+        let newest = |minor| {
+            data.releases()
+                .into_iter()
+                .rfind(|it| it.line() == (2, minor))
+        };
+        for (from, minor) in [("2.5.5", 6), ("2.6.2", 7), ("2.7.0", 7)] {
+            let offered = offered(data, &v(from));
+            let recommended = recommended(&v(from), &offered).map(|it| offered[it]);
+            assert_eq!(recommended, newest(minor), "{from}");
+        }
+        assert!(!offered(data, &v("2.5.5")).contains(&&v("2.6.1")));
+        assert_eq!(recommended(&v("9.0.0"), &offered(data, &v("9.0.0"))), None);
     }
 
     #[test]

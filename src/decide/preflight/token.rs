@@ -12,7 +12,7 @@ use crate::{
         login_failure::LoginFailure,
         next_step::NextStep,
         plan::expected_seconds,
-        rights::{CAPABILITIES_SELF, PATHS, PathNeed, Purpose, line, policy_json, policy_needs},
+        rights::{CAPABILITIES_SELF, PATHS, PathNeed, line},
         survey::Login,
     },
 };
@@ -21,13 +21,6 @@ const STEP_DOWN: &str = "sys/step-down";
 const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
-
-/// A shell script, run in the pod, that creates baoctl's policy and a token. `bao login
-/// -token-only` prompts without echo and stores nothing. TLS verification is off because the CLI
-/// connects to its own container, whose certificate is often not valid for 127.0.0.1.
-const CREATE: &str = "export BAO_SKIP_VERIFY=true; BAO_TOKEN=$(bao login -token-only) && export \
-                      BAO_TOKEN && bao write sys/policies/acl/baoctl policy=\"$0\" && bao token \
-                      create -policy=baoctl -ttl=4h -field=token";
 
 pub(super) fn check(
     preflight: &Preflight<'_>,
@@ -248,31 +241,28 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-/// The steps to create a suitable token, which need only `kubectl exec` and an administrator's
-/// token. Empty if there is no leader to run the command on.
+/// The steps to get a suitable token. Empty if there is no leader to create it.
 fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
-    let Ok(leader) = leadership::leader(&preflight.survey.observed) else {
+    if leadership::leader(&preflight.survey.observed).is_err() {
         return Vec::new();
-    };
-    let purpose = if preflight.run.kind().changes_membership() {
-        Purpose::BlueGreen
-    } else {
-        Purpose::Rolling
-    };
-    let exec =
-        Command::kubectl(&preflight.intent.cluster.namespace, "exec -it").arg(&leader.pod.pod.name);
-    let command = exec
-        .words("-c openbao -- sh -c")
-        .arg(CREATE)
-        .arg(policy_json(policy_needs(purpose)));
-    vec![
+    }
+    let run = preflight.run;
+    let guided = (!run.is_restart()).then(|| {
         NextStep::run(
-            "To create the policy `baoctl` and a token for 4 hours, enter an administrator's \
-             token at the prompt of",
-            command,
+            "On a terminal, this upgrades with a temporary token that it creates for you",
+            Command::guided_upgrade(&preflight.intent.cluster),
+        )
+    });
+    let purpose = run.kind().changes_membership().then_some("bluegreen");
+    let own = [
+        NextStep::run(
+            "To create your own token, pipe this policy to `bao policy write baoctl -`",
+            Command::new(Command::BAOCTL, "rbac --openbao-policy").optional("--for", purpose),
         ),
-        NextStep::note(
-            "Then set BAO_TOKEN to the new token, or save it in a file and pass --token-file",
+        NextStep::run(
+            "Then pass the output of this command in BAO_TOKEN or with --token-file",
+            Command::new("bao", "token create -policy=baoctl -ttl=4h -field=token"),
         ),
-    ]
+    ];
+    guided.into_iter().chain(own).collect()
 }

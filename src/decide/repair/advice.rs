@@ -11,6 +11,7 @@ use crate::model::{
     record::RunRecord,
     repair::{Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow},
     server_config::{SHAMIR, Server},
+    store::{Store, StoreKind},
 };
 
 /// A shell script that moves the current Raft files in `$1` to `$1/$2-replaced`, and moves the old
@@ -116,6 +117,9 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
         backup: repair.backup.clone(),
         later_backups: repair.later_backups.clone(),
         unchecked: Vec::new(),
+        destination: (repair.volumes.first())
+            .filter(|_| repair.goal == Goal::Migrate)
+            .map(|it| Store::new(StoreKind::Raft, &it.path)),
     }
 }
 

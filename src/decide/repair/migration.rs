@@ -7,7 +7,6 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        chart_hold::ChartHold,
         cluster::Cluster,
         command::Command,
         names::{ClusterRef, PodName},
@@ -18,10 +17,6 @@ use crate::{
         workload::Workload,
     },
 };
-
-/// Removes the files in its arguments, unless the user has returned to them: the server must be unsealed
-/// on Raft. The lock stays, because old values would otherwise start an empty server.
-const REMOVE: &str = r#"status=$(bao status -tls-skip-verify -format=table) && echo "$status" | grep "^Storage Type *raft" && for d; do [ ! -e "$d" ] || find "$d" -type f ! -path "*/core/_migration" ! -name marker.locked-by-baoctl -exec rm {} +; done"#;
 
 /// The data that a server runs on, according to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -272,7 +267,6 @@ pub(crate) fn after_migration(
     repair: &Repair,
     migration: &Migration,
     cluster: &Cluster,
-    hold: &ChartHold,
     view: &View,
 ) -> (String, Vec<NextStep>) {
     const RETURN: &str = "Only to return to the old storage";
@@ -334,67 +328,25 @@ pub(crate) fn after_migration(
             steps,
         );
     }
-    let mut steps = vec![NextStep::run(
-        "To see the versions that you can upgrade to",
-        Command::baoctl("preflight", name).arg("--list-targets"),
-    )];
     let resume = cluster.pause_requested.as_ref().map(|_| {
         NextStep::run(
-            "First end the pause, which also restores the update strategy",
+            "If you do not upgrade now, end the pause, which also restores the update strategy",
             Command::baoctl("resume", name),
         )
     });
-    steps.splice(0..0, resume);
-    steps.insert(
-        0,
-        NextStep::note(format!(
-            "Put `{}` in server.standalone.config of your own Helm values. With the old stanza, \
-             the server does not start",
-            Store::new(StoreKind::Raft, &volume.path).stanza()
-        )),
-    );
-    let rolls = *hold != ChartHold::Unneeded;
-    steps.extend(rolls.then(|| {
-        NextStep::run(
-            "Before an upgrade, hold the rollout",
-            Command::baoctl("pause", name),
-        )
-    }));
+    let store = source.clone();
+    let mut steps = vec![NextStep::run("To upgrade", Command::guided_upgrade(name))];
+    steps.extend(resume);
     steps.push(NextStep::run(
-        "To upgrade, change server.image.tag with Helm, and then run",
-        Command::baoctl("upgrade rolling", name),
+        format!("{RETURN}, follow the steps that this prints"),
+        Goal::Use { store }.command(name, ""),
     ));
-    steps.extend(to_return(RETURN, migration, view));
-    steps.extend(to_remove(source, volume, name));
     (
         format!(
-            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept, and \
-             locked",
+            "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept and \
+             locked, so your Helm values must keep the new storage stanza",
             volume.path
         ),
         steps,
     )
-}
-
-fn to_remove(source: &Store, volume: &Volume, name: &ClusterRef) -> Option<NextStep> {
-    let old = match source.kind {
-        StoreKind::File => Some(
-            Store::FILE_DIRECTORIES
-                .map(|it| format!("{}/{it}", source.path))
-                .to_vec(),
-        ),
-        _ => (!source.contains(&volume.path)).then(|| vec![source.path.clone()]),
-    };
-    old.map(|paths| {
-        NextStep::run(
-            "When you no longer need the old files, remove them. This fails unless the server \
-             runs on Raft",
-            Command::kubectl(&name.namespace, "exec")
-                .arg(&volume.pod)
-                .words("-- sh -c")
-                .arg(REMOVE)
-                .arg("sh")
-                .args(paths),
-        )
-    })
 }

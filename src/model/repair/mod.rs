@@ -155,6 +155,8 @@ pub(crate) struct Options {
     pub(crate) wants_new_volume: bool,
     /// Whether `migrate --no-trial` was given.
     pub(crate) skips_trial: bool,
+    /// Whether the dry run of a migration assumes the Raft stanza that the user has yet to apply.
+    pub(crate) previews_values: bool,
     /// The value of `migrate --from`.
     pub(crate) source: Option<Store>,
     /// The nodes that the user states to be powered off.

@@ -48,6 +48,9 @@ pub(crate) struct Report {
     /// What a dry run could not check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unchecked: Vec<String>,
+    /// The storage that a migration creates.
+    #[serde(skip)]
+    pub(crate) destination: Option<crate::model::store::Store>,
 }
 
 /// The state that one server reported before the repair.

@@ -44,7 +44,11 @@ fn manuals() -> Vec<PathBuf> {
 
 /// Returns the parse error for a command line, if any.
 fn refused(words: &[String]) -> Option<String> {
-    let words: Vec<OsString> = words.iter().map(OsString::from).collect();
+    let mut words: Vec<OsString> = words.iter().map(OsString::from).collect();
+    // The guided upgrade is parsed like this subcommand.
+    if words[1..] == ["upgrade"] {
+        words.push("rolling".into());
+    }
     // The public `Cli` type has no variants for these subcommands, so use clap directly.
     let parsed = if words.get(1).is_some_and(|it| {
         ["snapshot", "restore", "repair", "migrate"]

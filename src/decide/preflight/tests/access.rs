@@ -288,20 +288,17 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
 }
 
 #[test]
-fn a_root_token_is_refused_with_one_command_that_needs_only_kubectl() {
+fn a_root_token_is_refused_with_short_commands_that_create_another() {
     let finding = Healthy::new().finding("auth.not-root", |f| {
         f.survey.login = Fact::Known(Login::root("BAO_TOKEN".to_owned()));
     });
-    let commands: Vec<_> = finding
-        .next_steps
-        .iter()
-        .filter_map(|it| it.command.as_ref())
-        .collect();
-    assert_eq!((finding.verdict, commands.len()), (Verdict::Fail, 1));
-    assert_eq!(commands[0].program, "kubectl");
-    let policy = commands[0].args.last().expect("the policy");
-    assert!(
-        serde_json::from_str::<serde_json::Value>(policy).expect("JSON")["path"]["sys/step-down"]
-            .is_object()
+    assert_eq!(finding.verdict, Verdict::Fail);
+    assert_eq!(
+        crate::model::next_step::commands(&finding.next_steps),
+        [
+            "baoctl upgrade vault/prod",
+            "baoctl rbac --openbao-policy",
+            "bao token create -policy=baoctl -ttl=4h -field=token"
+        ]
     );
 }

@@ -321,8 +321,11 @@ impl<'a> Draft<'a> {
                 None => return Some(new),
             },
         };
-        let steps = storage_advice::new_raft_store(next, found)
-            .map(|it| release.configure("To prepare the migration", &it, None));
+        let proposed = storage_advice::new_raft_store(next, found);
+        if self.request.options.previews_values && proposed.is_some() {
+            return proposed;
+        }
+        let steps = proposed.map(|it| release.configure("To prepare the migration", &it, None));
         let rolls = self.set.partition() == Some(0);
         let restart = rolls.then(|| {
             NextStep::run(

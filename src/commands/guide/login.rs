@@ -1,0 +1,219 @@
+//! Finds a login, or creates a temporary token.
+
+use std::time::Duration;
+
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::{Guide, POLL, RealSession, user::sentence};
+use crate::{
+    bao::{TemporaryToken, TokenSource},
+    commands::{connect::GivenToken, process::run_id::nonce},
+    decide::facts::{cluster_ids::leader_for_token, unseal},
+    engine,
+    error::Error,
+    input,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        next_step::NextStep,
+        rights::{Purpose, policy_json, policy_needs},
+        workload::Pod,
+    },
+    ports::{Clock as _, Freshness, PortError, within},
+    ui::questions,
+};
+
+const PLAIN_HTTP: &str = "--allow-plain-http";
+
+/// The limit for the requests that classify, create or revoke a token.
+const REQUESTS: Duration = Duration::from_secs(20);
+
+/// The token that replaces the one which baoctl would find.
+#[derive(Default)]
+pub(super) enum Token {
+    #[default]
+    Found,
+    Entered(SecretString),
+    Temporary(TemporaryToken),
+}
+
+impl Token {
+    pub(super) fn source(&self) -> Option<GivenToken> {
+        let (token, source) = match self {
+            Self::Found => return None,
+            Self::Entered(token) => (token, "the prompt"),
+            Self::Temporary(it) => (&it.token, "this command (temporary)"),
+        };
+        Some(TokenSource::Given {
+            token: token.clone(),
+            source: source.to_owned(),
+        })
+    }
+}
+
+impl Guide<'_> {
+    /// Opens a session that has a token, if the servers can accept one.
+    pub(super) async fn log_in(&mut self) -> Result<RealSession, Error> {
+        loop {
+            let session = self.open_with_token().await?;
+            if session.missing_flags.contains(&PLAIN_HTTP) {
+                let consequence = "The servers do not use TLS, so others on their network may be \
+                                   able to read the token.";
+                let question = "Send tokens over plain HTTP?";
+                self.user.require(consequence, question).await?;
+                self.answer(PLAIN_HTTP);
+                continue;
+            }
+            let is_waived =
+                session.nodes.token_source().is_none() && session.missing_flags.is_empty();
+            let Some(leader) = self.leader(&session).await?.filter(|_| !is_waived) else {
+                return Ok(session);
+            };
+            let policy = format!("baoctl-{}", nonce());
+            let asked = session.nodes.has_administrator_token(&leader, &policy);
+            let is_administrator =
+                within(&session.kubernetes.clock, REQUESTS, Box::pin(asked)).await;
+            match is_administrator {
+                Ok(true) => self.create_token(session, &leader, &policy).await?,
+                Err(PortError::Forbidden(_)) if session.nodes.token_source().is_none() => {
+                    self.ask_for_token(None).await?;
+                }
+                Err(PortError::Forbidden(why) | PortError::Invalid(why)) => {
+                    self.ask_for_token(Some(&why)).await?;
+                }
+                // The checks report any other failure.
+                Ok(false) | Err(_) => return Ok(session),
+            }
+        }
+    }
+
+    pub(super) async fn open_with_token(&mut self) -> Result<RealSession, Error> {
+        if !self.is_confirmed {
+            let consequence =
+                "It is not in your current namespace, and it will receive your token.";
+            let question = format!("Continue with {}?", self.cluster);
+            self.user.require(consequence, &question).await?;
+            self.is_confirmed = true;
+        }
+        let session = self.open(self.token.source());
+        self.user.unless_stopped(session).await
+    }
+
+    /// Returns the server that may receive a token. If there is none while servers wait for their
+    /// keys, waits for the user to unseal them.
+    async fn leader(&self, session: &RealSession) -> Result<Option<Pod>, Error> {
+        let mut busy = None;
+        let work = async {
+            loop {
+                let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+                let why = match leader_for_token(&observed) {
+                    Ok(leader) => return Ok(Some(leader.clone())),
+                    Err(why) => why,
+                };
+                let steps = unseal::steps(&observed, &self.cluster.namespace);
+                if busy.is_none() && !steps.is_empty() {
+                    self.user.advise("A login needs a leader", &steps);
+                    busy = Some(self.user.busy("waiting for a leader; press Ctrl-C to stop"));
+                } else if busy.is_none() && session.missing_flags.is_empty() {
+                    return Ok(None);
+                } else if busy.is_none() {
+                    let message = format!("no token can be created, because {why}");
+                    let status = Command::baoctl("status", &self.cluster);
+                    return Err(Error::new(ExitCode::PreflightFailed, message)
+                        .run("To see the cause", status));
+                }
+                session.kubernetes.clock.sleep(POLL).await;
+            }
+        };
+        self.user.unless_stopped(work).await
+    }
+
+    /// `why` says what is wrong with the present token.
+    pub(super) async fn ask_for_token(&mut self, why: Option<&str>) -> Result<(), Error> {
+        self.user.begin(&format!(
+            "{} With a root or administrator's token, it only creates a limited one, and revokes \
+             that at the end.",
+            why.map_or_else(
+                || "baoctl needs a token.".to_owned(),
+                |why| format!("{} baoctl needs another token.", sentence(why))
+            )
+        ));
+        let question = format!("Token for {}:", self.cluster);
+        let token = self
+            .user
+            .ask(move |look| questions::secret(look, &question));
+        let token = input::trim_token(token.await?.expose_secret()).into();
+        self.revoke_token().await;
+        self.token = Token::Entered(token);
+        Ok(())
+    }
+
+    async fn create_token(
+        &mut self,
+        session: RealSession,
+        leader: &Pod,
+        policy: &str,
+    ) -> Result<(), Error> {
+        if !matches!(self.token, Token::Entered(_)) {
+            let consequence = format!(
+                "The token from {} is an administrator's, so baoctl would use it only to create a \
+                 limited one, and revoke that at the end.",
+                session.nodes.token_source().unwrap_or_default()
+            );
+            let question = "Create a temporary token?";
+            self.user.require(&consequence, question).await?;
+        }
+        let purpose = if self.subcommand == "upgrade rolling" {
+            Purpose::Rolling
+        } else {
+            Purpose::BlueGreen
+        };
+        let rules = policy_json(policy_needs(purpose));
+        let created = session.nodes.create_temporary_token(leader, policy, rules);
+        // A signal must not cancel this, or baoctl would not know what to revoke.
+        let created = within(&session.kubernetes.clock, REQUESTS, Box::pin(created)).await;
+        self.token = Token::Temporary(created.map_err(|error| {
+            let message = format!("cannot create a temporary token: {error}");
+            Error::new(ExitCode::Unreachable, message).hint(format!(
+                "If the policy {policy} remains, delete it. To use a token of your own, pass \
+                 --token-file FILE"
+            ))
+        })?);
+        Ok(())
+    }
+
+    /// Revokes the temporary token, if there is one, or else says what remains of it.
+    pub(super) async fn revoke_token(&mut self) {
+        let source = self.token.source();
+        let Token::Temporary(token) = std::mem::take(&mut self.token) else {
+            return;
+        };
+        let work = async {
+            let session = self.open(source).await.map_err(|it| it.body().message)?;
+            let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+            let leader = leader_for_token(&observed)?;
+            let revoked = session.nodes.revoke_temporary_token(leader, &token.policy);
+            revoked.await.map_err(|it| it.to_string())
+        };
+        let why = match tokio::time::timeout(REQUESTS, Box::pin(work)).await {
+            Ok(Ok(())) => return self.user.begin("The temporary token is revoked."),
+            Ok(Err(why)) => why,
+            Err(_) => "the cluster did not respond".to_owned(),
+        };
+        self.user.begin(&format!(
+            "The temporary token could not be revoked: {why}. It expires within {} hours.",
+            TemporaryToken::HOURS
+        ));
+        let steps = [
+            NextStep::run(
+                "Revoke the token",
+                Command::new("bao", "token revoke -accessor").arg(&token.accessor),
+            ),
+            NextStep::run(
+                "Delete its policy",
+                Command::new("bao", "policy delete").arg(&token.policy),
+            ),
+        ];
+        self.user.advise("To remove it sooner", &steps);
+    }
+}

@@ -1,0 +1,234 @@
+//! Shows the change to the user's Helm values, and waits until the user's own tool has applied it.
+
+use super::{Guide, POLL, Seen, user::sentence};
+use crate::{
+    commands::{
+        pause::{self, Rollout},
+        preflight::proposal,
+    },
+    decide::facts::{image_version, storage_advice::Release},
+    engine,
+    error::Error,
+    model::{
+        chart::TemplateOwner, chart_hold::ChartHold, check_id, command::Command,
+        exit_code::ExitCode, finding::Verdict, image, next_step::NextStep,
+        observation::Observation, server_config::Server, version::Version,
+    },
+    ports::{Clock as _, Freshness, Inspection, Workloads as _},
+};
+
+/// The values that turn the image `current` into `next`, as lines of YAML.
+fn image_values(current: &str, next: &str) -> Vec<String> {
+    let repository = image::repository(next);
+    let mut fields = Vec::new();
+    if repository != image::repository(current) {
+        let (registry, path) = repository
+            .split_once('/')
+            .unwrap_or(("docker.io", repository));
+        fields.extend([("registry", registry), ("repository", path)]);
+    }
+    fields.push(("tag", next[repository.len()..].trim_start_matches(':')));
+    // Without quotes, YAML would read some tags as numbers.
+    let field = |(key, value): (&str, &str)| format!("    {key}: {}", serde_json::json!(value));
+    let headings = ["server:", "  image:"].map(str::to_owned);
+    headings
+        .into_iter()
+        .chain(fields.into_iter().map(field))
+        .collect()
+}
+
+/// Whether the template has the target. If its tag shows no version, any new image may be the target,
+/// and the trial and the run check that.
+pub(super) fn has_target(observed: &Observation, to: &Version) -> bool {
+    let Some((set, image)) =
+        (observed.voters.known()).and_then(|it| Some((it, it.image.as_ref()?)))
+    else {
+        return false;
+    };
+    if image_version::by_tag(image, observed).is_some() {
+        return image_version::contradiction(image, to, observed).is_none();
+    }
+    let outdated = set
+        .pods
+        .iter()
+        .filter(|it| it.revision != set.update_revision);
+    let mut images = outdated.filter_map(|it| it.image.as_deref());
+    images.any(|it| it != image && !image::is_mirror(it, image))
+}
+
+impl Seen {
+    pub(super) async fn server(&self) -> Option<Server> {
+        let (kube, set) = (self.session.ports().kube, self.observed.voters.known()?);
+        let servers = kube.servers(self.cluster(), set, Inspection::Objects).await;
+        servers.ok()?.into_iter().next()
+    }
+
+    async fn refresh(&mut self) {
+        self.session.kubernetes.clock.sleep(POLL).await;
+        self.observed = Box::pin(engine::observe(self.session.ports(), Freshness::Fresh)).await;
+    }
+}
+
+impl Guide<'_> {
+    /// Checks and tries the new image, and then has the user apply it.
+    pub(super) async fn change_image(&mut self, to: &Version) -> Result<(), Error> {
+        let (_, mut findings) = Box::pin(self.check()).await?;
+        // The next step holds the rollout, and the plan repeats the accepted risks.
+        findings.retain(|it| it.id != check_id::CHART_STRATEGY || it.verdict != Verdict::Warn);
+        self.user.begin("The checks pass.");
+        self.show(&findings);
+        let mut seen = self.look().await?;
+        self.hold(&seen).await?;
+        let current = seen.template_image().unwrap_or_default().to_owned();
+        let next = self
+            .image
+            .clone()
+            .or_else(|| proposal::image_of(to, &seen.observed));
+        let next = next.unwrap_or_else(|| format!("{}:{to}", image::repository(&current)));
+        self.request_values(&seen, "Set this", &image_values(&current, &next))
+            .await;
+        self.risk = Some(format!(
+            "Once your values have {to}, a pod that restarts can start with it, without a \
+             snapshot or checks. Finish the upgrade soon, or keep the old image in your values"
+        ));
+        let mut reported = current;
+        let is_applied = async |seen: &Seen| {
+            let image = seen.template_image().filter(|it| *it != reported);
+            if has_target(&seen.observed, to) {
+                return Ok(());
+            }
+            Err(image.map(|image| {
+                image.clone_into(&mut reported);
+                format!("The template now has {image}, which is not {to}.")
+            }))
+        };
+        self.wait(&mut seen, is_applied).await
+    }
+
+    /// With `RollingUpdate`, keeps Kubernetes from replacing the pods when the values are applied.
+    pub(super) async fn hold(&mut self, seen: &Seen) -> Result<(), Error> {
+        let kubernetes = &seen.session.kubernetes;
+        if kubernetes.kube.chart_hold() == ChartHold::Unneeded {
+            return Ok(());
+        }
+        self.has_paused = true;
+        let reason = Some("a guided upgrade waits for new Helm values");
+        let (result, rollout) = Box::pin(pause::request(kubernetes, reason)).await?;
+        if rollout == Rollout::Unheld {
+            let error = Error::new(ExitCode::PreflightFailed, result.warnings.join("; "));
+            return Err(error.steps(result.next_steps.into_iter().take(1)));
+        }
+        self.user.begin(
+            "The rollout is held, so new values replace no pod. Do not use Helm's --force-replace \
+             or Flux's upgrade.force, which remove the hold.",
+        );
+        Ok(())
+    }
+
+    /// Shows `lines`, which the user puts into their values, and how to apply those.
+    pub(super) async fn request_values(&self, seen: &Seen, action: &str, lines: &[String]) {
+        let cluster = seen.cluster();
+        let owner = cluster.template_owner();
+        let whose = owner.map(|it| format!(" for {it}")).unwrap_or_default();
+        self.user.begin(&format!("{action} in your values{whose}:"));
+        self.user.quote(lines);
+        let server = seen.server().await;
+        let release = server.as_ref().map(|server| Release { cluster, server });
+        let apply = release.map(|it| it.apply("Change nothing else"));
+        let mut steps = Vec::from_iter(apply);
+        if let Some(TemplateOwner::HelmRelease(name)) = owner {
+            let command = Command::new(Command::HELM, "get values").arg(name);
+            steps.push(NextStep::run(
+                "If you have no values file, start with the output of",
+                command
+                    .flag("-n", &cluster.reference.namespace)
+                    .words("-o yaml"),
+            ));
+        }
+        self.user.advise("Then, in another terminal", &steps);
+    }
+
+    /// Observes the cluster until `is_applied` succeeds. Its error can have a message for the user.
+    pub(super) async fn wait(
+        &self,
+        seen: &mut Seen,
+        mut is_applied: impl AsyncFnMut(&Seen) -> Result<(), Option<String>>,
+    ) -> Result<(), Error> {
+        let busy = self
+            .user
+            .busy("waiting until your values are applied; press Ctrl-C to stop");
+        let mut unread = None;
+        let work = async {
+            loop {
+                let failure = seen.observed.voters.unknown().map(sentence);
+                let is_new = failure != unread;
+                unread.clone_from(&failure);
+                let message = match failure {
+                    Some(why) => is_new.then(|| format!("The StatefulSet cannot be read. {why}")),
+                    None => match is_applied(seen).await {
+                        Ok(()) => return Ok(()),
+                        Err(message) => message,
+                    },
+                };
+                match (&busy, message) {
+                    (Some(line), Some(message)) => line.aside(|| self.user.say(&message)),
+                    (None, Some(message)) => self.user.say(&message),
+                    (_, None) => {}
+                }
+                seen.refresh().await;
+            }
+        };
+        self.user.unless_stopped(work).await?;
+        drop(busy);
+        self.user.begin("Your values are applied.");
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+
+    #[test]
+    fn the_values_have_only_what_changes_and_keep_the_tag_a_string() {
+        let values = |next| {
+            let lines = image_values("example.com/openbao/openbao:2.6.2", next);
+            crate::model::yaml::read::<serde_json::Value>(&lines.join("\n")).expect("YAML")
+                ["server"]["image"]
+                .clone()
+        };
+        assert_eq!(
+            values("example.com/openbao/openbao:2.7"),
+            serde_json::json!({ "tag": "2.7" })
+        );
+        assert_eq!(
+            values("example.org:5000/a/b:2.7.2@sha256:ab"),
+            serde_json::json!({ "registry": "example.org:5000", "repository": "a/b", "tag": "2.7.2@sha256:ab" })
+        );
+    }
+
+    #[test]
+    fn only_the_target_or_a_new_image_without_a_version_ends_the_wait() {
+        for (tag, has_changed, expected) in [
+            ("2.7.2", true, true),
+            ("2.7.22", true, false),
+            ("2.6.2", false, false),
+            ("stable", true, true),
+            ("stable", false, false),
+        ] {
+            let mut observed = Example::three("2.6.2").observed;
+            let crate::model::fact::Fact::Known(set) = &mut observed.voters else {
+                panic!("no StatefulSet");
+            };
+            let image = Some(format!("openbao:{tag}"));
+            set.image.clone_from(&image);
+            set.update_revision = "next".to_owned();
+            for pod in set.pods.iter_mut().filter(|_| !has_changed) {
+                pod.image.clone_from(&image);
+            }
+            let to = Version::new(2, 7, 2);
+            assert_eq!(has_target(&observed, &to), expected, "{tag} {has_changed}");
+        }
+    }
+}
