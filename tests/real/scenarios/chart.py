@@ -130,7 +130,7 @@ def plain(ctx):
 
 SCENARIOS = [
     Scenario("chart-status", 6, "what `helm upgrade` has left to do is told", shown),
-    Scenario("chart-rolling", 6, "a cluster of the plain Helm chart, after `helm upgrade`", rolled, ci=True),
+    Scenario("chart-rolling", 6, "a cluster of the plain Helm chart, after `helm upgrade`", rolled),
     Scenario("chart-killed", 6, "the same, killed once a pod was let go, and resumed",
              lambda ctx: rolled(ctx, kill_at=done("release", "prod-2"))),
     Scenario("chart-pod-away", 6, "every pod is new and one is away: that is not called done", away),

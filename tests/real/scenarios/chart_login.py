@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-import shlex
 import subprocess
 import tempfile
 from pathlib import Path
@@ -19,7 +17,7 @@ from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
 from .kubernetes_auth import login_flags
 from .rest import pod_uids
 from .restarted import renewed
-from .terminal import Terminal, shell, shown
+from .terminal import Terminal, shell
 
 
 def logged_in(ctx: Context) -> Entry:
@@ -83,15 +81,11 @@ def credentials(ctx: Context) -> Entry:
     lifetime = preflight(token=short_token(explicit_max_ttl="60s"), expect=3)["auth.lifetime"]
     check(lifetime["verdict"] == "fail", f"a token that cannot be renewed passed: {lifetime}")
 
-    command = lifetime["nextSteps"][0]["command"]
-    folder, environment = shell(ctx)
-    terminal = Terminal(shlex.join([command["program"], *command["args"]]), folder, environment, seconds=60)
-    shown(terminal, "Token")
-    terminal.press(cluster.token() + "\n")
-    code = terminal.ended()
-    created = re.findall(r"s\.\w{20,}", terminal.seen)
-    check(code == 0 and len(created) == 1, f"the printed command exited {code} and showed {len(created)} tokens")
-    preflight(token=created[0])
+    _, policy, create = ([it["command"]["program"], *it["command"]["args"]] for it in lifetime["nextSteps"])
+    script = 'read -r BAO_TOKEN && export BAO_TOKEN BAO_SKIP_VERIFY=true && bao policy write baoctl - >&2 && "$@"'
+    text = Baoctl(ctx, *policy[1:], output="human").finish().stdout
+    shell_in_pod = ("exec", "-i", "-n", NAMESPACE, cluster.leader(), "--", "sh", "-c", script, "sh")
+    preflight(token=ctx.stack.kubectl(*shell_in_pod, *create, input=f"{cluster.token()}\n{text}").stdout.strip())
 
     login = preflight(*login_flags(ctx, cluster))["auth.login"]
     check("auth/kubernetes" in login["message"], f"preflight used another credential: {login}")

@@ -73,13 +73,11 @@ def pending(ctx: Context) -> Entry:
     found = {it["id"]: it["severity"] for it in problems(status)}
     check(found == {"storage-change": "critical"}, f"status reports {found}")
     with KeyHolder(case.cluster, after=8):
-        result = _migrate_running(case, status)
+        _migrate_running(case, status)
         check("bao operator unseal" in case.runs[-1].stderr, "baoctl did not print the unseal command")
         case.serves("raft", VERSION)
-        targets = case.complete([suggested(result, "--list-targets")])
-        check(NEWER in str(targets), f"{NEWER} is not a target: {targets}")
         case.cluster.helm_upgrade(image_of(NEWER))
-        case.complete([suggested({"nextSteps": advice(case.status()) + advice(result)}, "rolling")])
+        case.complete([["baoctl", *case.words("upgrade rolling")]])
     return case.serves("raft", NEWER)
 
 
@@ -89,7 +87,8 @@ def empty(ctx: Context) -> Entry:
     _upgrade_chart(case)
     files = case.restart()
     until(lambda: not case.cluster.node(0).health()["initialized"], 60, "the server starts empty")
-    _remove_old_files(case, _migrate_broken(case, files, _CRITICAL))
+    _migrate_broken(case, files, _CRITICAL)
+    _remove_old_files(case)
     # A running server would not notice that its own files are gone.
     case.restart()
     with KeyHolder(case.cluster):
@@ -111,7 +110,8 @@ def pebbledb(ctx: Context) -> Entry:
     case = Migration(ctx, "pebbledb", key)
     status = _diagnosed(case, 0)
     case.start(*case.words("migrate"), "-vv", output="human").finish(REFUSED, seconds=60)
-    _remove_old_files(case, _migrate_running(case, status))
+    _migrate_running(case, status)
+    _remove_old_files(case)
     found = [it for it in leaks(ctx, case.cluster, [key]) if not it.startswith(("configmaps/prod-config", "the audit"))]
     check(not found, f"the seal key was exposed: {found}")
     case.restart()
@@ -145,7 +145,7 @@ def old_values(ctx: Context, source: str) -> Entry:
 
         cluster.helm_upgrade(standalone_config=own)
         case.restart_into_crash()
-        case.execute_all(printed(result, "return"))
+        case.execute_all(case.return_steps(result))
         case.serves(source, version)
 
         cluster.helm_upgrade(standalone_config=raft)
@@ -153,15 +153,14 @@ def old_values(ctx: Context, source: str) -> Entry:
         return case.serves(source, version)
 
 
-def _remove_old_files(case: Migration, result: Document) -> None:
+def _remove_old_files(case: Migration) -> None:
     """Remove the old files, and check that old values still cannot start an empty server."""
     raft = case.cluster.values.standalone_config
-    case.execute_all(printed(result, "remove"))
-    check(not case.source_files(), f"the printed commands left old files: {printed(result)}")
+    check(case.remove_old_files() and not case.source_files(), "the manual's command left old files")
     case.cluster.helm_upgrade(standalone_config=standalone_config(case.source))
     # OpenBao 2.7 rejects file storage before it reads the lock.
     if case.source == "file":
-        check(case.lock.exists(), "the printed commands removed the lock")
+        check(case.lock.exists(), "the manual's command removed the lock")
     else:
         case.restart_on_lock()
     case.cluster.helm_upgrade(standalone_config=raft)

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
+"""Runs the separate commands of docs/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from .terminal import Terminal, shell, shown
 
 FROM, TO = "2.6.2", "2.7.2"
 _PAGE = README.parent / "docs/first-upgrade.md"
+_PLACEHOLDERS = {"openbao/openbao": "CHART", "values.yaml": "VALUES"}
 _CTRL_C, _INTERRUPTED = "\x03", 130
 
 
@@ -65,14 +66,17 @@ class _Reader:
     def run_helm(self, line: str) -> None:
         """Run a `helm upgrade` with the chart under test instead of the published one."""
         self.ctx.say(f"  $ {line}")
-        words = ["CHART" if word == "openbao/openbao" else word for word in shlex.split(line)[1:]]
-        cluster = self.cluster
-        cluster.values = chart_release.run_printed(self.ctx.stack, cluster.api, cluster.values, words, self.directory)
+        words = [_PLACEHOLDERS.get(word, word) for word in shlex.split(line)[1:]]
+        cluster, edit = self.cluster, _PAGE.read_text().split("```yaml")[1].split("```")[0]
+        cluster.values = chart_release.run_printed(
+            self.ctx.stack, cluster.api, cluster.values, words, self.directory, edit
+        )
 
 
 def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool = False) -> Entry:
     """The page's commands, in their order, upgrade every pod and lose no write."""
-    policy, token, preflight, pause, helm, upgrade, status = commands(_PAGE)
+    # The guided scenarios run the first command.
+    _, policy, token, preflight, pause, helm, upgrade, status = commands(_PAGE)
     # The scenario's own directory is kept, and must not contain a token.
     with tempfile.TemporaryDirectory() as scratch:
         reader = _Reader(ctx, Path(scratch), strategy)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import shlex
 import stat
 import subprocess
 from pathlib import Path
@@ -16,6 +17,7 @@ from fixture.node_faults import volume_path
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
+from . import readme
 from .base import PLAIN_ADMIN, check, entry
 from .chart_case import Entry, installed
 from .drill_case import NEWER, TEXT, VERSION, Document, problems
@@ -31,11 +33,23 @@ _COMMAND_SECONDS = 120
 _MOST_ATTEMPTS = 5
 
 
+class Printed(list[str]):
+    """A command, with the description that says what to change before running it."""
+
+    def __init__(self, step: Document) -> None:
+        super().__init__([step["command"]["program"], *step["command"]["args"]])
+        self.description: str = step["description"]
+
+
+def instruction(command: Command) -> str:
+    """Return the description of a printed command."""
+    return command.description if isinstance(command, Printed) else ""
+
+
 def printed(result: Document, describing: str = "") -> list[Command]:
     """Return the commands of the next steps whose descriptions contain this text."""
     steps = [step for it in problems(result) for step in it.get("nextSteps", ())] if result.get("assessment") else []
-    found = [it["command"] for it in steps + advice(result) if "command" in it and describing in it["description"]]
-    return [[it["program"], *it["args"]] for it in found]
+    return [Printed(it) for it in steps + advice(result) if "command" in it and describing in it["description"]]
 
 
 def suggested(result: Document, word: str) -> Command:
@@ -74,7 +88,8 @@ class Migration(Case):
         program, *words = command
         cluster, stack, directory = self.cluster, self.ctx.stack, self.ctx.workdir
         if program == "helm":
-            cluster.values = chart_release.run_printed(stack, cluster.api, cluster.values, words, directory)
+            change = instruction(command)
+            cluster.values = chart_release.run_printed(stack, cluster.api, cluster.values, words, directory, change)
         elif program != "baoctl":
             environment = {**os.environ, "KUBECONFIG": str(stack.kubeconfig_for(PLAIN_ADMIN, ()))}
             subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, check=True, timeout=_COMMAND_SECONDS)
@@ -97,7 +112,7 @@ class Migration(Case):
         """Run the commands in order. If baoctl refuses or halts, continue with the commands that it prints."""
         for _ in range(_MOST_ATTEMPTS):
             # The key holder unseals the server.
-            chosen = [it for it in commands if declining not in " ".join(it) and "unseal" not in it]
+            chosen = [it for it in commands if declining not in " ".join([*it, instruction(it)]) and "unseal" not in it]
             if any(NEW_VERSION in it for it in chosen):
                 # That command is the alternative to the plain migration.
                 chosen = [it for it in chosen if "migrate" not in it or {NEW_VERSION, "--write-values"} & set(it)]
@@ -114,6 +129,19 @@ class Migration(Case):
         refusal = self.run("migrate", expect=REFUSED)
         for word in ("--write-values", "-f"):
             self.execute(suggested(refusal, word))
+
+    def return_steps(self, result: Document) -> list[Command]:
+        """Run the one command for the return to the old storage, and return the steps that it prints."""
+        (command,) = printed(result, "return")
+        refusal = self.execute(command) or {}
+        check(refusal["exitCode"] == REFUSED, f"{command} ended with {refusal}")
+        return printed(refusal)
+
+    def remove_old_files(self) -> bool:
+        """Run the manual's command for this storage, and return whether it succeeded."""
+        *_, for_file, for_pebbledb = readme.commands(readme.README.parent / "docs/migrate.md")
+        words = shlex.split((for_file if self.source == "file" else for_pebbledb).replace("openbao-0", "prod-0"))
+        return not self.ctx.stack.kubectl(*words[1:], check=False).returncode
 
     def source_files(self) -> dict[str, str]:
         """Return the checksum of each file of the old storage, except its lock."""

@@ -13,6 +13,8 @@ _PAGES = ("docs/installation.md", "docs/rolling.md", "README.md", "docs/pause-an
 _ELSEWHERE = ("tests/real/run", "cargo ")
 # OpenBao's own client, which this machine does not have.
 _BAO = "| bao "
+# The guided scenarios answer its questions.
+_GUIDED = "baoctl upgrade"
 _APPLIED = "| kubectl apply -f -"
 # Where the template says the version: of clusters of the plain Helm chart.
 OF_THE_CHART = re.compile(r"^baoctl upgrade rolling (?!.* --to )").match
@@ -27,7 +29,8 @@ def commands(page: Path = README) -> list[str]:
 def _operator_commands() -> list[str]:
     """Return each documented command for an operator cluster once, in order."""
     lines = dict.fromkeys(line for page in _PAGES for line in commands(README.parent / page))
-    return [line for line in lines if not line.startswith(_ELSEWHERE) and _BAO not in line and not OF_THE_CHART(line)]
+    return [line for line in lines if not line.startswith(_ELSEWHERE) and _BAO not in line and not OF_THE_CHART(line)
+            and line != _GUIDED]
 
 
 def _typed(line, folder, environment):

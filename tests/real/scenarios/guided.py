@@ -1,0 +1,292 @@
+"""`baoctl upgrade` without a subcommand. The user supplies only answers, tokens, keys and edits to the values."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from pathlib import Path
+from typing import Any
+
+from fixture.chart import ChartCluster
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack import images
+from stack.scenarios_run import Context
+
+from .base import Baoctl, Scenario, built, check, entry, watched
+from .chart import served
+from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_rolling_update import check_strategy_restored
+from .dialogue import CTRL_C, Dialogue, commands
+from .locked import locked
+from .rest import pod_uids
+from .terminal import shell
+
+FROM, TO = "2.6.2", "2.7.2"
+_USAGE, _DECLINED, _INTERRUPTED, _TERMINATED = 2, 8, 130, 143
+_PLAN_ROWS = 40
+_AUDIT_LOG = "/openbao/data/audit.log"
+_AUDIT = f'audit "file" "log" {{ options {{ file_path = "{_AUDIT_LOG}" }} }}\n'
+_ROOT_MAY = ("auth/token/lookup-self", "sys/policies/acl/baoctl-", "auth/token/create")
+_CONFIRMATION = f"[type {TO} to accept]"
+
+
+class _User:
+    """The owner of a chart cluster. Their kubeconfig's namespace is not the cluster's."""
+
+    def __init__(self, ctx: Context, **values: Any) -> None:
+        root_tokens: list[str] = []
+        self.cluster: ChartCluster = installed(
+            ctx, FROM, TO, release="openbao", keep_root_token=root_tokens.append, **values
+        )
+        self.ctx, self.root = ctx, root_tokens[0]
+        self.folder, self.environment = shell(ctx)
+
+    def start(self, line: str = "baoctl upgrade", **variables: str) -> Dialogue:
+        return Dialogue(self.ctx, self.folder, {**self.environment, **variables}, line)
+
+    def finish(self, dialogue: Dialogue, expect: int = 0) -> str:
+        return dialogue.finish(expect, (self.root, *self.cluster.secrets()))
+
+    def leftovers(self) -> list[str]:
+        """Return the policies and tokens that baoctl has created and not removed."""
+        admin = self.cluster.admin
+        names = list(admin("GET", "sys/policies/acl?list=true").data["keys"])
+        for accessor in admin("GET", "auth/token/accessors?list=true").data["keys"]:
+            names.append(admin("POST", "auth/token/lookup-accessor", {"accessor": accessor}).data["display_name"])
+        return [it for it in names if "baoctl-" in it]
+
+    def root_requests(self) -> list[str]:
+        """Return the paths for which any server has received the root token."""
+        pods = (("-n", self.cluster.namespace, it.name) for it in self.cluster.nodes())
+        logs = (self.ctx.stack.kubectl("exec", *it, "--", "cat", _AUDIT_LOG, check=False).stdout for it in pods)
+        entries = [json.loads(line) for log in logs for line in log.splitlines()]
+        requests = [it for it in entries if it["type"] == "request" and it["auth"].get("policies") == ["root"]]
+        return [it["request"]["path"] for it in sorted(requests, key=lambda it: it["time"])]
+
+    def run_pipeline(self, output: str) -> None:
+        """Run the printed commands without a terminal. They find nothing left to do."""
+        printed = commands(output.split("in a pipeline")[1])
+        check(printed, f"no command for a pipeline is printed: {output}")
+        for command in printed:
+            Baoctl(self.ctx, *command[1:], environment={"BAO_TOKEN": self.cluster.token()}).finish()
+
+    def check_ordinary_work(self) -> None:
+        """Check the result, and that it survives the next `helm upgrade` and a restart of every pod."""
+        cluster = self.cluster
+        check(not (left := self.leftovers()), f"these remain in OpenBao: {left}")
+        check((self.folder / "prod.snap").stat().st_size, "the snapshot is empty")
+        cluster.helm_upgrade()
+        for ordinal in reversed(range(cluster.values.replicas)):
+            self._restart(ordinal)
+        check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+        check_secret(cluster)
+
+    def _restart(self, ordinal: int) -> None:
+        uid = self.cluster.delete_pod(ordinal)
+        until(lambda: uid not in pod_uids(self.cluster).values(), 90, "the pod is deleted")
+        self.cluster.wait()
+
+
+def default_install(ctx: Context) -> Entry:
+    """One server with file storage, a Shamir seal and no TLS is migrated and upgraded."""
+    user = _User(ctx, standalone=True, replicas=1, shamir=True)
+    with KeyHolder(user.cluster, after=2):
+        dialogue = user.start(TEST_COLUMNS="80")
+        dialogue.answer("Upgrade to:", TO)
+        dialogue.answer("Migrate to Raft?", "y")
+        dialogue.answer("plain HTTP?", "y")
+        dialogue.answer("Token for", user.root)
+        dialogue.apply_values(user.cluster)
+        dialogue.answer("[y/N]", "y")
+        dialogue.answer("Accept the downtime?", "y")
+        dialogue.answer("unseal each new pod?", "y")
+        dialogue.answer("Snapshot file:", "")
+        dialogue.apply_values(user.cluster)
+        dialogue.answer(_CONFIRMATION, TO)
+        user.run_pipeline(user.finish(dialogue))
+        user.check_ordinary_work()
+    return entry(FROM, TO, replicas=1, exit_code=0, questions=dialogue.questions)
+
+
+def shamir(ctx: Context) -> Entry:
+    """Three servers with the chart's defaults need six answers, and the root token only creates a token."""
+    user = _User(ctx, shamir=True, extra_config=_AUDIT)
+    cluster, earlier = user.cluster, len(user.root_requests())
+    with KeyHolder(cluster, after=2):
+        with served(ctx, cluster, TO) as beside:
+            dialogue = user.start()
+            dialogue.answer("Upgrade to:", TO)
+            dialogue.answer("plain HTTP?", "y")
+            dialogue.answer("Token for", user.root)
+            dialogue.answer("unseal each new pod?", "y")
+            dialogue.answer("Snapshot file:", "")
+            dialogue.read_to("trial: starting pod")
+            dialogue.apply_values(cluster)
+            plan = dialogue.answer(_CONFIRMATION, TO).split("preflight:")[1]
+            output = user.finish(dialogue)
+        rows = len(plan.splitlines())
+        check(rows <= _PLAN_ROWS, f"the plan has {rows} rows")
+        paths = user.root_requests()[earlier:]
+        check(paths and all(it.startswith(_ROOT_MAY) for it in paths), f"the root token was used for {paths}")
+        user.run_pipeline(output)
+        user.check_ordinary_work()
+    return entry(FROM, TO, [], beside, exit_code=0, questions=dialogue.questions, plan_rows=rows)
+
+
+def rolling_update(ctx: Context) -> Entry:
+    """With TLS and RollingUpdate, the command is interrupted while it waits for Helm, and repeated."""
+    user = _User(ctx, tls=True, update_strategy="RollingUpdate", http_readiness=True)
+    cluster, pods = user.cluster, pod_uids(user.cluster)
+    (Path(user.environment["HOME"]) / ".vault-token").write_text(user.root)
+
+    def begin(line: str) -> Dialogue:
+        dialogue = user.start(line, TEST_COLUMNS="120")
+        dialogue.answer("Upgrade to:", TO)
+        dialogue.answer("Create a temporary token?", "y")
+        dialogue.answer("Snapshot file:", "")
+        return dialogue
+
+    def interrupt() -> list[list[str]]:
+        dialogue = begin("baoctl upgrade")
+        dialogue.answer("waiting until your values are applied", CTRL_C)
+        printed = commands(user.finish(dialogue, _INTERRUPTED))
+        check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+        return printed
+
+    try:
+        with served(ctx, cluster, TO) as beside:
+            _, end_pause = interrupt()
+            Baoctl(ctx, *end_pause[1:]).finish()
+            check_strategy_restored(cluster)
+            again, _ = interrupt()
+            dialogue = begin(shlex.join(again))
+            dialogue.apply_values(cluster)
+            dialogue.read_to(_CONFIRMATION)
+            check(pod_uids(cluster) == pods, "Kubernetes replaced a pod before the confirmation")
+            dialogue.press(TO + "\r")
+            output = user.finish(dialogue)
+    finally:
+        (Path(user.environment["HOME"]) / ".vault-token").unlink()
+    user.run_pipeline(output)
+    check_strategy_restored(cluster)
+    user.check_ordinary_work()
+    return entry(FROM, TO, [], beside, exit_code=0)
+
+
+def operator(ctx: Context) -> Entry:
+    """The operator's admission policy denies the user's writes, so impersonation is a question."""
+    cluster, _ = built(ctx, FROM, TO)
+    folder, environment = shell(ctx)
+    with locked(cluster, "before0.4"), watched(ctx, cluster, TO) as beside:
+        dialogue = Dialogue(ctx, folder, environment)
+        dialogue.answer("Upgrade to:", TO)
+        dialogue.answer("Impersonate the operator?", "y")
+        dialogue.answer("Snapshot file:", "")
+        dialogue.answer(_CONFIRMATION, TO)
+        (command,) = commands(dialogue.finish(0, tuple(cluster.secrets())).split("in a pipeline")[1])
+        Baoctl(ctx, *command[1:]).finish()
+    return entry(FROM, TO, [], beside, exit_code=0, questions=dialogue.questions)
+
+
+def stopped(ctx: Context) -> Entry:
+    """The user stops at each question, mistypes a token and a tag, and interrupts the run while a server is sealed."""
+    user = _User(ctx, replicas=1, shamir=True)
+    cluster = user.cluster
+    (user.folder / "prod.snap").write_text("an older snapshot")
+    answers = [
+        ("Upgrade to:", TO),
+        ("plain HTTP?", "y"),
+        ("Token for", user.root),
+        ("Accept the downtime?", "y"),
+        ("unseal each new pod?", "y"),
+        ("Snapshot file:", ""),
+    ]
+
+    def answered(given: list[tuple[str, str]], line: str = "baoctl upgrade") -> Dialogue:
+        dialogue = user.start(line)
+        for question, keys in given:
+            dialogue.answer(question, keys)
+        return dialogue
+
+    for count, (question, _) in enumerate(answers):
+        user.finish(answered([*answers[:count], (question, CTRL_C)]), _INTERRUPTED)
+    user.finish(answered([*answers[:3], ("Accept the downtime?", "")]), _DECLINED)
+    dialogue = answered(answers[:2], "timeout --foreground --preserve-status 15 baoctl upgrade")
+    dialogue.read_to("Token for")
+    user.finish(dialogue, _TERMINATED)
+    # A cluster that only the search has found gets no token before the user has seen its name.
+    user.finish(answered([("Continue with vault/prod?", "n")], f"baoctl upgrade --to {TO}"), _DECLINED)
+    check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+
+    dialogue = answered([*answers[:2], ("Token for", "s.mistyped")])
+    dialogue.read_to("needs another token")
+    for question, keys in answers[2:]:
+        dialogue.answer(question, keys)
+    dialogue.read_to("waiting until your values are applied")
+    image = cluster.values.image.rpartition(":")[0]
+    cluster.helm_upgrade(f"{image}:2.7.22")
+    dialogue.read_to("2.7.22, which is not")
+    cluster.helm_upgrade(f"{image}:{TO}")
+    dialogue.answer(_CONFIRMATION, TO)
+    dialogue.answer("bao operator unseal", CTRL_C)
+    output = user.finish(dialogue, _INTERRUPTED)
+
+    dialogue = user.start(shlex.join(commands(output, "baoctl")[-1]))
+    dialogue.answer("plain HTTP?", "y")
+    dialogue.read_to("waiting for a leader")
+    with KeyHolder(cluster):
+        dialogue.answer("Token for", user.root)
+        dialogue.answer("[y/N]", "y")
+        user.finish(dialogue)
+    check(user.leftovers(), "the sealed server revoked a token")
+    _run_bao(user, commands(output, "bao"))
+    until(lambda: not user.leftovers(), 10, "the printed commands remove the first token")
+    check((user.folder / "prod.snap").read_text() == "an older snapshot", "the older snapshot was replaced")
+    check(set(cluster.versions().values()) == {TO}, f"the server runs {cluster.versions()}")
+    check_secret(cluster)
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
+def first_commands(ctx: Context) -> Entry:
+    """A new user omits the namespace, and then runs the command with which each result ends."""
+    user = _User(ctx, replicas=1, update_strategy="RollingUpdate")
+    login = {"BAO_TOKEN": user.cluster.token()}
+
+    def run(line: str, expect: int = 0) -> str:
+        return user.finish(user.start(line, **login), expect)
+
+    def last_command(line: str) -> str:
+        return shlex.join(commands(run(line))[-1])
+
+    for line in ("baoctl status", "baoctl upgrade rolling", "baoctl status prod"):
+        error = run(line, _USAGE)
+        check("namespace default has no" in error and "prod -n vault" in error, f"`{line}` says {error}")
+    run("baoctl upgrade < /dev/null", _USAGE)
+    check(TO in run(last_command("baoctl preflight -n vault")), f"{TO} is not listed")
+    dialogue = user.start(last_command("baoctl status -n vault"))
+    dialogue.answer("Upgrade to:", CTRL_C)
+    user.finish(dialogue, _INTERRUPTED)
+    # Nothing was applied, so this only ends the pause.
+    run(last_command("baoctl pause -n vault"))
+    check_strategy_restored(user.cluster)
+    return entry(FROM, FROM, replicas=1, exit_code=0)
+
+
+def _run_bao(user: _User, printed: list[list[str]]) -> None:
+    server = user.cluster.node(0)
+    images.extract_bao(TO, user.folder / "bin" / "bao")
+    login = {"BAO_ADDR": f"http://{server.address}:{server.port}", "BAO_TOKEN": user.root}
+    for command in printed:
+        user.finish(user.start(shlex.join(command), **login))
+    (user.folder / "bin" / "bao").unlink()
+
+
+SCENARIOS = [
+    Scenario("guided-default", GROUP, "one command migrates and upgrades a default install", default_install),
+    Scenario("guided-shamir", GROUP, "one command upgrades three Shamir servers", shamir, ci=True),
+    Scenario("guided-rolling-update", GROUP, "the guide with RollingUpdate and TLS, interrupted", rolling_update),
+    Scenario("guided-operator", GROUP, "the guide on an operator cluster with the admission lock", operator),
+    Scenario("guided-stopped", GROUP, "the guide is stopped at each question, and continued", stopped),
+    Scenario("guided-first-commands", GROUP, "each first command leads to the next", first_commands),
+]
