@@ -5,13 +5,19 @@ use crate::{
     commands::{
         connect::session::Session,
         output::show::Show,
+        preflight::evaluation::Checks,
         trial::{LeaderAccess, Planned},
     },
-    decide::{facts::cluster_ids, safety::seal},
-    model::{
-        finding::Finding, observation::Observation, record::RunRecord, seal_service::SealTest,
+    decide::{
+        facts::cluster_ids,
+        safety::{irreversible, seal},
     },
-    ports::{Clock, Probes as _},
+    engine,
+    model::{
+        check_id, finding::Finding, observation::Observation, record::RunRecord,
+        seal_service::SealTest,
+    },
+    ports::{Clock, Freshness, Probes as _},
     ui::Screen,
 };
 
@@ -19,7 +25,7 @@ use crate::{
 /// also asks the leader.
 pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
-    trial: Option<&Planned<'_, C>>,
+    (trial, checks): (Option<&Planned<'_, C>>, &Checks<'_, T, C>),
     (run, observed): (&RunRecord, &Observation),
     (screen, show): (Screen, &mut Show),
 ) -> Vec<Finding> {
@@ -44,5 +50,25 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
         }
         findings.extend(test.failure(&kind, &leader.pod.name).map(seal::refusal));
     }
+    if !checks.resumed && (trial.is_some() || checks.invoker.asked) {
+        findings.extend(Box::pin(outdated_plan(session, (run, observed))).await);
+    }
     findings
+}
+
+/// The confirmation and the trial take time, in which a pod can restart with the new version.
+async fn outdated_plan<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    (run, planned): (&RunRecord, &Observation),
+) -> Option<Finding> {
+    let now = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+    irreversible::may_outrun_snapshot(run, planned, &now).then(|| {
+        let message = format!(
+            "a pod has restarted with {} since the plan was made, so the snapshot may come too \
+             late to return to {}",
+            run.target.version, run.from
+        );
+        Finding::fail(check_id::BACKUP_SNAPSHOT, message)
+            .remedy("Keep any earlier snapshot, and repeat this command to see the new plan")
+    })
 }

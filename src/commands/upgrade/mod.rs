@@ -31,6 +31,7 @@ use super::{
 use crate::{
     bao::Transport,
     decide::assessment::sealed_namespaces,
+    decide::diagnosis::restore_path::restorable,
     decide::operator::rendering,
     engine,
     engine::{End, Engine, Events, Outcome, Stop, Verifier},
@@ -284,6 +285,15 @@ fn ended<T: Transport, C: Clock + 'static>(
         let policy = session.kubernetes.kube.image_failure_policy();
         let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);
+        let (run, stored) = (&outcome.run, session.kubernetes.kube.supplement.borrow());
+        if let Some(late) = &run.snapshot
+            && restorable(run, &stored).snapshot.is_none()
+        {
+            show.result.warnings.push(format!(
+                "{} was saved after {} had led, so {} cannot restore it",
+                late.file, run.target.version, run.from
+            ));
+        }
     }
     // If this invocation took no snapshot, report the snapshot in the run record, which an earlier
     // invocation took.

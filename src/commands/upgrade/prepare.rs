@@ -175,8 +175,8 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     }
     if refusal(&later).is_none() {
         let (run, output) = ((&record, &survey.observed), (request.screen, &mut *show));
-        let last = Box::pin(last_checks::run(session, trial.as_ref(), run, output)).await;
-        trial::update(&mut later, last);
+        let last = last_checks::run(session, (trial.as_ref(), &checks), run, output);
+        trial::update(&mut later, Box::pin(last).await);
     }
     if let Some(error) = refusal(&later) {
         trial::update(&mut findings, later);

@@ -66,6 +66,30 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
+/// Whether a pod got the new version between two observations, while the run had yet to take the
+/// snapshot that could undo it. The new server can lead before that snapshot is taken.
+pub(crate) fn may_outrun_snapshot(
+    run: &RunRecord,
+    before: &Observation,
+    now: &Observation,
+) -> bool {
+    let old_pods = |observed: &Observation| {
+        let set = observed.voters.known()?;
+        let pods = set.pods.iter();
+        Some(
+            pods.filter(|it| it.revision != set.update_revision && !it.terminating)
+                .count(),
+        )
+    };
+    let has_fewer = old_pods(before)
+        .zip(old_pods(now))
+        .is_some_and(|(a, b)| b < a);
+    run.pending_snapshot().is_some()
+        && run.template_image.is_none()
+        && is_ahead(run, before)
+        && (has_fewer && run.kind().is_on_chart() || !is_ahead(run, now))
+}
+
 /// Returns true if a snapshot taken now can replace the one in the run record. There must be a
 /// leader that reports its version, and `is_too_late_for_snapshot` must be false.
 pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
