@@ -114,7 +114,7 @@ pub(super) fn check_destination(file: &Path, may_exist: bool, hint: &str) -> Res
     }
 }
 
-async fn download<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     screen: Screen,
     file: &Path,

@@ -13,13 +13,14 @@ pub(crate) const DELETES_PODS: &str = "with --allow-downtime, baoctl deletes eac
 pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unseal it";
 pub(crate) const NO_TLS: &str = "the servers do not use TLS";
 pub(crate) const NO_OPERATOR: &str = "this cluster is not managed by the operator";
+pub(crate) const GUIDE_WAITS: &str = "a guided upgrade waits for new Helm values";
 pub(crate) const DATA_DATE: &str = "version data as of";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Remark {
     /// A risk that the user has accepted with a flag.
     Accepted(&'static str),
-    /// A default of the chart that the run allows for, or that its plan reports.
+    /// Something that the run allows for, or that the user has already been told.
     Minor,
     OtherPlatform,
 }
@@ -35,6 +36,9 @@ pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
             Verdict::Warn,
             check_id::WORKLOAD_TERMINATION_GRACE | check_id::SERVICE_NOT_READY_ADDRESSES,
         ) => return Some(Remark::Minor),
+        (Verdict::Warn, check_id::CLUSTER_PAUSED_BY) if says(GUIDE_WAITS) => {
+            return Some(Remark::Minor);
+        }
         (Verdict::Warn, check_id::VERSION_ONE_WAY_PAIR) if says(ACCEPTED) => "irreversible upgrade",
         (Verdict::Warn, check_id::WORKLOAD_DOWNTIME) if says(ACCEPTED) => "downtime",
         (Verdict::Warn, check_id::WORKLOAD_DISRUPTION_BUDGET) if says(DELETES_PODS) => "downtime",

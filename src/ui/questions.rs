@@ -48,10 +48,11 @@ impl Keyboard {
 
 impl Drop for Keyboard {
     fn drop(&mut self) {
-        const SHOW_CURSOR: &str = "\u{1b}[?25h";
+        // The first sequence clears what an abandoned prompt has left below the cursor.
+        const RESET: &str = "\u{1b}[J\u{1b}[?25h";
         // Neither can succeed if the terminal is gone.
         let _ = termios::tcsetattr(io::stdin(), OptionalActions::Flush, &self.0);
-        let _ = write!(io::stderr(), "{SHOW_CURSOR}");
+        let _ = write!(io::stderr(), "{RESET}");
     }
 }
 

@@ -1,6 +1,9 @@
 //! Runs the preflight checks, and turns the flags that they ask for into questions.
 
-use std::{io, path::Path};
+use std::{
+    env, io,
+    path::{Path, PathBuf},
+};
 
 use super::{Guide, RealSession, user::sentence};
 use crate::{
@@ -68,6 +71,12 @@ fn triage<'a>(
     } else {
         Err(others)
     }
+}
+
+/// No shell expands a name that the user types at a question.
+fn expanded(file: &str) -> PathBuf {
+    let home = file.strip_prefix("~/").zip(env::home_dir());
+    home.map_or_else(|| file.into(), |(rest, home)| home.join(rest))
 }
 
 impl Guide<'_> {
@@ -152,7 +161,7 @@ impl Guide<'_> {
         self.user.begin(consequence);
         let default = unused(Path::new(&format!("{}.snap", self.cluster.name)), None);
         let objection = |file: &str| {
-            let checked = check_destination(Path::new(file), false, "");
+            let checked = check_destination(&expanded(file), false, "");
             checked.err().map(|it| it.to_string())
         };
         let question = move |look| {
@@ -164,7 +173,7 @@ impl Guide<'_> {
             )
         };
         let file = self.user.ask(question).await?;
-        self.answer(&format!("--snapshot {file}"));
+        self.answer(&format!("--snapshot {}", expanded(&file).display()));
         Ok(())
     }
 

@@ -96,6 +96,10 @@ impl Guide<'_> {
         if let Some(to) = &self.cli.arguments.to {
             return Ok(Some(to.clone()));
         }
+        let image = self.image.as_deref();
+        if let Some(to) = image.and_then(|it| image_version::by_tag(it, &seen.observed)) {
+            return Ok(Some(to));
+        }
         let Some(from) = running(seen) else {
             return Ok(None);
         };

@@ -2,19 +2,35 @@
 
 use std::path::Path;
 
-use super::{Guide, RealSession, Seen, parsed, unexpected};
+use super::{Guide, RealSession, Seen, parsed, unexpected, values::APPLIED};
 use crate::{
     cli::{Parsed, recovery::Task},
     commands::{
         repair::{self, Finished, Input},
-        storage_values,
+        status, storage_values,
     },
-    decide::facts::storage_advice::Release,
+    decide::{
+        facts::{
+            leadership,
+            storage_advice::{self, Release},
+        },
+        repair::gets_template,
+    },
     error::Error,
-    model::{command::Command, exit_code::ExitCode, repair::Goal, store::Store},
+    model::{
+        chart_hold::switch_to_on_delete,
+        command::Command,
+        exit_code::ExitCode,
+        repair::Goal,
+        store::{Store, StoreKind},
+    },
     ports::repair::RepairKube as _,
     ui::questions,
 };
+
+pub(super) const RESTART: &str = "Once your values have Raft storage, a server that restarts \
+                                  before the migration is empty or does not start. Do not \
+                                  initialize it";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
@@ -24,6 +40,25 @@ enum Mode {
 }
 
 impl Seen {
+    /// Whether `status` would suggest a migration. It also does if the server has restarted on other storage.
+    pub(super) async fn needs_migration(&self) -> bool {
+        let Some(migrate) = storage_advice::migrate(&self.observed) else {
+            return false;
+        };
+        let report = Box::pin(status::observe(&self.session, None)).await;
+        let problems = report
+            .assessment
+            .problems
+            .iter()
+            .flat_map(|it| &it.next_steps);
+        let mut steps = problems.chain(&report.status.next_steps);
+        steps.any(|it| {
+            it.command
+                .as_ref()
+                .is_some_and(|it| it.args.starts_with(&migrate.args))
+        })
+    }
+
     pub(super) async fn has_unfinished_migration(&self) -> bool {
         let recorded = self.session.kubernetes.kube.recorded().await;
         let repair = recorded.ok().and_then(|it| it.repair);
@@ -32,13 +67,16 @@ impl Seen {
 }
 
 impl Guide<'_> {
-    pub(super) async fn migrate(&mut self, storage: &str) -> Result<ExitCode, Error> {
-        let consequence = format!(
-            "baoctl upgrades only Raft, so it must first copy the {storage} storage, and the \
-             server is down until it is unsealed again."
-        );
-        self.user.require(&consequence, "Migrate to Raft?").await?;
-        let session = self.log_in().await?;
+    pub(super) async fn migrate(&mut self, seen: &Seen) -> Result<ExitCode, Error> {
+        let consequence = "baoctl upgrades only Raft storage, so it must first copy the data, and \
+                           the server is down until it is unsealed again.";
+        self.user.require(consequence, "Migrate to Raft?").await?;
+        // A token only adds checks, and a server that has lost sight of its data accepts none.
+        let session = if leadership::leader(&seen.observed).is_ok() {
+            self.log_in().await?
+        } else {
+            self.open_with_token().await?
+        };
         let busy = self.user.busy("checking the data");
         let preview = self.run_migration(&session, Mode::Preview).await?;
         drop(busy);
@@ -46,28 +84,55 @@ impl Guide<'_> {
             return preview.present();
         };
         let mut seen = self.look().await?;
+        let configured = async |seen: &Seen| seen.server().await.and_then(|it| Store::of(&it.next));
+        let before = configured(&seen).await;
+        // The migration checks any other directory, and explains why it cannot use it.
         let has_store = async |seen: &Seen| {
-            let configured = seen.server().await.and_then(|it| Store::of(&it.next));
-            (configured.as_ref() == Some(&store))
-                .then_some(())
-                .ok_or(None)
+            let now = configured(seen)
+                .await
+                .filter(|it| it.kind == StoreKind::Raft);
+            let is_applied = now.is_some_and(|it| it == store || Some(it) != before);
+            is_applied.then_some(()).ok_or(None)
         };
-        self.risk = Some(
-            "Once your values have Raft storage, a server that restarts before the migration is \
-             empty. Do not initialize it, and migrate soon"
-                .to_owned(),
-        );
+        self.risk = Some(RESTART.to_owned());
         if has_store(&seen).await.is_err() {
             self.hold(&seen).await?;
+            seen = self.look().await?;
             let file = self.write_configuration(&seen, &store).await?;
             let action = format!(
                 "The new file {file} has your present configuration with Raft storage. Copy its \
                  server.standalone.config, or only replace the storage stanza"
             );
+            self.user.begin(&format!("{RESTART}."));
             self.request_values(&seen, &action, &[store.stanza()]).await;
-            self.wait(&mut seen, has_store).await?;
+            self.wait(&mut seen, APPLIED, has_store).await?;
         }
+        self.release_template().await?;
         self.finish_migration().await
+    }
+
+    /// With `configAnnotation`, the new values also change the template, which a hold withholds.
+    async fn release_template(&self) -> Result<(), Error> {
+        let is_withheld = |seen: &Seen| {
+            let set = seen.observed.voters.known();
+            set.is_none_or(|it| {
+                !it.is_observed() || it.pod_names().any(|pod| gets_template(&pod, it).is_err())
+            })
+        };
+        let mut seen = self.look().await?;
+        if seen.partition().is_some() && is_withheld(&seen) {
+            let step = switch_to_on_delete(&self.cluster);
+            self.user
+                .advise("The hold keeps the server on its old template", &[step]);
+            let is_released = async |seen: &Seen| (!is_withheld(seen)).then_some(()).ok_or(None);
+            self.wait(
+                &mut seen,
+                "the server can get the new template",
+                is_released,
+            )
+            .await?;
+        }
+        Ok(())
     }
 
     /// The configuration can contain credentials, so it is not printed.

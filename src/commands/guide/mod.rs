@@ -10,7 +10,7 @@ mod migration;
 mod user;
 mod values;
 
-use std::{ffi::OsString, time::Duration};
+use std::{cell::Cell, ffi::OsString, time::Duration};
 
 use self::{login::Token, user::User};
 use super::{
@@ -24,13 +24,22 @@ use super::{
 use crate::{
     bao::TokenSource,
     cli::{self, Cli, Parsed, guide::GuideCli, typed::Typed},
-    decide::facts::{storage_advice, storage_type, versions::is_one_way},
+    decide::facts::versions::is_one_way,
     engine,
     error::Error,
     model::{
-        chart_hold::ChartHold, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
-        fleet::FleetStrategy, names::ClusterRef, next_step::NextStep, observation::Observation,
-        store::StoreKind, version::Version, version_data::VersionData,
+        chart_hold::{ALL_PODS, ChartHold},
+        cluster::Cluster,
+        command::Command,
+        exit_code::ExitCode,
+        fact::Fact,
+        fleet::FleetStrategy,
+        names::ClusterRef,
+        next_step::NextStep,
+        observation::Observation,
+        remark,
+        version::Version,
+        version_data::VersionData,
     },
     ports::Freshness,
     ui::{Screen, questions},
@@ -57,7 +66,7 @@ struct Guide<'a> {
     /// The flags that the user typed, and those that the answers have added.
     typed: Typed,
     token: Token,
-    has_paused: bool,
+    has_paused: Cell<bool>,
     /// What can happen if the user applies the values, and baoctl does not continue.
     risk: Option<String>,
 }
@@ -115,7 +124,7 @@ pub(super) async fn run(
         image: cli.arguments.image.clone(),
         typed,
         token: Token::Found,
-        has_paused: false,
+        has_paused: Cell::new(false),
         risk: None,
     };
     let ended = Box::pin(guide.upgrade()).await;
@@ -143,6 +152,12 @@ impl Guide<'_> {
                 code => return Ok(code),
             }
         }
+        if let Some(why) = seen.cluster().run.unknown() {
+            let status = Command::baoctl("status", &self.cluster);
+            return Err(
+                Error::new(ExitCode::PreflightFailed, why).run("To see how to continue", status)
+            );
+        }
         if seen.cluster().run != Fact::Known(None) {
             // `resume` takes the target from the cluster, and must not appear to accept another one.
             if self.cli.arguments.to.is_some() || self.image.is_some() {
@@ -164,11 +179,8 @@ impl Guide<'_> {
             ));
             return Ok(ExitCode::Ok);
         }
-        let storage = storage_type::other_than_raft(&seen.observed)
-            .filter(|it| StoreKind::named(it).is_some())
-            .filter(|_| storage_advice::migrate(&seen.observed).is_some());
-        if let Some(storage) = storage {
-            match Box::pin(self.migrate(storage)).await? {
+        if seen.needs_migration().await {
+            match Box::pin(self.migrate(&seen)).await? {
                 ExitCode::Ok => seen = self.look().await?,
                 code => return Ok(code),
             }
@@ -287,29 +299,78 @@ impl Guide<'_> {
 
     /// Revokes the token. If the upgrade has not finished, names what remains, and how to continue.
     async fn end(mut self, ended: Result<ExitCode, Error>) -> Result<ExitCode, Error> {
-        let has_begun =
-            self.risk.is_some() || self.has_paused || matches!(self.token, Token::Temporary(_));
+        let had_token = matches!(self.token, Token::Temporary(_));
         self.revoke_token().await;
-        if matches!(ended, Ok(ExitCode::Ok)) || !has_begun {
+        if matches!(ended, Ok(ExitCode::Ok)) {
             return ended;
         }
-        // A run or a migration that has begun prints its own state.
         let now = tokio::time::timeout(POLL * 3, Box::pin(self.observe())).await;
         let now = now.ok().and_then(Result::ok);
-        let is_idle = now.is_none_or(|it| it.cluster().run == Fact::Known(None));
-        let mut steps = Vec::from_iter(self.risk.take().filter(|_| is_idle).map(NextStep::note));
-        steps.push(NextStep::run(
-            "To continue with the guide",
-            Command::guided_upgrade(&self.cluster),
-        ));
-        if self.has_paused && is_idle {
-            steps.push(NextStep::run(
-                "The cluster stays paused, and its rollout held. To end that without upgrading",
-                Command::baoctl(RESUME, &self.cluster),
-            ));
+        // A run or a migration that has begun prints its own state, but its commands lack the token.
+        let is_recorded = now
+            .as_ref()
+            .is_some_and(|it| it.cluster().run != Fact::Known(None));
+        let (notes, resume) = if is_recorded {
+            (Vec::new(), None)
+        } else {
+            self.remains(now.as_ref())
+        };
+        if notes.is_empty() && resume.is_none() && !(is_recorded && had_token) {
+            return ended;
         }
+        let again = self.cli.typed.keep(Command::guided_upgrade(&self.cluster));
+        let again = NextStep::run("To continue with the guide", again);
+        let steps: Vec<NextStep> = notes.into_iter().chain([again]).chain(resume).collect();
         ended
             .inspect(|_| self.user.advise("Next", &steps))
             .map_err(|error| error.steps(steps))
+    }
+
+    /// What this or an earlier command has left, and the step that ends a pause. `now` is `None` if
+    /// the cluster cannot be read.
+    fn remains(&self, now: Option<&Seen>) -> (Vec<NextStep>, Option<NextStep>) {
+        let pending = now
+            .filter(|it| it.has_outdated_pods())
+            .and_then(Seen::template_image);
+        let is_held = now.is_some_and(|it| it.partition() == Some(ALL_PODS));
+        let note = match pending {
+            Some(image) if is_held => Some(format!(
+                "The rollout of the new template, with {image}, stays held until you upgrade or \
+                 revert your values"
+            )),
+            Some(image) if now.is_some_and(|it| it.partition().is_some()) => Some(format!(
+                "The rollout is not held, so Kubernetes replaces the pods with {image}"
+            )),
+            Some(image) => Some(format!(
+                "A pod that restarts gets the new template, with {image}, without checks"
+            )),
+            None => None,
+        };
+        let notes = note.into_iter().chain(
+            self.risk
+                .clone()
+                .filter(|it| pending.is_none() || it == migration::RESTART),
+        );
+        let is_paused = now.map_or(self.has_paused.get(), |it| {
+            let reason = it
+                .cluster()
+                .pause_requested
+                .as_ref()
+                .map(|it| it.reason.as_deref());
+            reason.is_some_and(|it| it == Some(remark::GUIDE_WAITS) || self.has_paused.get())
+        });
+        let hold = if is_held {
+            ", and its rollout held"
+        } else {
+            ""
+        };
+        // `resume` refuses to release a changed template.
+        let resume = (is_paused && !(is_held && pending.is_some())).then(|| {
+            NextStep::run(
+                format!("The cluster stays paused{hold}. To end that without upgrading"),
+                Command::baoctl(RESUME, &self.cluster),
+            )
+        });
+        (notes.map(NextStep::note).collect(), resume)
     }
 }

@@ -1,21 +1,33 @@
 //! Shows the change to the user's Helm values, and waits until the user's own tool has applied it.
 
-use super::{Guide, POLL, Seen, user::sentence};
+use super::{Guide, POLL, RealSession, Seen, user::sentence};
 use crate::{
     commands::{
         pause::{self, Rollout},
-        preflight::proposal,
+        preflight::{flags::unused, proposal},
+        snapshot,
     },
     decide::facts::{image_version, storage_advice::Release},
     engine,
     error::Error,
     model::{
-        chart::TemplateOwner, chart_hold::ChartHold, check_id, command::Command,
-        exit_code::ExitCode, finding::Verdict, image, next_step::NextStep,
-        observation::Observation, server_config::Server, version::Version,
+        chart::TemplateOwner,
+        chart_hold::{ALL_PODS, ChartHold},
+        check_id,
+        command::Command,
+        exit_code::ExitCode,
+        finding::Verdict,
+        image,
+        next_step::NextStep,
+        observation::Observation,
+        remark,
+        server_config::Server,
+        version::Version,
     },
     ports::{Clock as _, Freshness, Inspection, Workloads as _},
 };
+
+pub(super) const APPLIED: &str = "your values are applied";
 
 /// The values that turn the image `current` into `next`, as lines of YAML.
 fn image_values(current: &str, next: &str) -> Vec<String> {
@@ -63,33 +75,45 @@ impl Seen {
         servers.ok()?.into_iter().next()
     }
 
-    async fn refresh(&mut self) {
+    pub(super) fn partition(&self) -> Option<u32> {
+        self.observed.voters.known()?.partition()
+    }
+
+    async fn refresh(&mut self) -> Result<(), Error> {
         self.session.kubernetes.clock.sleep(POLL).await;
         self.observed = Box::pin(engine::observe(self.session.ports(), Freshness::Fresh)).await;
+        Ok(())
     }
 }
 
 impl Guide<'_> {
     /// Checks and tries the new image, and then has the user apply it.
     pub(super) async fn change_image(&mut self, to: &Version) -> Result<(), Error> {
-        let (_, mut findings) = Box::pin(self.check()).await?;
+        let (session, mut findings) = Box::pin(self.check()).await?;
         // The next step holds the rollout, and the plan repeats the accepted risks.
         findings.retain(|it| it.id != check_id::CHART_STRATEGY || it.verdict != Verdict::Warn);
         self.user.begin("The checks pass.");
         self.show(&findings);
+        Box::pin(self.save_early_snapshot(&session)).await?;
+        self.hold(&self.look().await?).await?;
         let mut seen = self.look().await?;
-        self.hold(&seen).await?;
         let current = seen.template_image().unwrap_or_default().to_owned();
         let next = self
             .image
             .clone()
             .or_else(|| proposal::image_of(to, &seen.observed));
         let next = next.unwrap_or_else(|| format!("{}:{to}", image::repository(&current)));
+        if current.contains('@') && !next.contains('@') {
+            self.user.begin(
+                "Your image is pinned by digest. To keep a pin, append the new image's digest to \
+                 this tag.",
+            );
+        }
         self.request_values(&seen, "Set this", &image_values(&current, &next))
             .await;
         self.risk = Some(format!(
-            "Once your values have {to}, a pod that restarts can start with it, without a \
-             snapshot or checks. Finish the upgrade soon, or keep the old image in your values"
+            "Once your values have {to}, a pod that restarts can start with it, without checks. \
+             Finish the upgrade soon, or keep the old image in your values"
         ));
         let mut reported = current;
         let is_applied = async |seen: &Seen| {
@@ -102,17 +126,37 @@ impl Guide<'_> {
                 format!("The template now has {image}, which is not {to}.")
             }))
         };
-        self.wait(&mut seen, is_applied).await
+        self.wait(&mut seen, APPLIED, is_applied).await
+    }
+
+    /// Once the values are applied, a pod that restarts can make the upgrade irreversible before the
+    /// run has taken its snapshot.
+    async fn save_early_snapshot(&self, session: &RealSession) -> Result<(), Error> {
+        let Some(mut name) = self.request()?.change.run.snapshot else {
+            return Ok(());
+        };
+        name.as_mut_os_string().push(".early");
+        let file = unused(&name, None);
+        let saved = Box::pin(snapshot::download(session, self.user.screen, &file));
+        session
+            .leaving_no_token(self.user.unless_stopped(saved))
+            .await?;
+        self.user.begin(&format!(
+            "Saved {}, in case a pod restarts with the new version before the upgrade takes its \
+             own snapshot.",
+            file.display()
+        ));
+        Ok(())
     }
 
     /// With `RollingUpdate`, keeps Kubernetes from replacing the pods when the values are applied.
-    pub(super) async fn hold(&mut self, seen: &Seen) -> Result<(), Error> {
+    pub(super) async fn hold(&self, seen: &Seen) -> Result<(), Error> {
         let kubernetes = &seen.session.kubernetes;
         if kubernetes.kube.chart_hold() == ChartHold::Unneeded {
             return Ok(());
         }
-        self.has_paused = true;
-        let reason = Some("a guided upgrade waits for new Helm values");
+        self.has_paused.set(true);
+        let reason = Some(remark::GUIDE_WAITS);
         let (result, rollout) = Box::pin(pause::request(kubernetes, reason)).await?;
         if rollout == Rollout::Unheld {
             let error = Error::new(ExitCode::PreflightFailed, result.warnings.join("; "));
@@ -148,39 +192,42 @@ impl Guide<'_> {
         self.user.advise("Then, in another terminal", &steps);
     }
 
-    /// Observes the cluster until `is_applied` succeeds. Its error can have a message for the user.
+    /// Observes the cluster until `is_met` succeeds. Its error can have a message for the user.
     pub(super) async fn wait(
         &self,
         seen: &mut Seen,
-        mut is_applied: impl AsyncFnMut(&Seen) -> Result<(), Option<String>>,
+        condition: &str,
+        mut is_met: impl AsyncFnMut(&Seen) -> Result<(), Option<String>>,
     ) -> Result<(), Error> {
-        let busy = self
-            .user
-            .busy("waiting until your values are applied; press Ctrl-C to stop");
-        let mut unread = None;
-        let work = async {
-            loop {
-                let failure = seen.observed.voters.unknown().map(sentence);
-                let is_new = failure != unread;
-                unread.clone_from(&failure);
-                let message = match failure {
-                    Some(why) => is_new.then(|| format!("The StatefulSet cannot be read. {why}")),
-                    None => match is_applied(seen).await {
-                        Ok(()) => return Ok(()),
-                        Err(message) => message,
-                    },
-                };
-                match (&busy, message) {
-                    (Some(line), Some(message)) => line.aside(|| self.user.say(&message)),
-                    (None, Some(message)) => self.user.say(&message),
-                    (_, None) => {}
-                }
-                seen.refresh().await;
+        let (mut busy, mut unread) = (None, None);
+        loop {
+            // A sync or another user can end the hold, or switch to RollingUpdate, at any time.
+            if seen.partition().is_some_and(|it| it < ALL_PODS) {
+                busy = None;
+                self.user
+                    .begin("Kubernetes is now free to replace the pods without checks.");
+                self.hold(seen).await?;
             }
-        };
-        self.user.unless_stopped(work).await?;
+            let failure = seen.observed.voters.unknown().map(str::to_owned);
+            let message = match &failure {
+                Some(_) if failure == unread => None,
+                Some(why) => Some(format!("The StatefulSet cannot be read: {why}")),
+                None => match is_met(seen).await {
+                    Ok(()) => break,
+                    Err(message) => message,
+                },
+            };
+            unread = failure;
+            if let Some(message) = message {
+                busy = None;
+                self.user.say(&message);
+            }
+            let text = format!("waiting until {condition}; press Ctrl-C to stop");
+            busy.get_or_insert_with(|| self.user.busy(&text));
+            self.user.unless_stopped(seen.refresh()).await?;
+        }
         drop(busy);
-        self.user.begin("Your values are applied.");
+        self.user.begin(&sentence(condition));
         Ok(())
     }
 }

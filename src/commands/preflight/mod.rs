@@ -288,7 +288,7 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
         LeaderAccess::None
     };
     // There is no plan that could name the init containers and the audit sinks.
-    let _ = screen.note(&planned.step());
+    let _ = screen.note(&format!("trial: baoctl will {}", planned.step()));
     Box::pin(planned.announced(screen, session, observed, access)).await
 }
 

@@ -274,7 +274,7 @@ pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a Str
 }
 
 /// Refuses to create a pod that the partition keeps on an earlier template.
-pub(super) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal> {
+pub(crate) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal> {
     match set.strategy {
         UpdateStrategy::RollingUpdate { partition, .. }
             if set.current_revision != set.update_revision

@@ -338,14 +338,17 @@ pub(crate) fn after_migration(
     let mut steps = vec![NextStep::run("To upgrade", Command::guided_upgrade(name))];
     steps.extend(resume);
     steps.push(NextStep::run(
-        format!("{RETURN}, follow the steps that this prints"),
+        format!(
+            "{RETURN}, which lacks later writes. This first names any change that your values need"
+        ),
         Goal::Use { store }.command(name, ""),
     ));
     (
         format!(
             "{pod} serves the data of {name} from Raft storage in {}. The {source} is kept and \
-             locked, so your Helm values must keep the new storage stanza",
-            volume.path
+             locked, so your Helm values must keep `{}`",
+            volume.path,
+            Store::new(StoreKind::Raft, &volume.path).stanza()
         ),
         steps,
     )

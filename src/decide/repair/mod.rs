@@ -26,6 +26,7 @@ mod uncompared;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::checks::gets_template;
 pub(crate) use self::{
     advice::{
         after_cancellation, after_success, remaining_problems, report, restart_read_replicas,

@@ -55,9 +55,9 @@ class Dialogue(Terminal):
         self.press(keys if keys == CTRL_C else keys + ENTER)
         return before
 
-    def apply_values(self, cluster: ChartCluster) -> None:
+    def apply_values(self, cluster: ChartCluster, request: str = "") -> None:
         """Make the change that baoctl shows in the values, and run the Helm commands that it prints."""
-        request = self.read_to("waiting until your values are applied")
+        request = request or self.read_to("waiting until your values are applied")
         upgrade, get_values = commands(request, "helm")
         chart_release.run_read_only(self._ctx.stack, get_values[1:])
         cluster.values = chart_release.run_printed(

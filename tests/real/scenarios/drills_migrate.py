@@ -129,7 +129,7 @@ def old_values(ctx: Context, source: str) -> Entry:
 
     with KeyHolder(cluster):
         result = case.complete([["baoctl", *case.words("migrate")]])
-        check("your own Helm values" in advice(result)[0]["description"], f"the result advises {advice(result)}")
+        check('values must keep `storage "raft"' in result["message"], f"the result says {result['message']}")
         check(lookup() == 200, "the token was not migrated")
         cluster.admin("POST", "auth/token/revoke", {"token": token})
         case.write(_LATER)

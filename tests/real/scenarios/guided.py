@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,7 @@ from fixture.waiting import until
 from stack import images
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, built, check, entry, watched
+from .base import ON, Baoctl, Scenario, built, check, entry, watched
 from .chart import served
 from .chart_case import GROUP, Entry, check_secret, installed
 from .chart_rolling_update import check_strategy_restored
@@ -23,7 +24,7 @@ from .rest import pod_uids
 from .terminal import shell
 
 FROM, TO = "2.6.2", "2.7.2"
-_USAGE, _DECLINED, _INTERRUPTED, _TERMINATED = 2, 8, 130, 143
+_USAGE, _REFUSED, _DECLINED, _INTERRUPTED, _TERMINATED = 2, 3, 8, 130, 143
 _PLAN_ROWS = 40
 _AUDIT_LOG = "/openbao/data/audit.log"
 _AUDIT = f'audit "file" "log" {{ options {{ file_path = "{_AUDIT_LOG}" }} }}\n'
@@ -44,6 +45,13 @@ class _User:
 
     def start(self, line: str = "baoctl upgrade", **variables: str) -> Dialogue:
         return Dialogue(self.ctx, self.folder, {**self.environment, **variables}, line)
+
+    def start_answered(self) -> Dialogue:
+        """Start the upgrade of one server, with every answer given in advance."""
+        flags = f"--to {TO} --allow-plain-http --allow-downtime --snapshot prod.snap"
+        dialogue = self.start(f"baoctl upgrade -n vault {flags}", BAO_TOKEN=self.root)
+        dialogue.answer("Create a temporary token?", "y")
+        return dialogue
 
     def finish(self, dialogue: Dialogue, expect: int = 0) -> str:
         return dialogue.finish(expect, (self.root, *self.cluster.secrets()))
@@ -78,11 +86,11 @@ class _User:
         check((self.folder / "prod.snap").stat().st_size, "the snapshot is empty")
         cluster.helm_upgrade()
         for ordinal in reversed(range(cluster.values.replicas)):
-            self._restart(ordinal)
+            self.restart(ordinal)
         check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
         check_secret(cluster)
 
-    def _restart(self, ordinal: int) -> None:
+    def restart(self, ordinal: int) -> None:
         uid = self.cluster.delete_pod(ordinal)
         until(lambda: uid not in pod_uids(self.cluster).values(), 90, "the pod is deleted")
         self.cluster.wait()
@@ -273,6 +281,76 @@ def first_commands(ctx: Context) -> Entry:
     return entry(FROM, FROM, replicas=1, exit_code=0)
 
 
+def lost_hold(ctx: Context) -> Entry:
+    """A sync removes the hold while baoctl waits. The user then declines twice."""
+    user = _User(ctx, replicas=1, update_strategy="RollingUpdate")
+    cluster, pods = user.cluster, pod_uids(user.cluster)
+    dialogue = user.start_answered()
+    request = dialogue.read_to("waiting until your values are applied")
+    cluster.patch("statefulsets", "prod", {"spec": {"updateStrategy": {"rollingUpdate": {"partition": 0}}}})
+    dialogue.read_to("free to replace the pods")
+    dialogue.read_to("is held")
+    dialogue.apply_values(cluster, request)
+    for attempt in (dialogue, None):
+        dialogue = attempt or user.start_answered()
+        dialogue.answer(_CONFIRMATION, "")
+        output = user.finish(dialogue, _DECLINED)
+        check("stays held" in output and "resume" not in output, f"the end is {output}")
+    check(pod_uids(cluster) == pods, "Kubernetes replaced the pod")
+    return entry(FROM, FROM, replicas=1, exit_code=_DECLINED)
+
+
+def late_restart(ctx: Context) -> Entry:
+    """The only server restarts with the new version at the last question. The early snapshot undoes that."""
+    user = _User(ctx, replicas=1)
+    cluster, old = user.cluster, user.cluster.values.image
+    dialogue = user.start_answered()
+    dialogue.apply_values(cluster)
+    dialogue.read_to(_CONFIRMATION)
+    user.restart(0)
+    dialogue.press(TO + "\r")
+    check("has restarted with" in user.finish(dialogue, _REFUSED), "the refusal does not name the restart")
+    cluster.helm_upgrade(old)
+    words = ("restore", *ON, "prod.snap.early", "--reinitialize", "--allow-plain-http", "--yes")
+    Baoctl(ctx, *words, output="json").finish()
+    check(set(cluster.versions().values()) == {FROM}, f"the server runs {cluster.versions()}")
+    check_secret(cluster)
+    return entry(FROM, FROM, replicas=1, exit_code=_REFUSED)
+
+
+def disturbed_migration(ctx: Context, is_held: bool) -> Entry:
+    """A hold withholds the template that goes with the new storage, or the server restarts on the empty storage."""
+    strategy = "RollingUpdate" if is_held else "OnDelete"
+    user = _User(ctx, standalone=True, replicas=1, shamir=True, update_strategy=strategy, config_annotation=is_held)
+    cluster, dialogue = user.cluster, user.start(f"baoctl upgrade vault/prod -n vault --to {TO} --allow-plain-http")
+    dialogue.answer("Migrate to Raft?", "y")
+    dialogue.answer("Token for", user.root)
+    dialogue.apply_values(cluster)
+    if is_held:
+        (patch,) = commands(dialogue.read_to("waiting until the server"), "kubectl")
+        ctx.stack.kubectl(*patch[1:])
+    else:
+        dialogue.answer("[y/N]", CTRL_C)
+        (again,) = commands(user.finish(dialogue, _INTERRUPTED))
+        uid = cluster.delete_pod(0)
+        until(lambda: cluster.node(0).uid != uid, 60, "the pod is recreated")
+        until(lambda: cluster.object("pods", "prod-0")["status"]["containerStatuses"][0]["restartCount"], 60, "a crash")
+        dialogue = user.start(shlex.join(again))
+        dialogue.answer("Migrate to Raft?", "y")
+    with KeyHolder(cluster):
+        dialogue.answer("[y/N]", "y")
+        if not is_held:
+            dialogue.answer("Token for", user.root)
+        for question in ("Accept the downtime?", "unseal each new pod?"):
+            dialogue.answer(question, "y")
+        dialogue.answer("Snapshot file:", "")
+        dialogue.apply_values(cluster)
+        dialogue.answer(_CONFIRMATION, TO)
+        user.finish(dialogue)
+        user.check_ordinary_work()
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
 def _run_bao(user: _User, printed: list[list[str]]) -> None:
     server = user.cluster.node(0)
     images.extract_bao(TO, user.folder / "bin" / "bao")
@@ -289,4 +367,10 @@ SCENARIOS = [
     Scenario("guided-operator", GROUP, "the guide on an operator cluster with the admission lock", operator),
     Scenario("guided-stopped", GROUP, "the guide is stopped at each question, and continued", stopped),
     Scenario("guided-first-commands", GROUP, "each first command leads to the next", first_commands),
+    Scenario("guided-lost-hold", GROUP, "the hold is removed while the guide waits", lost_hold),
+    Scenario("guided-late-restart", GROUP, "the only server restarts at the last question", late_restart),
+    Scenario("guided-held-migration", GROUP, "a migration under a hold", partial(disturbed_migration, is_held=True)),
+    Scenario(
+        "guided-late-migration", GROUP, "a restart precedes the copy", partial(disturbed_migration, is_held=False)
+    ),
 ]

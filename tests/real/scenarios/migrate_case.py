@@ -131,11 +131,11 @@ class Migration(Case):
             self.execute(suggested(refusal, word))
 
     def return_steps(self, result: Document) -> list[Command]:
-        """Run the one command for the return to the old storage, and return the steps that it prints."""
+        """Run the one command for the return to the old storage, and return the steps that remain."""
         (command,) = printed(result, "return")
-        refusal = self.execute(command) or {}
-        check(refusal["exitCode"] == REFUSED, f"{command} ended with {refusal}")
-        return printed(refusal)
+        ended = self.execute(command) or {}
+        check(ended["exitCode"] in (0, REFUSED), f"{command} ended with {ended}")
+        return printed(ended) if ended["exitCode"] else []
 
     def remove_old_files(self) -> bool:
         """Run the manual's command for this storage, and return whether it succeeded."""
