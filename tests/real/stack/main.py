@@ -21,6 +21,8 @@ def main(arguments):
             return _list(options.conformance)
         if options.embedded_only:
             return _embedded_only(options)
+        if options.explore or options.replay:
+            _request_episodes(options)
         scenarios = scenarios_run.chosen(
             options.scenarios, options.all, options.conformance, options.bench,
             chart=options.chart is not None, operator=options.operator is not None)
@@ -94,6 +96,15 @@ def _parse(arguments):
         help="also use the OpenBao binaries DIR/VERSION/bao, which replace pinned ones of the same version; "
         "the scenario chart-given-servers upgrades through them",
     )
+    parser.add_argument(
+        "--explore", metavar="FIRST..END", type=_seeds,
+        help="run the generated episodes of these seeds, without END",
+    )
+    parser.add_argument("--replay", metavar="FILE", nargs="+", type=Path, default=[], help="run these episodes")
+    parser.add_argument(
+        "--shorten", action="store_true", help="if an episode finds harm, drop each action that the harm does not need"
+    )
+    parser.add_argument("--minutes", metavar="N", type=int, default=90, help="begin no episode after this time (90)")
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -101,6 +112,8 @@ def _parse(arguments):
         "--exec", metavar="FILE", help="run a Python file beside the cluster, with the variable `stack`"
     )
     options = parser.parse_args(arguments)
+    if (options.explore or options.replay) and (options.scenarios or options.conformance or options.kubeconfig):
+        parser.error("--explore and --replay cannot be combined with scenarios, --conformance or --kubeconfig")
     if options.embedded_only and not options.conformance:
         parser.error("--embedded-only goes with --conformance")
     if options.bench and (options.conformance or options.keep or options.exec):
@@ -112,6 +125,21 @@ def _parse(arguments):
     if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
         parser.error("--operator cannot be combined with --kubeconfig, --conformance or --keep")
     return options
+
+
+def _seeds(text):
+    first, _, end = text.partition("..")
+    if not (first.isdecimal() and end.isdecimal() and int(first) < int(end)):
+        raise argparse.ArgumentTypeError("expected a range such as 0..30")
+    return range(int(first), int(end))
+
+
+def _request_episodes(options):
+    from explore import episode, play
+
+    episodes = [*map(episode.draw, options.explore or ()), *map(episode.load, options.replay)]
+    play.request(episodes, options.minutes, options.shorten)
+    options.scenarios = [it.name for it in episodes]
 
 
 def _embedded_only(options):

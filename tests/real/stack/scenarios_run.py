@@ -2,6 +2,7 @@
 
 import time
 import traceback
+from collections import Counter
 from dataclasses import asdict
 from pathlib import Path
 
@@ -34,6 +35,10 @@ def registered(conformance=False):
         from conformance.cases import all_cases
 
         return all_cases()
+    from explore import play
+
+    if episodes := play.scenarios():
+        return episodes
     try:
         from scenarios.registry import all_scenarios
     except ModuleNotFoundError as error:
@@ -118,6 +123,8 @@ def conclude(scenarios, board, conformance=False, bench=False):
     _table(entries)
     for figure in figures:
         print(figure)
+    if outcomes := Counter(entry["outcome"] for entry in entries if "outcome" in entry):
+        print("episodes without harm: " + ", ".join(f"{number} {it}" for it, number in outcomes.most_common()))
     count = {kind: sum(entry["result"] == kind for entry in entries) for kind in ("passed", "failed", "skipped")}
     missing = len(scenarios) - len(entries)
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped"

@@ -1,0 +1,1 @@
+"""Runs generated sequences of ordinary actions on real clusters, and checks general properties."""

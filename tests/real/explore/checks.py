@@ -1,0 +1,96 @@
+"""What the servers themselves show. Nothing here uses baoctl's output or its rules."""
+
+from __future__ import annotations
+
+import contextlib
+import secrets
+import time
+from collections.abc import Iterator
+
+from fixture.node import Node, Refused
+from fixture.waiting import NotInTime, until
+
+from .world import World
+
+# An election after the loss of a leader can take 20 seconds.
+_LONGEST_GAP = 35
+_AGREEMENT_SECONDS = 30
+
+
+def is_serving(world: World, seconds: float = 8) -> bool:
+    """Return whether the cluster acknowledges a change within this time."""
+    since = time.monotonic()
+    with contextlib.suppress(NotInTime):
+        return bool(until(lambda: world.ledger.acknowledged(since), seconds, "a write", every=0.2))
+    return False
+
+
+def _unsealed(world: World) -> dict[Node, str]:
+    healths = ((it, it.health()) for it in world.servers() if not it.leaving)
+    return {server: health.get("cluster_id", "") for server, health in healths if health and not health["sealed"]}
+
+
+def _agree(world: World) -> bool:
+    servers, key, token = _unsealed(world), f"kv/data/agreement/{secrets.token_hex(4)}", world.cluster.token()
+    if len(set(servers.values())) != 1:
+        raise Refused(f"the cluster IDs are { {it.name: found for it, found in servers.items()} }")
+    # A server without Raft never reports that it is the leader.
+    leaders = [it for it in servers if len(servers) == 1 or it.leads()]
+    if len(leaders) != 1 or leaders[0].ask("POST", key, {"data": {}}, token).status != 200:
+        raise Refused(f"no write succeeds; the leaders are {[it.name for it in leaders]}")
+    time.sleep(1)
+    if lacking := [it.name for it in servers if it.ask("GET", key, token=token).status != 200]:
+        raise Refused(f"{lacking} do not serve a new write")
+    return True
+
+
+def disagreement(world: World, seconds: float = _AGREEMENT_SECONDS) -> str:
+    """Return how the unsealed servers differ, or nothing if they form one cluster that takes writes."""
+    try:
+        until(lambda: _agree(world), seconds, "agreement of the servers", every=1)
+    except NotInTime as error:
+        return str(error)
+    return ""
+
+
+def doomed_claims(world: World) -> list[str]:
+    """Return the claims that Kubernetes deletes as soon as their pods restart."""
+    claims = world.cluster.api.get(world.cluster.shape.path("persistentvolumeclaims"))["items"]
+    return [it["metadata"]["name"] for it in claims if "deletionTimestamp" in it["metadata"]]
+
+
+def is_healthy(world: World, seconds: float) -> bool:
+    """Return whether every intended server is a Ready voter that serves the same data."""
+    try:
+        world.cluster.wait(seconds)
+    except NotInTime:
+        return False
+    if disagreement(world, 10):
+        return False
+    world.damaged.clear()
+    return True
+
+
+def check_data(world: World) -> None:
+    """Check that no server that takes part in a working cluster lacks an acknowledged change."""
+    for server in _unsealed(world):
+        with contextlib.suppress(OSError):
+            # A standby can be a moment behind.
+            first = set(world.ledger.missing(server))
+            time.sleep(3 if first else 0)
+            if first and (missing := [it for it in world.ledger.missing(server) if it in first]):
+                world.harm("loss", f"{server.name} lacks {len(missing)} changes, from {missing[0]} to {missing[-1]}")
+                return
+
+
+@contextlib.contextmanager
+def watching(world: World, command: str, has_downtime: bool) -> Iterator[None]:
+    """Check that a baoctl command destroys no volume, and interrupts no cluster that was serving."""
+    volumes, was_serving, began = world.volumes(), not has_downtime and is_serving(world, 3), time.monotonic()
+    yield
+    if destroyed := volumes - world.volumes():
+        world.harm("loss", f"`{command}` destroyed the volumes {sorted(destroyed)}")
+    if was_serving:
+        is_serving(world, _LONGEST_GAP + 1)
+        if (gap := world.ledger.longest_gap(began)) > _LONGEST_GAP:
+            world.harm("outage", f"no write succeeded for {gap:.0f} s during or after `{command}`")

@@ -1,0 +1,86 @@
+"""Runs baoctl as the episode's user, under the checks that apply to every command."""
+
+from __future__ import annotations
+
+import json
+import signal
+import time
+from typing import Any
+
+from scenarios.base import Baoctl
+from scenarios.chart import access
+
+from . import checks
+from .world import World
+
+Document = dict[str, Any]
+
+_SECONDS = 330
+# The defaults allow for large databases, and would only prolong an episode.
+_STEP_LIMIT = "75s"
+_ACCEPT = "--accept-data-loss"
+
+
+def start(world: World, *words: str) -> Baoctl:
+    """Start a complete command line."""
+    return Baoctl(world.ctx, *words, output="json", environment={"BAO_TOKEN": world.cluster.token()})
+
+
+def target(world: World) -> list[str]:
+    """Return the arguments that select and reach the cluster."""
+    flags = access(world.ctx, world.cluster) if world.is_chart else ()
+    return [world.cluster.name, "-n", world.cluster.namespace, *map(str, flags)]
+
+
+def _result(run: Baoctl, seconds: float, stop: int) -> Document:
+    deadline = time.monotonic() + seconds
+    while run.running and time.monotonic() < deadline:
+        time.sleep(0.1)
+    if run.running:
+        run.signal(stop)
+        deadline = time.monotonic() + 30
+        while run.running and time.monotonic() < deadline:
+            time.sleep(0.1)
+    run.kill()
+    return dict(json.loads(run.stdout)) if (run.exit_code or 0) >= 0 and run.stdout else {"exitCode": run.exit_code}
+
+
+def status(world: World) -> Document:
+    """Return the result of `status --check`, and check that it passes only a cluster that works."""
+    result = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
+    if result["exitCode"] == 0 and (claims := checks.doomed_claims(world)):
+        world.harm("false success", f"`status --check` passes, but a restart would delete the claims {claims}")
+    if result["exitCode"] == 0 and (evidence := checks.disagreement(world)):
+        # The cluster can have failed since then.
+        again = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
+        if again["exitCode"] == 0 and checks.disagreement(world, 5):
+            world.harm("false success", f"`status --check` passes, without {evidence}")
+        return again
+    return result
+
+
+def change(world: World, words: list[str], kill: int | None = None) -> Document:
+    """Run and confirm a command that changes the cluster. With `kill`, it is killed after that many seconds."""
+    line, verb = " ".join(["baoctl", *words]), words[0]
+    world.say(f"$ {line}" + (f", killed after {kill} s" if kill else ""))
+    limit = "--start-timeout" if verb in ("upgrade", "resume") else "--step-timeout"
+    is_confirmed = verb != "pause" and "--write-values" not in words
+    extra = [*(() if "--yes" in words else ("--yes",)), *(() if limit in words else (limit, _STEP_LIMIT))]
+    # These commands state their downtime in the plan, or continue one that did.
+    has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"] or "--allow-downtime" in words
+    has_downtime = has_downtime or world.cluster.shape.replicas < 3
+    with checks.watching(world, line, has_downtime):
+        run = start(world, *words, *(extra if is_confirmed else ()))
+        result = _result(run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)
+    code = result["exitCode"]
+    message = (result.get("error") or {}).get("message") or result.get("message") or ""
+    world.say(f"  {run.name} exits {code}: {message[:300]}")
+    if code not in (2, 3) and (verb == "restore" or _ACCEPT in words or "--use" in words):
+        world.ledger.forgive(world.backed_up_at)
+    promises_health = verb in ("upgrade", "restore", "migrate") or words[:2] == ["repair", "quorum"]
+    has_run = code == 0 and is_confirmed and result.get("run")
+    # A server that is cut off cannot agree.
+    is_cut = any(it.description.startswith("cut") for it in world.faults)
+    if has_run and promises_health and not is_cut and (evidence := checks.disagreement(world)):
+        world.harm("false success", f"`{line}` succeeds, without {evidence}")
+    return result

@@ -1,0 +1,107 @@
+"""A client that writes secrets and revokes tokens, and remembers what the servers acknowledged."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from fixture.api import ApiError
+from fixture.node import Node
+
+_PERIOD = 0.25
+_WRITES_PER_REVOCATION = 5
+
+
+@dataclass(frozen=True)
+class Change:
+    """A write of the secret `key`, or the revocation of `token`."""
+
+    at: float
+    key: str
+    token: str = ""
+
+
+class Ledger:
+    """Sends each request to the next server, as a Service would."""
+
+    def __init__(self, servers: Callable[[], list[Node]], token: str) -> None:
+        self._servers, self._token = servers, token
+        self._changes: list[Change] = []
+        self._forgiven: list[tuple[float, float]] = []
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+
+    def __enter__(self) -> Ledger:
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def stop(self) -> None:
+        """Stop writing."""
+        self._stop.set()
+        self._thread.join()
+
+    def forgive(self, since: float) -> None:
+        """Stop expecting the changes from this time until now."""
+        self._forgiven.append((since, time.monotonic()))
+
+    def expected(self) -> list[Change]:
+        """Return the acknowledged changes that must still be in effect."""
+        return [it for it in self._changes if not any(begin <= it.at <= end for begin, end in self._forgiven)]
+
+    def acknowledged(self, since: float = 0) -> int:
+        """Return the number of changes since this time."""
+        return sum(it.at >= since for it in self._changes)
+
+    def longest_gap(self, since: float) -> float:
+        """Return the most seconds without an acknowledged change, from this time until now."""
+        times = [since, *(it.at for it in self._changes if it.at >= since), time.monotonic()]
+        return max(late - early for early, late in zip(times, times[1:]))
+
+    def missing(self, server: Node) -> list[str]:
+        """Return the expected changes that this server lacks. Raises OSError if it cannot tell."""
+        listed = server.ask("GET", "kv/metadata/ledger?list=true", token=self._token, timeout=20)
+        if listed.status not in (200, 403, 404):
+            raise ConnectionError(f"{server.name} responds with {listed.status}")
+        keys = set(listed.data.get("keys", ()))
+
+        def holds(change: Change) -> bool:
+            if not change.token:
+                return change.key in keys
+            return bool(server.ask("GET", "auth/token/lookup-self", token=change.token, timeout=10).status != 200)
+
+        return [it.key for it in self.expected() if not holds(it)]
+
+    def _run(self) -> None:
+        servers: list[Node] = []
+        listed, live_token, due = 0.0, "", 0
+        for number in itertools.count():
+            if self._stop.wait(_PERIOD):
+                return
+            with contextlib.suppress(OSError, ValueError, ApiError):
+                if time.monotonic() - listed > 1:
+                    servers, listed = [it for it in self._servers() if it.address], time.monotonic()
+                if not servers:
+                    continue
+                server = servers[number % len(servers)]
+                if not self._post(server, f"kv/data/ledger/{number}", {"data": {}}):
+                    continue
+                self._changes.append(Change(time.monotonic(), str(number)))
+                # A standby that has not received a token yet can acknowledge its revocation, without effect.
+                if number >= due and server.leads():
+                    live_token, due = self._replace_token(server, live_token, number), number + _WRITES_PER_REVOCATION
+
+    def _replace_token(self, server: Node, old: str, number: int) -> str:
+        if old and self._post(server, "auth/token/revoke", {"token": old}):
+            self._changes.append(Change(time.monotonic(), f"revocation-{number}", old))
+        created = server.ask("POST", "auth/token/create", {"policies": ["default"]}, self._token, 1.5)
+        return str(created.body["auth"]["client_token"]) if created.status == 200 else ""
+
+    def _post(self, server: Node, path: str, body: object) -> bool:
+        return server.ask("POST", path, body, self._token, 1.5).status in (200, 204)

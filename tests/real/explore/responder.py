@@ -1,0 +1,118 @@
+"""An on-call engineer who runs `status`, and does only what baoctl prints."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import time
+from dataclasses import dataclass, field
+
+from fixture import chart_release
+from scenarios.base import PLAIN_ADMIN
+from scenarios.migrate_case import Command, instruction, printed
+
+from . import checks, commands
+from .world import Fault, World
+
+HEALTHY, CAUSE_SHOWN, TOO_MANY_COMMANDS, DEAD_END = "healthy", "cause shown", "too many commands", "dead end"
+_ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
+# Elections, restarts and back-off can end a problem without any command.
+_PATIENCE_SECONDS = 45
+_ONLY_READS = {"describe", "get", "logs", "unseal", "history", "wait"}
+
+
+@dataclass
+class Response:
+    """What the engineer did about one incident."""
+
+    commands: list[Command] = field(default_factory=list)
+    has_seen_cause: bool = False
+    is_healthy: bool = False
+
+    @property
+    def outcome(self) -> str:
+        if self.is_healthy and len(self.commands) <= _ALLOWED_COMMANDS:
+            return HEALTHY
+        if self.has_seen_cause:
+            return CAUSE_SHOWN
+        return TOO_MANY_COMMANDS if self.is_healthy else DEAD_END
+
+
+def run_printed(world: World, command: Command) -> commands.Document | None:
+    """Run a printed command, and return its result if it is baoctl's."""
+    program, *words = (str(world.snapshot) if it == "FILE" else it for it in command)
+    if program == "baoctl":
+        return commands.change(world, words)
+    world.say(f"$ {' '.join(command)}")
+    if program == "helm":
+        release, words = world.release, ["0.29.2" if it == "VERSION" else it for it in words]
+        edit = instruction(command)
+        # Release 0.3.0 passes the change as flags instead of describing an edit of the values.
+        if "--reuse-values" in words:
+            at = words.index("--reuse-values")
+            words, edit = [*words[:at], "-f", "VALUES"], " ".join(words[at:]).replace("tag=", "tag to ")
+        world.revisions.append(release.values)
+        release.values = chart_release.run_printed(
+            world.ctx.stack, release.api, release.values, words, world.ctx.workdir, edit
+        )
+    else:
+        environment = {**os.environ, "KUBECONFIG": str(world.ctx.stack.kubeconfig_for(PLAIN_ADMIN, ()))}
+        subprocess.run([program, *words], env=environment, stdin=subprocess.DEVNULL, check=True, timeout=120)
+    return None
+
+
+def _remedies(result: commands.Document) -> list[Command]:
+    def changes(command: Command) -> bool:
+        if instruction(command).startswith(("Only to", "When you no longer")) or {"POD", "IMAGE"} & set(command):
+            return False
+        if command[0] == "baoctl":
+            return command[1] in ("repair", "restore", "migrate", "resume", "pause") or command[2:3] == ["rolling"]
+        return bool({"kubectl", "helm"} & set(command)) and not _ONLY_READS & set(command)
+
+    return [it for it in printed(result) if changes(it)]
+
+
+def _pointed_to(world: World, result: commands.Document) -> list[Fault]:
+    problems = (result.get("assessment") or {}).get("problems")
+    text = json.dumps([problems, *(result.get(it) for it in ("error", "halt", "problems", "nextSteps"))])
+    return [it for it in world.faults if re.search(it.clue, text, re.IGNORECASE)]
+
+
+def respond(world: World) -> Response:
+    """Follow baoctl's output until the cluster is healthy, or nothing new is printed."""
+    response, result = Response(), None
+    deadline = time.monotonic() + _PATIENCE_SECONDS
+    while len(response.commands) < _MOST_COMMANDS:
+        if result is None:
+            is_healthy = checks.is_healthy(world, 15)
+            result = commands.status(world)
+            if is_healthy and result["exitCode"] == 0 and not (result.get("run") or result.get("repair")):
+                response.is_healthy = True
+                return response
+        causes = _pointed_to(world, result)
+        response.has_seen_cause |= bool(causes)
+        untried = [it for it in _remedies(result) if it not in response.commands]
+        fault = next((it for it in causes if it.is_undone_first or not untried), None)
+        is_status, result = result.get("kind", "UpgradeStatus") == "UpgradeStatus", None
+        if fault:
+            world.undo(fault)
+        elif untried:
+            response.commands.append(untried[0])
+            result = _attempt(world, untried[0])
+        elif is_status and time.monotonic() > deadline:
+            break
+        else:
+            continue
+        deadline = time.monotonic() + _PATIENCE_SECONDS
+    response.is_healthy = checks.is_healthy(world, 15)
+    return response
+
+
+def _attempt(world: World, command: Command) -> commands.Document | None:
+    """Run a command, and return its result if it failed with advice of its own."""
+    result = None
+    with world.if_possible():
+        result = run_printed(world, command)
+    return result if result and result["exitCode"] != 0 and "kind" in result else None

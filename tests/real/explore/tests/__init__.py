@@ -1,0 +1,1 @@
+"""Tests of the explorer that need no cluster."""
