@@ -95,12 +95,15 @@ def respond(world: World) -> Response:
         response.has_seen_cause |= bool(causes)
         untried = [it for it in _remedies(result) if it not in response.commands]
         fault = next((it for it in causes if it.is_undone_first or not untried), None)
-        is_status, result = result.get("kind", "UpgradeStatus") == "UpgradeStatus", None
+        is_status, read, result = result.get("kind", "UpgradeStatus") == "UpgradeStatus", result, None
         if fault:
             world.undo(fault)
         elif untried:
             response.commands.append(untried[0])
             result = _attempt(world, untried[0])
+            # These only prepare the next step of the same list.
+            if not is_status and ("--write-values" in untried[0] or untried[0][0] == "helm"):
+                result = result or read
         elif is_status and time.monotonic() > deadline:
             break
         else:
