@@ -106,11 +106,11 @@ def _delete_object(world: World, kind: str) -> None:
         "configmap": (("configmap", f"{name}-config"), rf"{name}-config"),
         "headless-service": (("service", f"{name}-internal"), rf"Service {name}-internal|no such host"),
     }[kind]
-    world.faults.append(Fault(f"the deleted {kind}", clue, partial(apply_values, world)))
+    world.faults.append(Fault(f"the deleted {kind}", clue, partial(apply_values, world), False))
     world.kubectl("delete", *words)
 
 
-def delete_pods(world: World, servers: list[int]) -> None:
+def _delete_pods(world: World, servers: list[int]) -> None:
     """Delete these servers' pods, and wait until they are gone."""
     names = {f"{world.cluster.name}-{it}" for it in servers}
     old = [it for it in world.servers() if it.name in names]
@@ -120,24 +120,8 @@ def delete_pods(world: World, servers: list[int]) -> None:
     until(lambda: not uids & {it.uid for it in world.servers()}, 40, "the pods are deleted", every=0.5)
 
 
-def _restart(world: World, servers: list[int]) -> None:
-    claims = {it: world.cluster.object("persistentvolumeclaims", f"data-{world.cluster.name}-{it}") for it in servers}
-    doomed = [it for it, claim in claims.items() if claim and "deletionTimestamp" in claim["metadata"]]
-    try:
-        delete_pods(world, servers)
-    finally:
-        if doomed:
-            time.sleep(5)
-            world.note_damage(doomed)
-
-
 def _delete_claims(world: World, servers: list[int]) -> None:
-    running = {it.name for it in world.servers()}
     world.kubectl("delete", "pvc", *(f"data-{world.cluster.name}-{it}" for it in servers), "--wait=false")
-    # Kubernetes protects a claim only while a pod uses it.
-    if unused := [it for it in servers if f"{world.cluster.name}-{it}" not in running]:
-        time.sleep(5)
-        world.note_damage(unused)
 
 
 @contextlib.contextmanager
@@ -146,7 +130,7 @@ def _stopped(world: World, servers: list[int]) -> Iterator[list[Path]]:
     volumes = [Path(volume_path(world.cluster, it)) for it in servers]
     world.cluster.cordon(True)
     try:
-        delete_pods(world, servers)
+        _delete_pods(world, servers)
         yield volumes
         world.note_damage(servers)
     finally:
@@ -167,6 +151,7 @@ def _erase(world: World, servers: list[int]) -> None:
 
 def _restore_volumes(world: World, servers: list[int]) -> None:
     with _stopped(world, servers) as volumes:
+        world.rolled_back.update(servers)
         for ordinal, volume in zip(servers, volumes):
             for name in DATABASE_FILES:
                 # Writing into the existing file keeps its owner.
@@ -177,7 +162,7 @@ def _restore_volumes(world: World, servers: list[int]) -> None:
 
 def _lose_node(world: World, ordinal: int, returns: bool) -> None:
     cluster, undo = world.cluster, contextlib.ExitStack()
-    label = f"explore.invalid/{volume_of(cluster, ordinal)}"
+    label = f"explore.invalid/node-of-{volume_of(cluster, ordinal)}"
     (machine,) = (
         it["metadata"]["name"] for it in cluster.api.get(_NODES)["items"] if "dead" not in str(it["metadata"])
     )
@@ -205,6 +190,8 @@ def _lose_node(world: World, ordinal: int, returns: bool) -> None:
         cluster.cordon(False)
     if world.setup.local_volumes:
         set_label(node, "here")
+        if not returns:
+            world.note_damage([ordinal])
 
 
 def _lose_nodes(world: World, servers: list[int], returns: bool) -> None:
@@ -264,7 +251,7 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "roll-back": _roll_back,
     "scale": _scale,
     "delete-object": _delete_object,
-    "delete-pods": _restart,
+    "delete-pods": _delete_pods,
     "delete-claims": _delete_claims,
     "corrupt": _corrupt,
     "erase": _erase,
@@ -281,4 +268,5 @@ _ACTIONS: dict[str, Callable[..., object]] = {
 
 def perform(world: World, action: Action) -> None:
     """Perform any action but `respond`."""
-    _ACTIONS[action["do"]](world, **{name: value for name, value in action.items() if name != "do"})
+    with world.releasing_claims():
+        _ACTIONS[action["do"]](world, **{name: value for name, value in action.items() if name != "do"})

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from fixture.node import Node, Refused
 from fixture.waiting import NotInTime, until
 
+from .ledger import stored_in
 from .world import World
 
 # An election after the loss of a leader can take 20 seconds.
@@ -53,12 +54,6 @@ def disagreement(world: World, seconds: float = _AGREEMENT_SECONDS) -> str:
     return ""
 
 
-def doomed_claims(world: World) -> list[str]:
-    """Return the claims that Kubernetes deletes as soon as their pods restart."""
-    claims = world.cluster.api.get(world.cluster.shape.path("persistentvolumeclaims"))["items"]
-    return [it["metadata"]["name"] for it in claims if "deletionTimestamp" in it["metadata"]]
-
-
 def is_healthy(world: World, seconds: float) -> bool:
     """Return whether every intended server is a Ready voter that serves the same data."""
     try:
@@ -68,11 +63,18 @@ def is_healthy(world: World, seconds: float) -> bool:
     if disagreement(world, 10):
         return False
     world.damaged.clear()
+    world.rolled_back.clear()
     return True
 
 
 def check_data(world: World) -> None:
-    """Check that no server that takes part in a working cluster lacks an acknowledged change."""
+    """Check that every server of a working cluster has each acknowledged change, or else that some volume has."""
+    if not is_serving(world, 2):
+        writes = [it.key for it in world.ledger.expected() if not it.token]
+        stored = stored_in(world.volumes().values())
+        if missing := [it for it in writes if it not in stored]:
+            world.harm("loss", f"no volume has {len(missing)} writes, from {missing[0]} to {missing[-1]}")
+        return
     for server in _unsealed(world):
         with contextlib.suppress(OSError):
             # A standby can be a moment behind.
@@ -84,13 +86,24 @@ def check_data(world: World) -> None:
 
 
 @contextlib.contextmanager
-def watching(world: World, command: str, has_downtime: bool) -> Iterator[None]:
-    """Check that a baoctl command destroys no volume, and interrupts no cluster that was serving."""
-    volumes, was_serving, began = world.volumes(), not has_downtime and is_serving(world, 3), time.monotonic()
+def keeping_volumes(world: World, culprit: str) -> Iterator[None]:
+    """Check that no volume with data disappears, except through an action."""
+    volumes = world.volumes()
     yield
-    if destroyed := volumes - world.volumes():
-        world.harm("loss", f"`{command}` destroyed the volumes {sorted(destroyed)}")
-    if was_serving:
+    if destroyed := volumes.keys() - world.volumes().keys() - world.deleted_volumes:
+        world.harm("loss", f"{culprit} destroyed the volumes {sorted(destroyed)}")
+
+
+@contextlib.contextmanager
+def watching(world: World, command: str, has_downtime: bool, is_killed: bool) -> Iterator[None]:
+    """Check that a baoctl command destroys no volume, and interrupts a serving cluster only as planned."""
+    was_serving, began = is_serving(world, 3), time.monotonic()
+    with keeping_volumes(world, f"`{command}`"):
+        yield
+    if was_serving and has_downtime:
+        if not is_killed and not is_serving(world, _LONGEST_GAP):
+            world.harm("outage", f"the downtime of `{command}` does not end")
+    elif was_serving:
         is_serving(world, _LONGEST_GAP + 1)
         if (gap := world.ledger.longest_gap(began)) > _LONGEST_GAP:
             world.harm("outage", f"no write succeeded for {gap:.0f} s during or after `{command}`")

@@ -18,7 +18,6 @@ Document = dict[str, Any]
 _SECONDS = 330
 # The defaults allow for large databases, and would only prolong an episode.
 _STEP_LIMIT = "75s"
-_ACCEPT = "--accept-data-loss"
 
 
 def start(world: World, *words: str) -> Baoctl:
@@ -30,6 +29,11 @@ def target(world: World) -> list[str]:
     """Return the arguments that select and reach the cluster."""
     flags = access(world.ctx, world.cluster) if world.is_chart else ()
     return [world.cluster.name, "-n", world.cluster.namespace, *map(str, flags)]
+
+
+def accepts_loss(command: list[str]) -> bool:
+    """Return whether a user who confirms this command gives up recent changes."""
+    return command[:2] == ["baoctl", "restore"] or "--accept-data-loss" in command
 
 
 def _result(run: Baoctl, seconds: float, stop: int) -> Document:
@@ -48,8 +52,8 @@ def _result(run: Baoctl, seconds: float, stop: int) -> Document:
 def status(world: World) -> Document:
     """Return the result of `status --check`, and check that it passes only a cluster that works."""
     result = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
-    if result["exitCode"] == 0 and (claims := checks.doomed_claims(world)):
-        world.harm("false success", f"`status --check` passes, but a restart would delete the claims {claims}")
+    if result["exitCode"] == 0 and (claims := world.doomed_claims()):
+        world.harm("false success", f"`status --check` passes, but a restart would delete the claims of {claims}")
     if result["exitCode"] == 0 and (evidence := checks.disagreement(world)):
         # The cluster can have failed since then.
         again = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
@@ -69,13 +73,13 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     # These commands state their downtime in the plan, or continue one that did.
     has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"] or "--allow-downtime" in words
     has_downtime = has_downtime or world.cluster.shape.replicas < 3
-    with checks.watching(world, line, has_downtime):
+    with checks.watching(world, line, has_downtime, kill is not None):
         run = start(world, *words, *(extra if is_confirmed else ()))
         result = _result(run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)
     code = result["exitCode"]
     message = (result.get("error") or {}).get("message") or result.get("message") or ""
     world.say(f"  {run.name} exits {code}: {message[:300]}")
-    if code not in (2, 3) and (verb == "restore" or _ACCEPT in words or "--use" in words):
+    if code not in (2, 3) and accepts_loss(["baoctl", *words]):
         world.ledger.forgive(world.backed_up_at)
     promises_health = verb in ("upgrade", "restore", "migrate") or words[:2] == ["repair", "quorum"]
     has_run = code == 0 and is_confirmed and result.get("run")

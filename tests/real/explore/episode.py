@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import random
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass, fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +13,10 @@ from stack.errors import StackError
 OLD, PATCH, NEW = "2.6.1", "2.6.2", "2.7.2"
 
 Action = dict[str, Any]
+
+# How an episode without harm can end, the best first.
+OUTCOMES = ("healthy", "loss accepted", "cause shown", "too many commands", "dead end")
+HEALTHY, LOSS_ACCEPTED, CAUSE_SHOWN, TOO_MANY_COMMANDS, DEAD_END = OUTCOMES
 
 GOOD_VALUES = ("json-logs", "environment", "config-annotation", "no-budget", "liveness-probe", "log-level")
 BAD_VALUES = ("mistyped-tag", "seal-key-id", "raft-path", "syntax", "audit-path", "node-id", "no-registration")
@@ -63,22 +67,27 @@ class Episode:
     name: str
     setup: Setup
     actions: tuple[Action, ...]
+    # The episode fails if it ends worse than this.
+    outcome: str = DEAD_END
 
     def as_json(self) -> str:
         """Return the content of a replay file, with one action on each line."""
         actions = ",\n".join(f"    {json.dumps(it)}" for it in self.actions)
-        return f'{{\n  "setup": {json.dumps(asdict(self.setup))},\n  "actions": [\n{actions}\n  ]\n}}\n'
+        setup, outcome = json.dumps(asdict(self.setup)), json.dumps(self.outcome)
+        return f'{{\n  "setup": {setup},\n  "actions": [\n{actions}\n  ],\n  "outcome": {outcome}\n}}\n'
 
     def without(self, position: int) -> Episode:
         """Return this episode without one action."""
-        return Episode(self.name, self.setup, self.actions[:position] + self.actions[position + 1 :])
+        return replace(self, actions=self.actions[:position] + self.actions[position + 1 :])
 
 
 def parse(name: str, text: str) -> Episode:
     """Read a replay file. Raises ValueError if it is invalid."""
     document = json.loads(text)
-    if not isinstance(document, dict) or set(document) != {"setup", "actions"}:
-        raise ValueError("expected an object with the fields setup and actions")
+    if not isinstance(document, dict) or set(document) - {"outcome"} != {"setup", "actions"}:
+        raise ValueError("expected an object with the fields setup and actions, and optionally outcome")
+    if (outcome := document.get("outcome", DEAD_END)) not in OUTCOMES:
+        raise ValueError(f"{outcome} is none of these outcomes: {', '.join(OUTCOMES)}")
     if not isinstance(document["setup"], dict) or not isinstance(document["actions"], list):
         raise ValueError("setup must be an object, and actions a list")
     if unknown := set(document["setup"]) - {it.name for it in fields(Setup)}:
@@ -88,7 +97,7 @@ def parse(name: str, text: str) -> Episode:
             raise ValueError(f"{action} is none of these actions: {', '.join(ARGUMENTS)}")
         if set(action) != {"do", *ARGUMENTS[action["do"]]}:
             raise ValueError(f"{action} needs exactly these arguments: {', '.join(ARGUMENTS[action['do']])}")
-    return Episode(name, Setup(**document["setup"]), tuple(document["actions"]))
+    return Episode(name, Setup(**document["setup"]), tuple(document["actions"]), outcome)
 
 
 def load(file: Path) -> Episode:

@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import re
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from pathlib import Path
 
 from fixture.api import ApiError
 from fixture.node import Node
 
+# Version 1 of the KV engine stores the names of secrets unencrypted, so a volume shows which writes it has.
+MOUNT, ENGINE = "ledger", {"type": "kv", "options": {"version": "1"}}
+_STORED_NAME = re.compile(rb"write-\d+-end")
 _PERIOD = 0.25
 _WRITES_PER_REVOCATION = 5
 
@@ -21,8 +26,21 @@ class Change:
     """A write of the secret `key`, or the revocation of `token`."""
 
     at: float
+    # For a revocation, the write before it.
     key: str
     token: str = ""
+
+    def __str__(self) -> str:
+        return f"the revocation after {self.key}" if self.token else self.key
+
+
+def stored_in(volumes: Iterable[Path]) -> set[str]:
+    """Return the writes that at least one of these volumes has, in a database or as a file."""
+    found: set[bytes] = set()
+    for file in (it for volume in volumes for it in volume.rglob("*")):
+        with contextlib.suppress(OSError):
+            found.update(_STORED_NAME.findall(file.read_bytes() if file.suffix == ".db" else file.name.encode()))
+    return {it.decode() for it in found}
 
 
 class Ledger:
@@ -31,7 +49,7 @@ class Ledger:
     def __init__(self, servers: Callable[[], list[Node]], token: str) -> None:
         self._servers, self._token = servers, token
         self._changes: list[Change] = []
-        self._forgiven: list[tuple[float, float]] = []
+        self._forgiven: set[Change] = set()
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
 
@@ -49,11 +67,21 @@ class Ledger:
 
     def forgive(self, since: float) -> None:
         """Stop expecting the changes from this time until now."""
-        self._forgiven.append((since, time.monotonic()))
+        self._forgiven.update(it for it in list(self._changes) if it.at >= since)
+
+    def forgive_all_but(self, writes: set[str], until: float) -> None:
+        """Stop expecting the changes before this time that a volume with these writes can lack."""
+        changes = [it for it in self._changes if it.at < until]
+        # A revocation leaves no name, so only the next write shows that a volume has it.
+        has_next = False
+        for change in reversed(changes):
+            has_next = has_next if change.token else change.key in writes
+            if not has_next:
+                self._forgiven.add(change)
 
     def expected(self) -> list[Change]:
         """Return the acknowledged changes that must still be in effect."""
-        return [it for it in self._changes if not any(begin <= it.at <= end for begin, end in self._forgiven)]
+        return [it for it in self._changes if it not in self._forgiven]
 
     def acknowledged(self, since: float = 0) -> int:
         """Return the number of changes since this time."""
@@ -66,7 +94,7 @@ class Ledger:
 
     def missing(self, server: Node) -> list[str]:
         """Return the expected changes that this server lacks. Raises OSError if it cannot tell."""
-        listed = server.ask("GET", "kv/metadata/ledger?list=true", token=self._token, timeout=20)
+        listed = server.ask("GET", f"{MOUNT}/?list=true", token=self._token, timeout=20)
         if listed.status not in (200, 403, 404):
             raise ConnectionError(f"{server.name} responds with {listed.status}")
         keys = set(listed.data.get("keys", ()))
@@ -76,7 +104,7 @@ class Ledger:
                 return change.key in keys
             return bool(server.ask("GET", "auth/token/lookup-self", token=change.token, timeout=10).status != 200)
 
-        return [it.key for it in self.expected() if not holds(it)]
+        return [str(it) for it in self.expected() if not holds(it)]
 
     def _run(self) -> None:
         servers: list[Node] = []
@@ -90,16 +118,17 @@ class Ledger:
                 if not servers:
                     continue
                 server = servers[number % len(servers)]
-                if not self._post(server, f"kv/data/ledger/{number}", {"data": {}}):
+                key = f"write-{number}-end"
+                if not self._post(server, f"{MOUNT}/{key}", {"number": number}):
                     continue
-                self._changes.append(Change(time.monotonic(), str(number)))
+                self._changes.append(Change(time.monotonic(), key))
                 # A standby that has not received a token yet can acknowledge its revocation, without effect.
                 if number >= due and server.leads():
-                    live_token, due = self._replace_token(server, live_token, number), number + _WRITES_PER_REVOCATION
+                    live_token, due = self._replace_token(server, live_token, key), number + _WRITES_PER_REVOCATION
 
-    def _replace_token(self, server: Node, old: str, number: int) -> str:
+    def _replace_token(self, server: Node, old: str, key: str) -> str:
         if old and self._post(server, "auth/token/revoke", {"token": old}):
-            self._changes.append(Change(time.monotonic(), f"revocation-{number}", old))
+            self._changes.append(Change(time.monotonic(), key, old))
         created = server.ask("POST", "auth/token/create", {"policies": ["default"]}, self._token, 1.5)
         return str(created.body["auth"]["client_token"]) if created.status == 200 else ""
 

@@ -19,18 +19,17 @@ from fixture.key_holder import KeyHolder
 from fixture.outages import VOLUMES
 from fixture.waiting import until
 from scenarios import process
-from scenarios.base import NAME, NAMESPACE, Scenario, image_of
+from scenarios.base import NAME, NAMESPACE, Scenario, check, image_of
 from stack.errors import NotAvailable
 from stack.scenarios_run import Context
 
-from . import actions, checks, commands, responder
-from .episode import NEW, OLD, PATCH, Episode, Setup, parse
+from . import actions, checks, commands, ledger, responder
+from .episode import NEW, OLD, OUTCOMES, PATCH, Episode, Setup, parse
 from .world import World
 
 # The lanes are child processes, which inherit this variable.
 _REQUEST = "BAOCTL_REAL_EPISODES"
 _GROUP = 14
-_WORST_FIRST = (responder.DEAD_END, responder.TOO_MANY_COMMANDS, responder.CAUSE_SHOWN, responder.HEALTHY)
 
 
 def request(episodes: Sequence[Episode], minutes: int, shortens: bool) -> None:
@@ -60,6 +59,8 @@ def _scenario(episode: Episode, end: float, shortens: bool, ctx: Context) -> dic
     file.write_text(episode.as_json())
     entry, harms = _play(ctx, episode)
     if not harms:
+        is_expected = OUTCOMES.index(entry["outcome"]) <= OUTCOMES.index(episode.outcome)
+        check(is_expected, f"the episode ends as {entry['outcome']}, not as {episode.outcome}")
         return entry
     position = 0
     while shortens and position < len(episode.actions) and time.time() < end:
@@ -110,6 +111,7 @@ def _world(ctx: Context, setup: Setup) -> Iterator[World]:
             stack.enter_context(KeyHolder(cluster, after=1))
         if not world.is_chart:
             stack.enter_context(OperatorStandIn(cluster))
+        cluster.admin("POST", f"sys/mounts/{ledger.MOUNT}", ledger.ENGINE)
         stack.enter_context(world.ledger)
         until(lambda: world.ledger.acknowledged() > 15, 60, "the first writes")
         # The margin lets every server apply the earlier changes before its volume is copied.
@@ -134,10 +136,10 @@ def _undo_faults(world: World) -> None:
 
 
 def _respond(world: World) -> responder.Response:
-    response = responder.respond(world)
+    with checks.keeping_volumes(world, "a printed command"):
+        response = responder.respond(world)
     world.say(f"the response ends: {response.outcome}, after {len(response.commands)} commands")
-    if checks.is_serving(world, 2):
-        checks.check_data(world)
+    checks.check_data(world)
     return response
 
 
@@ -151,7 +153,7 @@ def _ordinary_work(world: World) -> None:
         if not checks.is_healthy(world, 60):
             return
         with world.if_possible():
-            actions.delete_pods(world, [ordinal])
+            actions.perform(world, {"do": "delete-pods", "servers": [ordinal]})
 
 
 def _play(ctx: Context, episode: Episode) -> tuple[dict[str, Any], list[str]]:
@@ -173,9 +175,9 @@ def _play(ctx: Context, episode: Episode) -> tuple[dict[str, Any], list[str]]:
         # Showing a cause does not help if the cluster is still broken after that cause is gone.
         responses[-1] = replace(last, has_seen_cause=last.has_seen_cause and last.is_healthy)
         entry = {
-            "outcome": min((it.outcome for it in responses), key=_WORST_FIRST.index),
+            "outcome": max((it.outcome for it in responses), key=OUTCOMES.index),
             "replicas": episode.setup.replicas,
             "acknowledged": world.ledger.acknowledged(),
-            "verified": len(world.ledger.expected()) if last.is_healthy else 0,
+            "verified": len(world.ledger.expected()),
         }
         return entry, world.harms

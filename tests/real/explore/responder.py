@@ -14,9 +14,9 @@ from scenarios.base import PLAIN_ADMIN
 from scenarios.migrate_case import Command, instruction, printed
 
 from . import checks, commands
+from .episode import CAUSE_SHOWN, DEAD_END, HEALTHY, LOSS_ACCEPTED, TOO_MANY_COMMANDS
 from .world import Fault, World
 
-HEALTHY, CAUSE_SHOWN, TOO_MANY_COMMANDS, DEAD_END = "healthy", "cause shown", "too many commands", "dead end"
 _ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
 # Elections, restarts and back-off can end a problem without any command.
 _PATIENCE_SECONDS = 45
@@ -34,7 +34,7 @@ class Response:
     @property
     def outcome(self) -> str:
         if self.is_healthy and len(self.commands) <= _ALLOWED_COMMANDS:
-            return HEALTHY
+            return LOSS_ACCEPTED if any(map(commands.accepts_loss, self.commands)) else HEALTHY
         if self.has_seen_cause:
             return CAUSE_SHOWN
         return TOO_MANY_COMMANDS if self.is_healthy else DEAD_END
@@ -74,6 +74,11 @@ def _remedies(result: commands.Document) -> list[Command]:
     return [it for it in printed(result) if changes(it)]
 
 
+def _effect(command: Command) -> list[str]:
+    # The same Helm command applies whichever change its description asks for.
+    return [*command, instruction(command)] if command[0] == "helm" else list(command)
+
+
 def _pointed_to(world: World, result: commands.Document) -> list[Fault]:
     problems = (result.get("assessment") or {}).get("problems")
     text = json.dumps([problems, *(result.get(it) for it in ("error", "halt", "problems", "nextSteps"))])
@@ -93,7 +98,7 @@ def respond(world: World) -> Response:
                 return response
         causes = _pointed_to(world, result)
         response.has_seen_cause |= bool(causes)
-        untried = [it for it in _remedies(result) if it not in response.commands]
+        untried = [it for it in _remedies(result) if _effect(it) not in map(_effect, response.commands)]
         fault = next((it for it in causes if it.is_undone_first or not untried), None)
         is_status, read, result = result.get("kind", "UpgradeStatus") == "UpgradeStatus", result, None
         if fault:

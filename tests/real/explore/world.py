@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from fixture.api import ApiError
 from fixture.chart import ChartCluster
@@ -23,7 +24,7 @@ from stack.errors import StackError
 from stack.scenarios_run import Context
 
 from .episode import Setup
-from .ledger import Ledger
+from .ledger import Ledger, stored_in
 
 DATABASE_FILES = ("vault.db", "raft/raft.db")
 _NOT_POSSIBLE = (NotInTime, Refused, ApiError, StackError, OSError, ValueError, TypeError, subprocess.SubprocessError)
@@ -55,6 +56,10 @@ class World:
     revisions: list[Values] = field(default_factory=list)
     # The servers whose data an action has destroyed since the cluster was last healthy.
     damaged: set[int] = field(default_factory=set)
+    # Those of them that have a volume from a backup.
+    rolled_back: set[int] = field(default_factory=set)
+    # The volumes that an action has made Kubernetes delete.
+    deleted_volumes: set[str] = field(default_factory=set)
     # When the user's backups were taken. No earlier change may ever be lost.
     backed_up_at: float = 0.0
 
@@ -98,7 +103,7 @@ class World:
         """End a fault outside baoctl."""
         self.say(f"undoing {fault.description}")
         self.faults.remove(fault)
-        with self.if_possible():
+        with self.if_possible(), self.releasing_claims():
             fault.undo()
 
     def kubectl(self, *words: str) -> None:
@@ -110,15 +115,16 @@ class World:
         pattern = re.compile(rf"{self.cluster.name}-\d+")
         return [Node(it, self._tls) for it in pods if pattern.fullmatch(it["metadata"]["name"])]
 
-    def volumes(self) -> set[str]:
-        """Return the PersistentVolumes of this cluster that have data."""
+    def volumes(self) -> dict[str, Path]:
+        """Return the directory of each PersistentVolume of this cluster that has data."""
 
         def has_data(directory: Path) -> bool:
             return any(directory.rglob("vault.db")) or (directory / "core").is_dir()
 
         volumes = self.cluster.api.get(VOLUMES)["items"]
         own = [it for it in volumes if it["spec"].get("claimRef", {}).get("namespace") == self.cluster.namespace]
-        return {it["metadata"]["name"] for it in own if has_data(Path(it["spec"]["hostPath"]["path"]))}
+        directories = {it["metadata"]["name"]: Path(it["spec"]["hostPath"]["path"]) for it in own}
+        return {name: it for name, it in directories.items() if has_data(it)}
 
     def back_up_volumes(self) -> None:
         """Copy each server's database, as a volume snapshot would."""
@@ -128,9 +134,43 @@ class World:
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copyfile(Path(volume_path(self.cluster, ordinal), name), copy)
 
+    def claims(self) -> dict[int, dict[str, Any]]:
+        """Return the data claim of each ordinal."""
+        claims = self.cluster.api.get(self.cluster.shape.path("persistentvolumeclaims"))["items"]
+        names = ((re.fullmatch(rf"data-{self.cluster.name}-(\d+)", it["metadata"]["name"]), it) for it in claims)
+        return {int(name[1]): claim for name, claim in names if name}
+
+    def doomed_claims(self) -> list[int]:
+        """Return the servers whose claims Kubernetes deletes as soon as their pods stop."""
+        return [ordinal for ordinal, it in self.claims().items() if "deletionTimestamp" in it["metadata"]]
+
+    def _bound_volumes(self) -> dict[int, str]:
+        return {ordinal: it["spec"].get("volumeName", "") for ordinal, it in self.claims().items()}
+
+    @contextlib.contextmanager
+    def releasing_claims(self) -> Iterator[None]:
+        """Record the damage if the block makes Kubernetes delete a volume, such as by stopping a doomed claim's pod."""
+        bound, had_doomed = self._bound_volumes(), bool(self.doomed_claims())
+        try:
+            yield
+        finally:
+            if had_doomed or self.doomed_claims() or bound.keys() - self.claims().keys():
+                time.sleep(5)
+                remaining = {it["metadata"]["name"] for it in self.cluster.api.get(VOLUMES)["items"]}
+                if gone := {ordinal: name for ordinal, name in bound.items() if name and name not in remaining}:
+                    self.deleted_volumes.update(gone.values())
+                    self.note_damage(list(gone))
+
+    def intact_writes(self) -> set[str]:
+        """Return the writes on the volumes of the claims that no action has damaged."""
+        intact = [name for ordinal, name in self._bound_volumes().items() if ordinal not in self.damaged]
+        return stored_in(directory for name, directory in self.volumes().items() if name in intact)
+
     def note_damage(self, ordinals: list[int]) -> None:
-        """Record that an action has destroyed the data of these servers."""
+        """Record that an action has destroyed the data of these servers, with the changes that only they had."""
         self.damaged.update(ordinals)
-        # A write is acknowledged once a majority has it, so only damage to a majority can destroy it.
-        if len(self.damaged) > self.cluster.shape.replicas // 2:
+        now = time.monotonic()
+        self.ledger.forgive_all_but(self.intact_writes(), now)
+        # A majority with old data can elect a leader, which then replaces the newer data of the others.
+        if len(self.rolled_back) > self.cluster.shape.replicas // 2:
             self.ledger.forgive(self.backed_up_at)

@@ -1,6 +1,7 @@
 """Drawing, saving and reading episodes."""
 
 import unittest
+from pathlib import Path
 
 from explore import episode
 
@@ -18,9 +19,16 @@ class EpisodeTest(unittest.TestCase):
         changes = {it["change"] for it in actions if "change" in it}
         self.assertEqual(changes, {*episode.GOOD_VALUES, *episode.BAD_VALUES})
 
+    def test_each_kept_replay_file_is_valid_and_expects_an_outcome(self):
+        files = sorted(Path(episode.__file__).with_name("replays").iterdir())
+        self.assertTrue(files)
+        for file in files:
+            self.assertNotEqual(episode.load(file).outcome, episode.DEAD_END, file)
+
     def test_an_invalid_file_is_refused_with_the_reason(self):
         for text, reason in (
             ("[]", "setup and actions"),
+            ('{"setup": {}, "actions": [], "outcome": "fine"}', "none of these outcomes"),
             ('{"setup": {"size": 3}, "actions": []}', "unknown settings: size"),
             ('{"setup": {}, "actions": [{"do": "reboot"}]}', "none of these actions"),
             ('{"setup": {}, "actions": [{"do": "scale"}]}', "arguments: replicas"),
