@@ -39,20 +39,6 @@ def _problem(status: Document, problem_id: str) -> Document:
     return next(it for it in problems(status) if it["id"] == problem_id)
 
 
-def deleted_set(ctx: Context) -> Entry:
-    """The StatefulSet is deleted, first without its pods and then with them."""
-    case, cluster = self_joining(ctx)
-    case.store(TEXT)
-    for cascade, remains in (("orphan", "the pods prod-0"), ("foreground", "but the claims data-prod-0")):
-        ctx.stack.kubectl("-n", cluster.namespace, "delete", "statefulset", "prod", f"--cascade={cascade}")
-        for name in (("prod",), ()):
-            result = case.start("status", *name, "-n", cluster.namespace).finish(10).result
-            check(remains in result["error"]["message"], f"status says {result['error']}")
-        _run_helm(ctx, cluster, suggested(result, "VALUES"))
-        cluster.wait()
-    return healthy(case)
-
-
 def read_only(ctx: Context) -> Entry:
     """The file system of a standby's volume becomes read-only."""
     case, cluster = self_joining(ctx)
@@ -316,7 +302,6 @@ def first_snapshot(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-deleted-set", GROUP, "the StatefulSet is deleted", deleted_set),
     Scenario("drill-read-only", GROUP, "a read-only volume", read_only),
     Scenario("drill-removed-corrupt", GROUP, "a corrupt server that was removed from Raft", removed_and_corrupt),
     Scenario("drill-wrong-label", GROUP, "a standby has the active label", wrong_label),

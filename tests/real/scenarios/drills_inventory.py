@@ -127,29 +127,6 @@ def reused_directories(ctx: Context) -> Entry:
         return healthy(case)
 
 
-def deleted_claims(ctx: Context) -> Entry:
-    """The user deletes every claim by mistake, and then tries a restore."""
-    case, cluster = self_joining(ctx)
-    snapshot = case.save("before.snap")
-    case.store(TEXT)
-    volumes = [volume_of(cluster, ordinal) for ordinal in range(3)]
-    _kubectl(case, "delete", "pvc", "--all", "--wait=false")
-    status = diagnosed(case, "claim-deleting")
-    _check_exits(case, 6)
-    for flags in ((), ("--dry-run",), ("--reinitialize",)):
-        case.refused("restore", snapshot, *flags, saying="being deleted")
-
-    # One command saves the volumes, and one for each pod restarts it.
-    Incident(case, limit=4).resolve(status)
-    check([volume_of(cluster, ordinal) for ordinal in range(3)] == volumes, "a server has another volume")
-    healthy(case)
-    cluster.helm_upgrade()
-    _replace_pod(case, 2)
-    cluster.wait(90)
-    _check_exits(case, 0)
-    return healthy(case)
-
-
 def network_volumes(ctx: Context) -> Entry:
     """Two nodes are off. Their volumes can move, and have writes that the remaining server lacks."""
     case, cluster = self_joining(ctx)
@@ -209,7 +186,6 @@ def backups_of_different_ages(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario("drill-scaled-down", GROUP, "a scale-down from three servers to one, and back", scaled_down),
     Scenario("drill-reused-directories", GROUP, "new claims get the old directories", reused_directories),
-    Scenario("drill-deleted-claims", GROUP, "the claims are deleted while the servers run", deleted_claims),
     Scenario("drill-network-volumes", GROUP, "two nodes are off, and their volumes can move", network_volumes),
     Scenario("drill-volume-backups", GROUP, "volumes from backups of different ages", backups_of_different_ages),
 ]

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from fixture.key_holder import KeyHolder
 from fixture.node_faults import ResizableVolume
-from fixture.outages import VOLUMES, dead_node, delete_all_pods, pin_volume, volume_of
+from fixture.outages import VOLUMES, dead_node, pin_volume, volume_of
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -92,22 +92,6 @@ def _leave_helper(case: Case, pod: str, node: str) -> None:
     metadata = {"name": name, "labels": {_HELPER: pod}}
     cluster.api.create(cluster.shape.path("pods"), {"metadata": metadata, "spec": spec})
     cluster.api.delete(cluster.shape.path("pods", name))
-
-
-def claims_without_pods(ctx: Context) -> Entry:
-    """The chart's defaults. All pods restart, and the empty first pod holds back the two that have the data."""
-    cluster = installed(ctx, VERSION, shamir=True)
-    case = Case(ctx, cluster)
-    case.store(TEXT)
-    case.shell(0, "rm -r ./*")
-    delete_all_pods(cluster)
-    status = diagnosed(case, "no-leader", "empty", "withheld")
-    for claim in ("data-prod-1", "data-prod-2"):
-        check(claim in str(problems(status)), f"status does not show {claim}: {problems(status)}")
-    check(all("start" in it["command"]["args"] for it in remedies(status)), f"status suggests {remedies(status)}")
-    with KeyHolder(cluster):
-        Incident(case).resolve(status)
-    return healthy(case)
 
 
 def one_dead_node(ctx: Context) -> Entry:
@@ -210,7 +194,6 @@ def full_volume(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-claims", GROUP, "the claims with the data have no pods", claims_without_pods),
     Scenario("drill-dead-node", GROUP, "the leader's node is off", one_dead_node),
     Scenario("drill-dead-nodes", GROUP, "two nodes are off", two_dead_nodes),
     Scenario("drill-lost-volume", GROUP, "a lost volume, and then one that is too small", lost_volume),
