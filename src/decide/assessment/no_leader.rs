@@ -68,14 +68,14 @@ impl Context<'_> {
                 let has_lost = assessment.servers.iter().any(|it| is_lost(it.condition));
                 let description = "If no leader is elected, a running server may lack its vote. \
                                    To see what each server has";
-                self.no_election(problem, quorum)
-                    .steps(recovery(description).filter(|_| has_lost))
+                self.no_election(problem, quorum, recovery(description).filter(|_| has_lost))
             }
         })
     }
 
-    /// Completes the problem of enough running voters that have not elected a leader.
-    fn no_election(self, problem: Problem, quorum: usize) -> Problem {
+    /// Completes the problem of enough running voters that have not elected a leader. The `recovery`
+    /// is suggested only once the election has failed.
+    fn no_election(self, problem: Problem, quorum: usize, recovery: Option<NextStep>) -> Problem {
         let unsealed = self
             .observed
             .nodes
@@ -96,7 +96,10 @@ impl Context<'_> {
         let check = "The voters do not elect a leader. Fix the errors in their logs, and check \
                      that they can reach each other's cluster port. Restart no server until then";
         let errors = pods.iter().flat_map(|it| self.errors_of(it));
-        problem.evidence(errors).steps([NextStep::note(check)])
+        problem
+            .evidence(errors)
+            .steps([NextStep::note(check)])
+            .steps(recovery)
     }
 
     /// A server to fix before any recovery: one whose problem is known not to be in its data, or

@@ -704,3 +704,18 @@ fn an_election_that_keeps_failing_is_not_reported_as_new() {
         case.expect(&["no-leader"], &[said], &[unsaid]);
     }
 }
+
+#[test]
+fn a_recovery_is_suggested_only_after_an_election_has_failed() {
+    let mut case = Case::healthy();
+    case.raft(0).is_self = false;
+    case.health(0).standby = true;
+    let corrupt = "error initializing storage of type raft: failed to create fsm: failed to open \
+                   bolt file: invalid database";
+    case.crashes(2, vec![corrupt.to_owned()]);
+    let ids = ["no-leader", "corrupt-data"];
+    case.expect(&ids, &["repair quorum"], &[]);
+    let line = format!("{} [INFO]  core: vault is unsealed", case.world.observed.at);
+    case.evidence.logs.insert(pod(0), vec![line]);
+    case.expect(&ids, &["just begun"], &["repair quorum"]);
+}
