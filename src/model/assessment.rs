@@ -32,6 +32,9 @@ pub(crate) struct Assessment {
     pub(crate) logged_members: Option<Membership>,
     #[serde(skip)]
     pub(crate) newer_leader: Option<NewerLeader>,
+    /// Whether a server would lose its volume if its pod stopped, because its claim is being deleted.
+    #[serde(skip)]
+    pub(crate) has_endangered_volume: bool,
 }
 
 /// The logs show that a newer version has led.

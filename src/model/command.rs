@@ -135,6 +135,20 @@ impl Command {
         self.program == Self::KUBECTL && verb.is_some_and(|it| it == "describe" || it == "logs")
     }
 
+    /// Whether this is a Helm or kubectl command that is not known to leave every pod running.
+    pub(crate) fn may_stop_pods(&self) -> bool {
+        let words: Vec<&str> = self.args.iter().map(String::as_str).collect();
+        let (["-n", _, words @ ..] | words) = &words[..];
+        let is_harmless = matches!(
+            words,
+            [
+                "describe" | "exec" | "get" | "history" | "list" | "logs" | "wait",
+                ..
+            ] | ["patch", "persistentvolume", ..]
+        );
+        [Self::KUBECTL, Self::HELM].contains(&self.program.as_str()) && !is_harmless
+    }
+
     /// Whether the command sets this flag.
     pub(crate) fn has_flag(&self, name: &str) -> bool {
         let mut rests = self.args.iter().filter_map(|it| it.strip_prefix(name));
@@ -180,6 +194,22 @@ fn word(value: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_known_helm_and_kubectl_commands_leave_the_pods_running() {
+        for (program, words, may_stop) in [
+            ("kubectl", "-n vault delete pod prod-0", true),
+            ("kubectl", "taint nodes node-1", true),
+            ("helm", "upgrade get -n logs", true),
+            ("helm", "history prod -n vault", false),
+            ("kubectl", "-n delete logs prod-0", false),
+            ("kubectl", "patch persistentvolume pv-1", false),
+            ("baoctl", "repair start prod -n vault", false),
+        ] {
+            let command = Command::new(program, words);
+            assert_eq!(command.may_stop_pods(), may_stop, "{command}");
+        }
+    }
 
     #[test]
     fn a_shell_reads_each_value_as_one_argument() {

@@ -35,6 +35,10 @@ impl NextStep {
             command: None,
         }
     }
+
+    pub(crate) fn may_stop_pods(&self) -> bool {
+        self.command.as_ref().is_some_and(Command::may_stop_pods)
+    }
 }
 
 impl fmt::Display for NextStep {

@@ -296,6 +296,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.unknown.extend(evidence.namespaces.unchecked());
     let admitted = admission::apply(&mut status, &mut assessment, session, &observed);
     Box::pin(admitted).await;
+    assessment.withhold_restarts();
+    status.advise(assessment.permitted(&status.next_steps));
     let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
     let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {

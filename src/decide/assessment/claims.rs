@@ -3,47 +3,88 @@
 use serde_json::json;
 
 use super::pending_change;
-use crate::model::{
-    assessment::{Evidence, Problem, ProblemId, Role, Server},
-    command::Command,
-    inventory::Binding,
-    names::PodName,
-    next_step::NextStep,
-    node::NodeView,
-    observation::Observation,
-    repair::{Claim, Repair},
+use crate::{
+    decide::safety::pod_deletion,
+    model::{
+        assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+        command::Command,
+        inventory::{Binding, Inventory},
+        names::PodName,
+        next_step::NextStep,
+        node::NodeView,
+        observation::Observation,
+        repair::{Claim, Repair},
+    },
 };
 
 /// A deletion cannot be undone. But if the volume is retained and reserved by name, the claim that
 /// the StatefulSet creates with the next pod is bound to it again.
+fn is_saved(claim: &Claim, inventory: &Inventory) -> bool {
+    inventory
+        .volume(claim)
+        .is_some_and(|it| it.is_retained && it.binding == Binding::Reserved(claim.name.clone()))
+}
+
+/// A claim without a pod is about to disappear, and a repair retains a volume before it deletes its
+/// claim.
+fn held_by_pods<'a>(
+    observed: &Observation,
+    evidence: &'a Evidence,
+) -> Vec<(&'a PodName, &'a Claim)> {
+    let inventory = &evidence.inventory;
+    let is_retired = |pod: &PodName, claim: &Claim| {
+        let mut steps = evidence.repair.iter().flat_map(Repair::reached);
+        steps.any(|it| it.renews(pod)) && inventory.volume(claim).is_none_or(|it| it.is_retained)
+    };
+    inventory
+        .deleting()
+        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(pod, claim))
+        .collect()
+}
+
+/// Whether a server would lose its volume if its pod stopped.
+pub(super) fn endanger_volume(observed: &Observation, evidence: &Evidence) -> bool {
+    let mut claims = held_by_pods(observed, evidence).into_iter();
+    claims.any(|(_, it)| !is_saved(it, &evidence.inventory))
+}
+
+impl Assessment {
+    /// The steps that are safe to follow now.
+    pub(crate) fn permitted(&self, steps: &[NextStep]) -> Vec<NextStep> {
+        if self.has_endangered_volume {
+            pod_deletion::without_restarts(steps)
+        } else {
+            steps.to_vec()
+        }
+    }
+
+    /// Removes the steps that are not [`permitted`](Self::permitted) from every problem.
+    pub(crate) fn withhold_restarts(&mut self) {
+        for index in 0..self.problems.len() {
+            self.problems[index].next_steps = self.permitted(&self.problems[index].next_steps);
+        }
+    }
+}
+
 pub(super) fn deleting(
     observed: &Observation,
     evidence: &Evidence,
     servers: &[Server],
 ) -> Option<Problem> {
     let (cluster, inventory) = (observed.cluster.known()?, &evidence.inventory);
-    let is_saved = |claim: &Claim| {
-        inventory
-            .volume(claim)
-            .is_some_and(|it| it.is_retained && it.binding == Binding::Reserved(claim.name.clone()))
-    };
-    // A claim without a pod is about to disappear, and a repair retains a volume before it deletes
-    // its claim.
-    let is_retired = |pod: &PodName, claim: &Claim| {
-        let mut steps = evidence.repair.iter().flat_map(Repair::reached);
-        steps.any(|it| it.renews(pod)) && inventory.volume(claim).is_none_or(|it| it.is_retained)
-    };
-    let claims: Vec<(&PodName, &Claim)> = inventory
-        .deleting()
-        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(pod, claim))
-        .collect();
+    let claims = held_by_pods(observed, evidence);
     let mut pods: Vec<PodName> = claims.iter().map(|(pod, _)| (*pod).clone()).collect();
     pods.dedup();
     let first = pods
         .iter()
         .min_by_key(|pod| observed.node(pod).is_some_and(NodeView::is_active))?;
     let names: Vec<&str> = claims.iter().map(|(_, it)| it.name.as_str()).collect();
-    let unsaved = || claims.iter().map(|(_, it)| *it).filter(|it| !is_saved(it));
+    let unsaved = || {
+        claims
+            .iter()
+            .map(|(_, it)| *it)
+            .filter(|it| !is_saved(it, inventory))
+    };
     let restart = Command::kubectl(&cluster.reference.namespace, "delete pod").arg(first);
     // The restart waits for the other servers only to keep a quorum. If they need a repair that
     // this claim holds up, they would never become healthy.

@@ -117,6 +117,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
         logged_members: logged,
         newer_leader: context.newer_leader(),
+        has_endangered_volume: claims::endanger_volume(observed, evidence),
     };
     if other_storage.is_some() {
         storage::without_quorum(&mut assessment, own);
@@ -125,10 +126,11 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         repair::add_steps(&mut assessment, own);
     }
     repair::add_remedies(&mut assessment, own, &evidence.inventory);
-    storage::add_migration(&mut assessment, own, other_storage);
+    storage::add_migration(&mut assessment, own, other_storage, &evidence.inventory);
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
     }
+    assessment.withhold_restarts();
     assessment
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));

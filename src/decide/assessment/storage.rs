@@ -1,9 +1,10 @@
 //! The problems of a server's storage, and the assessment of servers that do not use Raft.
 
 use crate::{
-    decide::facts::{leadership, storage_advice, storage_type},
+    decide::facts::{absent_servers, leadership, storage_advice, storage_type},
     model::{
         assessment::{Assessment, Problem, ProblemId},
+        inventory::Inventory,
         log_cause::LogCause,
         next_step::NextStep,
         observation::Observation,
@@ -57,8 +58,13 @@ pub(super) fn add_migration(
     assessment: &mut Assessment,
     observed: &Observation,
     storage: Option<&str>,
+    inventory: &Inventory,
 ) {
+    // Only a Raft cluster leaves the claims of other servers behind.
+    let is_scaled_down = (observed.voters.known())
+        .is_some_and(|set| !absent_servers::with_volumes(set, inventory).is_empty());
     let migrate = storage_advice::migrate(observed)
+        .filter(|_| !is_scaled_down)
         .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
     let mut first = None;
     for problem in &mut assessment.problems {

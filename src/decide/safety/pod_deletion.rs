@@ -159,6 +159,22 @@ impl ClaimAtRisk {
     }
 }
 
+/// The advice for a cluster with a claim at risk: a printed command must not stop a pod either.
+pub(crate) fn without_restarts(steps: &[NextStep]) -> Vec<NextStep> {
+    let mut instead = Some(NextStep::note(
+        "Stop no pod yet: Kubernetes would delete a claim with it. First save the volume, as \
+         baoctl status describes",
+    ));
+    let admit = |step: &NextStep| {
+        if step.may_stop_pods() {
+            instead.take()
+        } else {
+            Some(step.clone())
+        }
+    };
+    steps.iter().filter_map(admit).collect()
+}
+
 /// How old an observation may be when the request is sent, counted from its first read.
 ///
 /// A fixed limit would stop every run on a slow connection, so the limit follows the time that this

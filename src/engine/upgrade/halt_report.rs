@@ -9,13 +9,18 @@ use crate::{
             halt_cause::{self, Diagnosis},
         },
         facts::{leadership, pod_failure},
-        safety::cluster_health::is_seen,
+        safety::{
+            cluster_health::is_seen,
+            pod_deletion::{self, Claims, PodDeletion},
+        },
     },
     engine::{Kube, Ports, gather_evidence},
     model::{
         assessment::Evidence,
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,
+        names::PodName,
+        next_step::NextStep,
         observation::Observation,
         record::RunRecord,
     },
@@ -130,5 +135,23 @@ pub(super) fn advise(
             observed: &observed,
         };
         halt.advise(halted.after(diagnosis, start_timeout));
+    }
+}
+
+/// Removes the advice that could stop one of these pods, if a claim would disappear with its pod.
+pub(super) async fn check_advice<K: Kube, B, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    halt: &mut Halt,
+    pods: Vec<PodName>,
+) {
+    if !halt.next_steps.iter().any(NextStep::may_stop_pods) {
+        return;
+    }
+    let claims = Claims::IfPermitted;
+    let deletion = PodDeletion { pods, claims };
+    let mounted = ports.kube.claims(&deletion.pods).await;
+    if mounted.is_ok_and(|it| deletion.check(&it).is_err()) {
+        let steps = std::mem::take(&mut halt.next_steps);
+        halt.advise(pod_deletion::without_restarts(&steps));
     }
 }

@@ -8,7 +8,7 @@ use tracing::{Instrument as _, debug_span};
 
 use super::{
     final_observation::unobserved,
-    halt_report::advise,
+    halt_report::{advise, check_advice},
     outcome::{End, Outcome, OutcomeSupplement},
     run_state::RunState,
     verification::Verifier,
@@ -149,7 +149,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
             cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
+            let pods = last.possible_voters().collect();
             advise(halt, on, last, &run, self.start_timeout);
+            if !run_state.ends_quickly {
+                let checked = Box::pin(check_advice(self.ports, halt, pods));
+                unless(checked, stop.other_than(asked)).await;
+            }
         }
         let exit_code = end.exit_code(assessment.is_at_risk());
         let outcome = Outcome {

@@ -105,6 +105,26 @@ fn a_hung_leader_is_not_evicted_in_a_two_voter_cluster() {
     assert_eq!(cluster.result().exit_code.number(), 0);
 }
 
+#[test]
+fn a_halt_suggests_no_pod_deletion_while_a_claim_is_being_deleted() {
+    let crash = "  - when: { event: warning }\n    what: { crash: { side: after } }";
+    let mut cluster = blocked("leader: 0", "to: 2.7.2", crash);
+    cluster.world.lock().servers.allow_mount_reads();
+    assert_eq!(cluster.start(Purpose::Upgrade), KILLED);
+    let mut world = cluster.world.lock();
+    let now = world.now();
+    world
+        .kubernetes
+        .delete_claim_in_use("vault", "data-prod-0", now);
+    drop(world);
+    cluster.resume("");
+    let next = cluster.result().halt.expect("a halt").next.join("\n");
+    assert!(
+        next.contains("Stop no pod") && !next.contains("delete pod"),
+        "{next}"
+    );
+}
+
 /// The next process has no evidence that the other voters had caught up.
 #[test]
 fn a_run_that_is_killed_before_the_eviction_evicts_nothing_when_it_resumes() {

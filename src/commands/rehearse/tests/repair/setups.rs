@@ -62,6 +62,12 @@ const TWO_TAINTED_NODES: Damage = Damage::Changes(&[
     Change::OutOfService(2),
 ]);
 const SCALED_DOWN: Damage = Damage::Changes(&[Change::ScaledDown, Change::Writes]);
+const CLAIMS_DELETED_ON_DEAD_NODES: Damage = Damage::Changes(&[
+    Change::DeadNode(1),
+    Change::DeadNode(2),
+    Change::ClaimDeleted(1),
+    Change::ClaimDeleted(2),
+]);
 const CLAIMS_DELETED: Damage = Damage::Changes(&[
     Change::ClaimDeleted(0),
     Change::ClaimDeleted(1),
@@ -232,6 +238,14 @@ pub(super) const HALTING: &[Setup] = &[
 
 /// Setups that only individual tests use.
 const OTHERS: &[Setup] = &[
+    setup(
+        "claims-deleted-on-dead-nodes",
+        DEAD_NODES,
+        stored_on(
+            Provisioner::Network,
+            lagging(damaged(PARALLEL, CLAIMS_DELETED_ON_DEAD_NODES)),
+        ),
+    ),
     setup("claims-deleted", RESTORE, damaged(PARALLEL, CLAIMS_DELETED)),
     setup(
         "no-provisioner",

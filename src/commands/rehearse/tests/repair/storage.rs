@@ -38,6 +38,24 @@ fn status_moves_servers_with_network_volumes_off_their_dead_nodes() {
 }
 
 #[test]
+fn servers_are_moved_off_their_dead_nodes_only_after_their_volumes_are_saved() {
+    let mut terminal = case::begin("claims-deleted-on-dead-nodes").0;
+    assert_eq!(
+        terminal.baoctl(&words("baoctl repair quorum prod -n vault")),
+        Ok(())
+    );
+    assert!(
+        !transcript(&terminal).contains("kubectl taint"),
+        "{}",
+        transcript(&terminal)
+    );
+    assert_eq!(
+        kubectl_verbs(&passes("claims-deleted-on-dead-nodes")),
+        ["patch", "taint"]
+    );
+}
+
+#[test]
 fn status_leads_to_a_recovery_if_the_volumes_are_tied_to_the_dead_nodes() {
     assert_eq!(kubectl_verbs(&passes("dead-nodes")), [""; 0]);
 }
