@@ -1,7 +1,7 @@
 //! Assesses the pod template of a Helm chart cluster.
 
 use crate::{
-    decide::facts::{image_version, plugin_advice, startup, storage_advice},
+    decide::facts::{image_version, plugin_advice, startup, storage_advice, storage_type},
     model::{
         assessment::{Problem, ProblemId},
         command::Command,
@@ -30,8 +30,10 @@ pub(crate) fn template_problem(
         let stanza = plugin
             .iter()
             .flat_map(|it| plugin_advice::declare(it, &details.next.plugins, true));
-        let migrate = storage_advice::migrate(observed)
-            .filter(|_| server.next.storage.as_deref() == Some("file"));
+        // After a migration, older values can still name the file storage.
+        let needs_migration = server.next.storage.as_deref() == Some("file")
+            && storage_type::in_use(observed, servers).is_some();
+        let migrate = storage_advice::migrate(observed).filter(|_| needs_migration);
         let check = Command::baoctl("preflight", &cluster.reference);
         Some(
             Problem::new(

@@ -28,7 +28,7 @@ fn capacity(gibibytes: u64) -> Capacity {
 }
 
 impl Case {
-    fn has_claim(&mut self, ordinal: u32, state: ClaimState) {
+    pub(super) fn has_claim(&mut self, ordinal: u32, state: ClaimState) {
         let name = format!("pv-{ordinal}");
         let claim = Claim {
             name: format!("data-prod-{ordinal}"),

@@ -2,11 +2,11 @@
 
 use super::*;
 use crate::{
-    decide::facts::storage_advice,
+    decide::{assessment::template_problem, facts::storage_advice},
     model::{
         chart::{Chart, TemplateOwner},
         next_step::{self, NextStep},
-        repair::{FileOperation, MountedStore, Stage},
+        repair::{ClaimState, FileOperation, MountedStore, Stage},
         store::Store,
         workload::UpdateStrategy,
     },
@@ -110,6 +110,7 @@ impl Case {
             &self.world.observed,
             &Evidence {
                 servers: self.servers.clone(),
+                inventory: self.inventory.clone(),
                 ..Evidence::default()
             },
         )
@@ -346,6 +347,32 @@ fn a_server_without_its_raft_directory_gets_the_migration_first() {
                 directory";
     let text = commands(&standalone().assessed_after_exit(line).problems[0].next_steps);
     assert!(text.starts_with("baoctl migrate"), "{text}");
+}
+
+#[test]
+fn no_migration_is_suggested_for_a_server_whose_data_is_in_raft() {
+    let mut case = standalone();
+    case.configure("file:/data");
+    case.world.voters_mut().image = Some(image("2.7.2"));
+    let suggests_migration = |case: &Case| {
+        let problem = template_problem(&case.world.observed, &case.servers, &case.details);
+        commands(&problem.expect("a problem").next_steps).contains("migrate")
+    };
+    assert!(suggests_migration(&case));
+    case.run_on("raft:/data/raft");
+    assert!(!suggests_migration(&case));
+
+    // The claim of another server remains after a scale-down.
+    case.has_claim(2, ClaimState::Bound);
+    case.configure("raft:/data/raft");
+    case.seal(0);
+    case.health(0).initialized = false;
+    let problems = case.assessed().problems;
+    let text: String = problems.iter().map(|it| commands(&it.next_steps)).collect();
+    assert!(
+        text.contains("--replicas=3") && !text.contains("migrate"),
+        "{text}"
+    );
 }
 
 #[test]
