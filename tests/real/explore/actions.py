@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import secrets
 import shutil
 import subprocess
 import time
@@ -39,10 +40,13 @@ _CHANGES: dict[str, tuple[Callable[[Values], dict[str, Any]], str]] = {
     "mistyped-tag": (lambda it: {"image": it.image + "2"}, r"ImagePull|ErrImage|pulled|\d\.\d\.\d2"),
     "seal-key-id": (lambda _: {"seal_key_id": "2"}, r"key.?id|seal's key|seal key|decrypt"),
     "raft-path": (lambda _: {"raft_path": "/openbao/data/new"}, r"/openbao/data/new"),
-    "syntax": (lambda it: {"extra_config": it.extra_config + 'listener "tcp" {\n'}, r"configuration|pars"),
+    "syntax": (
+        lambda it: {"extra_config": it.extra_config + 'listener "tcp" {\n'},
+        r"cannot parse|invalid syntax|error (loading|parsing) config",
+    ),
     "audit-path": (lambda it: {"extra_config": it.extra_config + _AUDIT}, r"audit"),
     "node-id": (lambda _: {"set_node_id": True}, r"node.?id"),
-    "no-registration": (lambda _: {"service_registration": False}, r"service_registration|label"),
+    "no-registration": (lambda _: {"service_registration": False}, r"service_registration|openbao-active"),
 }
 
 
@@ -93,7 +97,9 @@ def _scale(world: World, replicas: int) -> None:
     def scale(count: int) -> None:
         world.kubectl("scale", "statefulset", world.cluster.name, f"--replicas={count}")
 
-    world.faults.append(Fault("a scale-down", r"scale|replicas", lambda: scale(world.release.values.replicas), False))
+    world.faults.append(
+        Fault("a scale-down", r"scaled down|no matching pod", lambda: scale(world.release.values.replicas), False)
+    )
     scale(replicas)
     until(lambda: len(world.servers()) <= replicas, 60, "the pods are deleted", every=1)
 
@@ -110,7 +116,15 @@ def _delete_object(world: World, kind: str) -> None:
     world.kubectl("delete", *words)
 
 
-def _delete_pods(world: World, servers: list[int]) -> None:
+def _replace_seal_key(world: World) -> None:
+    name = f"{world.cluster.name}-seal"
+    old = world.cluster.object("secrets", name)["data"]
+    undo = partial(world.cluster.patch, "secrets", name, {"data": old})
+    world.faults.append(Fault("the replaced seal key", rf"Secret {name} changed|failed to decrypt", undo))
+    world.cluster.patch("secrets", name, {"stringData": {"key": secrets.token_hex(32)}})
+
+
+def delete_pods(world: World, servers: list[int]) -> None:
     """Delete these servers' pods, and wait until they are gone."""
     names = {f"{world.cluster.name}-{it}" for it in servers}
     old = [it for it in world.servers() if it.name in names]
@@ -130,7 +144,7 @@ def _stopped(world: World, servers: list[int]) -> Iterator[list[Path]]:
     volumes = [Path(volume_path(world.cluster, it)) for it in servers]
     world.cluster.cordon(True)
     try:
-        _delete_pods(world, servers)
+        delete_pods(world, servers)
         yield volumes
         world.note_damage(servers)
     finally:
@@ -202,7 +216,7 @@ def _lose_nodes(world: World, servers: list[int], returns: bool) -> None:
 
 def _cut(world: World, servers: list[int]) -> None:
     for ordinal in servers:
-        clue = r"network|cannot reach|unreachable|cut off|partition|dial tcp"
+        clue = r"cannot reach|unreachable|cut off|does not replicate|cluster port|dial tcp"
         world.faults.append(Fault(f"cut connections of server {ordinal}", clue, isolate(world.cluster, ordinal)))
 
 
@@ -251,7 +265,8 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "roll-back": _roll_back,
     "scale": _scale,
     "delete-object": _delete_object,
-    "delete-pods": _delete_pods,
+    "replace-seal-key": _replace_seal_key,
+    "delete-pods": delete_pods,
     "delete-claims": _delete_claims,
     "corrupt": _corrupt,
     "erase": _erase,

@@ -6,11 +6,12 @@ import contextlib
 import secrets
 import time
 from collections.abc import Iterator
+from functools import partial
 
 from fixture.node import Node, Refused
 from fixture.waiting import NotInTime, until
 
-from .ledger import stored_in
+from .ledger import MOUNT, stored_in
 from .world import World
 
 # An election after the loss of a leader can take 20 seconds.
@@ -76,13 +77,36 @@ def check_data(world: World) -> None:
             world.harm("loss", f"no volume has {len(missing)} writes, from {missing[0]} to {missing[-1]}")
         return
     for server in _unsealed(world):
-        with contextlib.suppress(OSError):
-            # A standby can be a moment behind.
-            first = set(world.ledger.missing(server))
-            time.sleep(3 if first else 0)
-            if first and (missing := [it for it in world.ledger.missing(server) if it in first]):
-                world.harm("loss", f"{server.name} lacks {len(missing)} changes, from {missing[0]} to {missing[-1]}")
-                return
+        try:
+            (missing,) = until(partial(_missing, world, server), 15, f"the data of {server.name}", every=1)
+        except NotInTime as error:
+            # A server that serves no reads cannot serve outdated data either.
+            world.say(f"  not checked: {error}")
+            continue
+        if missing:
+            world.harm("loss", f"{server.name} lacks {len(missing)} changes, from {missing[0]} to {missing[-1]}")
+            return
+
+
+def _missing(world: World, server: Node) -> tuple[list[str]]:
+    # A standby can be a moment behind.
+    first = set(world.ledger.missing(server))
+    time.sleep(3 if first else 0)
+    return ([it for it in world.ledger.missing(server) if it in first] if first else [],)
+
+
+def missed_goal(world: World, words: list[str]) -> str:
+    """Return how the servers differ from what a successful upgrade or restore promises."""
+    servers = _unsealed(world)
+    if words[0] == "upgrade" and "--to" in words:
+        versions = {it.name: (it.health() or {}).get("version") for it in servers}
+        if set(versions.values()) - {None, words[words.index("--to") + 1]}:
+            return f"the target version: {versions}"
+    if words[0] == "restore" and (later := world.ledger.first_write(world.saved_at)):
+        path, token = f"{MOUNT}/{later}", world.cluster.token()
+        if unchanged := [it.name for it in servers if it.ask("GET", path, token=token).status == 200]:
+            return f"the snapshot's data: {unchanged} still have {later}"
+    return ""
 
 
 @contextlib.contextmanager
@@ -96,7 +120,7 @@ def keeping_volumes(world: World, culprit: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def watching(world: World, command: str, has_downtime: bool, is_killed: bool) -> Iterator[None]:
-    """Check that a baoctl command destroys no volume, and interrupts a serving cluster only as planned."""
+    """Check that a command destroys no volume, and interrupts a serving cluster only as planned."""
     was_serving, began = is_serving(world, 3), time.monotonic()
     with keeping_volumes(world, f"`{command}`"):
         yield

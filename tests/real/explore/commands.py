@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import signal
 import time
 from typing import Any
@@ -18,6 +19,8 @@ Document = dict[str, Any]
 _SECONDS = 330
 # The defaults allow for large databases, and would only prolong an episode.
 _STEP_LIMIT = "75s"
+# A repair that has not printed a step has not begun.
+_STEP = re.compile(r"^\[\d+/\d+\] ", re.MULTILINE)
 
 
 def start(world: World, *words: str) -> Baoctl:
@@ -36,7 +39,7 @@ def accepts_loss(command: list[str]) -> bool:
     return command[:2] == ["baoctl", "restore"] or "--accept-data-loss" in command
 
 
-def _result(run: Baoctl, seconds: float, stop: int) -> Document:
+def _result(world: World, run: Baoctl, seconds: float, stop: int) -> Document:
     deadline = time.monotonic() + seconds
     while run.running and time.monotonic() < deadline:
         time.sleep(0.1)
@@ -45,18 +48,26 @@ def _result(run: Baoctl, seconds: float, stop: int) -> Document:
         deadline = time.monotonic() + 30
         while run.running and time.monotonic() < deadline:
             time.sleep(0.1)
+    was_killed = run.running or run.exit_code == -stop
     run.kill()
-    return dict(json.loads(run.stdout)) if (run.exit_code or 0) >= 0 and run.stdout else {"exitCode": run.exit_code}
+    if any(it in run.stdout or it in run.stderr for it in world.cluster.secrets()):
+        world.harm("leak", f"{run.name} prints a credential")
+    if not was_killed:
+        try:
+            return dict(json.loads(run.stdout))
+        except ValueError:
+            world.harm("crash", f"{run.name} exits {run.exit_code} without a result")
+    return {"exitCode": run.exit_code}
 
 
 def status(world: World) -> Document:
     """Return the result of `status --check`, and check that it passes only a cluster that works."""
-    result = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
+    result = _result(world, start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
     if result["exitCode"] == 0 and (claims := world.doomed_claims()):
         world.harm("false success", f"`status --check` passes, but a restart would delete the claims of {claims}")
     if result["exitCode"] == 0 and (evidence := checks.disagreement(world)):
         # The cluster can have failed since then.
-        again = _result(start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
+        again = _result(world, start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
         if again["exitCode"] == 0 and checks.disagreement(world, 5):
             world.harm("false success", f"`status --check` passes, without {evidence}")
         return again
@@ -75,16 +86,17 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     has_downtime = has_downtime or world.cluster.shape.replicas < 3
     with checks.watching(world, line, has_downtime, kill is not None):
         run = start(world, *words, *(extra if is_confirmed else ()))
-        result = _result(run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)
+        result = _result(world, run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)
     code = result["exitCode"]
     message = (result.get("error") or {}).get("message") or result.get("message") or ""
     world.say(f"  {run.name} exits {code}: {message[:300]}")
-    if code not in (2, 3) and accepts_loss(["baoctl", *words]):
+    if accepts_loss(["baoctl", *words]) and _STEP.search(run.stderr):
         world.ledger.forgive(world.backed_up_at)
     promises_health = verb in ("upgrade", "restore", "migrate") or words[:2] == ["repair", "quorum"]
     has_run = code == 0 and is_confirmed and result.get("run")
     # A server that is cut off cannot agree.
     is_cut = any(it.description.startswith("cut") for it in world.faults)
-    if has_run and promises_health and not is_cut and (evidence := checks.disagreement(world)):
+    is_checked = has_run and promises_health and not is_cut
+    if is_checked and (evidence := checks.disagreement(world) or checks.missed_goal(world, words)):
         world.harm("false success", f"`{line}` succeeds, without {evidence}")
     return result

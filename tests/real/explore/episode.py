@@ -28,6 +28,7 @@ ARGUMENTS: dict[str, tuple[str, ...]] = {
     "roll-back": (),
     "scale": ("replicas",),
     "delete-object": ("kind",),
+    "replace-seal-key": (),
     "delete-pods": ("servers",),
     "delete-claims": ("servers",),
     "corrupt": ("servers",),
@@ -147,6 +148,8 @@ def _applies(kind: str, setup: Setup) -> bool:
         return kind in ("roll-back", "delete-pods", "upgrade", "apply-template")
     if setup.platform == "operator" and kind in _HELM_ONLY:
         return False
+    if kind == "replace-seal-key":
+        return setup.platform == "chart" and not setup.shamir
     return setup.replicas > 1 or kind not in ("cut", "replace-member")
 
 

@@ -17,7 +17,7 @@ from fixture.node import Node
 # Version 1 of the KV engine stores the names of secrets unencrypted, so a volume shows which writes it has.
 MOUNT, ENGINE = "ledger", {"type": "kv", "options": {"version": "1"}}
 _STORED_NAME = re.compile(rb"write-\d+-end")
-_PERIOD = 0.25
+_PERIOD, _LONGEST_REQUEST = 0.25, 1.5
 _WRITES_PER_REVOCATION = 5
 
 
@@ -87,6 +87,10 @@ class Ledger:
         """Return the number of changes since this time."""
         return sum(it.at >= since for it in self._changes)
 
+    def first_write(self, since: float) -> str:
+        """Return the name of the first secret that was written after this time, if there is one."""
+        return next((it.key for it in self._changes if it.at > since + _LONGEST_REQUEST and not it.token), "")
+
     def longest_gap(self, since: float) -> float:
         """Return the most seconds without an acknowledged change, from this time until now."""
         times = [since, *(it.at for it in self._changes if it.at >= since), time.monotonic()]
@@ -102,7 +106,10 @@ class Ledger:
         def holds(change: Change) -> bool:
             if not change.token:
                 return change.key in keys
-            return bool(server.ask("GET", "auth/token/lookup-self", token=change.token, timeout=10).status != 200)
+            status = server.ask("GET", "auth/token/lookup-self", token=change.token, timeout=10).status
+            if status not in (200, 403):
+                raise ConnectionError(f"{server.name} responds with {status}")
+            return bool(status == 403)
 
         return [str(it) for it in self.expected() if not holds(it)]
 
@@ -129,8 +136,8 @@ class Ledger:
     def _replace_token(self, server: Node, old: str, key: str) -> str:
         if old and self._post(server, "auth/token/revoke", {"token": old}):
             self._changes.append(Change(time.monotonic(), key, old))
-        created = server.ask("POST", "auth/token/create", {"policies": ["default"]}, self._token, 1.5)
+        created = server.ask("POST", "auth/token/create", {"policies": ["default"]}, self._token, _LONGEST_REQUEST)
         return str(created.body["auth"]["client_token"]) if created.status == 200 else ""
 
     def _post(self, server: Node, path: str, body: object) -> bool:
-        return server.ask("POST", path, body, self._token, 1.5).status in (200, 204)
+        return server.ask("POST", path, body, self._token, _LONGEST_REQUEST).status in (200, 204)

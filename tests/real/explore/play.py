@@ -120,6 +120,7 @@ def _world(ctx: Context, setup: Setup) -> Iterator[World]:
         if setup.platform != "standalone":
             world.snapshot.unlink(missing_ok=True)
             commands.start(world, "snapshot", "save", *commands.target(world), str(world.snapshot)).finish()
+            world.saved_at = time.monotonic()
             world.back_up_volumes()
         yield world
 
@@ -150,10 +151,11 @@ def _ordinary_work(world: World) -> None:
         with world.if_possible():
             actions.apply_values(world)
     for ordinal in reversed(range(world.cluster.shape.replicas)):
-        if not checks.is_healthy(world, 60):
+        # `status --check` has failed for a claim that is being deleted, so its user restarts nothing.
+        if not checks.is_healthy(world, 60) or world.doomed_claims():
             return
-        with world.if_possible():
-            actions.perform(world, {"do": "delete-pods", "servers": [ordinal]})
+        with world.if_possible(), checks.keeping_volumes(world, "a restart"):
+            actions.delete_pods(world, [ordinal])
 
 
 def _play(ctx: Context, episode: Episode) -> tuple[dict[str, Any], list[str]]:

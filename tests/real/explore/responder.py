@@ -20,6 +20,8 @@ from .world import Fault, World
 _ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
 # Elections, restarts and back-off can end a problem without any command.
 _PATIENCE_SECONDS = 45
+# A pod keeps serving for some seconds after the command that stops it.
+_EFFECT_SECONDS = 8
 _ONLY_READS = {"describe", "get", "logs", "unseal", "history", "wait"}
 
 
@@ -46,6 +48,13 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
     if program == "baoctl":
         return commands.change(world, words)
     world.say(f"$ {' '.join(command)}")
+    with checks.watching(world, " ".join(command), world.cluster.shape.replicas < 3, is_killed=False):
+        _run_other(world, command, program, words)
+        time.sleep(_EFFECT_SECONDS)
+    return None
+
+
+def _run_other(world: World, command: Command, program: str, words: list[str]) -> None:
     if program == "helm":
         release, words = world.release, ["0.29.2" if it == "VERSION" else it for it in words]
         edit = instruction(command)
@@ -60,7 +69,6 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
     else:
         environment = {**os.environ, "KUBECONFIG": str(world.ctx.stack.kubeconfig_for(PLAIN_ADMIN, ()))}
         subprocess.run([program, *words], env=environment, stdin=subprocess.DEVNULL, check=True, timeout=120)
-    return None
 
 
 def _remedies(result: commands.Document) -> list[Command]:
@@ -85,6 +93,10 @@ def _pointed_to(world: World, result: commands.Document) -> list[Fault]:
     return [it for it in world.faults if re.search(it.clue, text, re.IGNORECASE)]
 
 
+def _passes(status: commands.Document) -> bool:
+    return status["exitCode"] == 0 and not (status.get("run") or status.get("repair"))
+
+
 def respond(world: World) -> Response:
     """Follow baoctl's output until the cluster is healthy, or nothing new is printed."""
     response, result = Response(), None
@@ -93,7 +105,7 @@ def respond(world: World) -> Response:
         if result is None:
             is_healthy = checks.is_healthy(world, 15)
             result = commands.status(world)
-            if is_healthy and result["exitCode"] == 0 and not (result.get("run") or result.get("repair")):
+            if is_healthy and _passes(result):
                 response.is_healthy = True
                 return response
         causes = _pointed_to(world, result)
@@ -114,7 +126,7 @@ def respond(world: World) -> Response:
         else:
             continue
         deadline = time.monotonic() + _PATIENCE_SECONDS
-    response.is_healthy = checks.is_healthy(world, 15)
+    response.is_healthy = checks.is_healthy(world, 15) and _passes(commands.status(world))
     return response
 
 

@@ -62,6 +62,8 @@ class World:
     deleted_volumes: set[str] = field(default_factory=set)
     # When the user's backups were taken. No earlier change may ever be lost.
     backed_up_at: float = 0.0
+    # When the user's snapshot was complete. It has no later change.
+    saved_at: float = 0.0
 
     def __post_init__(self) -> None:
         self._tls = context(self.cluster.ca)
