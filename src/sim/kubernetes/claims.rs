@@ -154,7 +154,17 @@ impl Kubernetes {
                 && pod.key.name == user(key)
                 && pod.stage != Stage::Pending
         });
-        if deleting && !used {
+        // Any other scheduled pod keeps the claim too, even after its containers have exited.
+        let all = super::selector::Filter::default();
+        let has_helper = (self.store.list(Kind::Pod, &key.namespace, &all)).any(|(name, pod)| {
+            let claim = &pod.value["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"];
+            name.name != user(key)
+                && pod.value["spec"]["nodeName"].is_string()
+                && *claim == key.name
+        });
+        if deleting && !used && has_helper {
+            self.release_claim(key);
+        } else if deleting && !used {
             self.erase(key);
         }
         #[cfg(test)]
