@@ -46,12 +46,19 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     let repair = Box::pin(unfinished_repair(session, observed)).await;
     let shares = async |pod: &Pod| session.nodes.read_key_shares(pod).await;
+    let inventory = Box::pin(inventory(session, observed)).await;
+    let (kube, clock) = (session.kubernetes.kube.as_ref(), &session.kubernetes.clock);
+    let replaced_key = match inventory.deleting().next() {
+        Some(_) => Box::pin(engine::replaced_key(kube, clock, observed)).await,
+        None => None,
+    };
     Evidence {
+        inventory,
+        replaced_key,
         revisions: Box::pin(revisions(session, observed, &evidence))
             .await
             .unwrap_or_default(),
         namespaces: Box::pin(namespace_seals(session, observed)).await,
-        inventory: Box::pin(inventory(session, observed)).await,
         markers: Box::pin(markers(session, observed, repair.as_ref()))
             .await
             .unwrap_or_default(),

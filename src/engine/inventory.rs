@@ -8,10 +8,11 @@ use crate::{
     model::{
         inventory::Inventory,
         names::PodName,
+        node::NodeView,
         observation::Observation,
         repair::{ClaimState, Repair},
     },
-    ports::{Clock, repair::RepairKube, within},
+    ports::{Clock, PortError, repair::RepairKube, within},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -47,6 +48,25 @@ pub(crate) async fn gather_inventory(
         Some((name.clone(), volume))
     });
     let volumes = join_all(reads).await.into_iter().flatten().collect();
+    let helpers = inventory.deleting().map(async |(pod, _)| {
+        let helper = within(clock, TIMEOUT, kube.helper(pod)).await.ok()?;
+        helper.map(|_| pod.clone())
+    });
+    inventory.helpers = join_all(helpers).await.into_iter().flatten().collect();
     inventory.volumes = volumes;
     inventory
+}
+
+/// The Secret of a chart cluster's static seal, if no unsealed server has started with its current
+/// contents. This reads the Secret, so call it only before the last unsealed server could restart.
+pub(crate) async fn replaced_key(
+    kube: &impl RepairKube,
+    clock: &impl Clock,
+    observed: &Observation,
+) -> Option<String> {
+    let set = observed.user_managed().and(observed.voters.known())?;
+    let is_unsealed = |it: &PodName| observed.node(it).is_some_and(NodeView::is_unsealed);
+    let unsealed: Vec<PodName> = set.pod_names().filter(is_unsealed).collect();
+    let read = async { Ok::<_, PortError>(kube.replaced_key(set, &unsealed).await) };
+    within(clock, TIMEOUT, read).await.ok()?
 }

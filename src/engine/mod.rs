@@ -20,7 +20,7 @@ mod with_deadlines;
 
 pub(crate) use assessment::{gather_evidence, temporary_servers};
 pub use emit::Events;
-pub(crate) use inventory::gather_inventory;
+pub(crate) use inventory::{gather_inventory, replaced_key};
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;
 pub use stop::{Stop, StopReason, Stopper};

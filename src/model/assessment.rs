@@ -223,6 +223,9 @@ macro_rules! problems {
 }
 
 problems! {
+    ClaimDeleting "claim-deleting" Critical false,
+        "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
+        "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     SeveralClusters "several-clusters" Critical false,
         "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
         "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](#replace-a-member) the other servers.";
@@ -235,9 +238,6 @@ problems! {
     StorageChange "storage-change" Critical false,
         "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
         "Restart no pod. Revert the Helm values, or [migrate](migrate.md) a standalone server to Raft.";
-    ClaimDeleting "claim-deleting" Critical false,
-        "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
-        "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     AheadOfLeader "ahead-of-leader" Critical false,
         "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes.",
         "[Replace the member](#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
@@ -364,6 +364,9 @@ pub(crate) struct Evidence {
     pub(crate) servers: Vec<server_config::Server>,
     /// The type of an external seal. It is read only if the elected leader does not respond.
     pub(crate) external_seal: Option<String>,
+    /// The Secret with the seal's key, if it has changed since the servers started. It is read only
+    /// if a claim is being deleted.
+    pub(crate) replaced_key: Option<String>,
     /// Whether the node of each unavailable pod is Ready. Empty if baoctl may not read nodes.
     pub(crate) ready_nodes: BTreeMap<String, bool>,
     /// Whether each server has the marker of an unfinished restore. A server that may lack it only

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{
+    command::Command,
     fact::Fact,
     names::PodName,
+    next_step::NextStep,
     repair::{Claim, ClaimState},
 };
 
@@ -15,6 +17,8 @@ pub(crate) struct Inventory {
     pub(crate) claims: Fact<BTreeMap<PodName, Vec<Claim>>>,
     /// The PersistentVolumes that were read, by name. Any other volume is unknown.
     pub(crate) volumes: BTreeMap<String, PersistentVolume>,
+    /// The servers that have a claim that is being deleted, and a helper pod that keeps it.
+    pub(crate) helpers: Vec<PodName>,
 }
 
 impl Default for Inventory {
@@ -22,6 +26,7 @@ impl Default for Inventory {
         Self {
             claims: Fact::Unknown("the claims were not read".to_owned()),
             volumes: BTreeMap::new(),
+            helpers: Vec::new(),
         }
     }
 }
@@ -71,6 +76,19 @@ impl Inventory {
     }
 }
 
+/// The step that makes these volumes outlive their deleted claims, and bind to the next ones.
+pub(crate) fn reserve<'a>(volumes: impl IntoIterator<Item = &'a String>) -> NextStep {
+    let patch = serde_json::json!({ "spec": {
+        "persistentVolumeReclaimPolicy": "Retain",
+        "claimRef": { "uid": null, "resourceVersion": null },
+    } });
+    let command = Command::new(Command::KUBECTL, "patch persistentvolume").args(volumes);
+    NextStep::run(
+        "Restart no pod yet. To keep the volumes, and reserve them for the next claims",
+        command.merge_patch(&patch),
+    )
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PersistentVolume {
     pub(crate) name: String,
@@ -78,6 +96,8 @@ pub(crate) struct PersistentVolume {
     /// Identifies the storage, as a path. Two volumes can have the same directory.
     pub(crate) source: String,
     pub(crate) is_retained: bool,
+    /// Whether the object disappears once it is no longer bound.
+    pub(crate) is_deleting: bool,
     pub(crate) binding: Binding,
     pub(crate) capacity: Capacity,
 }

@@ -33,6 +33,12 @@ impl fmt::Display for ClusterRef {
 pub struct PodName(pub String);
 
 impl PodName {
+    /// The name of the pod in which a repair changes this server's files. It is fixed, so a helper that
+    /// a killed process left behind must be deleted first, and cannot change the files later.
+    pub(crate) fn helper(&self) -> String {
+        format!("baoctl-{self}")
+    }
+
     /// Returns the name of a StatefulSet's pod at `ordinal`.
     #[must_use]
     pub fn of(statefulset: &str, ordinal: u32) -> Self {

@@ -140,6 +140,10 @@ pub(crate) trait RepairKube {
     /// longer start.
     async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError>;
 
+    /// Returns the Secret with a static seal's key, if it has changed or disappeared since the last of
+    /// these `servers` started. Uses the configuration that was read last.
+    async fn replaced_key(&self, set: &Workload, servers: &[PodName]) -> Option<String>;
+
     /// Returns the pod templates that Kubernetes keeps in the StatefulSet's history.
     async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError>;
 

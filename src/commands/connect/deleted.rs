@@ -8,6 +8,7 @@ use crate::{
     model::{
         chart::{PLACEHOLDERS, helm_upgrade},
         exit_code::ExitCode,
+        inventory,
     },
     ports::{Clock, PortError, within},
 };
@@ -34,14 +35,28 @@ pub(super) async fn remains(
         "StatefulSet {namespace}/{set} does not exist, but {} remain",
         lists.join(" and ")
     );
-    let error = Error::new(ExitCode::Unreachable, message)
-        .hint("Delete no pod or claim. A new StatefulSet with the same name uses them");
+    let error = Error::new(ExitCode::Unreachable, message);
+    let error = if left.endangered.is_empty() {
+        error.hint("Delete no pod or claim. A new StatefulSet with the same name uses them")
+    } else {
+        let warning =
+            "Claims are being deleted, and disappear when a new StatefulSet replaces their pods";
+        error
+            .hint(warning)
+            .steps([inventory::reserve(&left.endangered)])
+    };
     let Some(release) = &left.release else {
         return Some(error);
     };
+    // No hold protects the pods of a new StatefulSet, and no check covers its template.
+    let version = match left.tags.first().filter(|_| left.tags.len() == 1) {
+        Some(tag) => format!("set server.image.tag to {tag}"),
+        None => "keep the version that last ran".to_owned(),
+    };
     let description = format!(
-        "Sync the release {release} again, or install it with the same values if it was \
-         uninstalled. With Helm, {PLACEHOLDERS}. `helm list` shows the chart's version"
+        "The new StatefulSet can restart the servers unchecked, so revert any pending change in \
+         your values, and {version}. Then sync the release {release} again, or install it if it \
+         was uninstalled. With Helm, {PLACEHOLDERS}. `helm list` shows the chart's version"
     );
     Some(error.run(
         description,

@@ -1,15 +1,14 @@
 //! Claims that were deleted while their pods still use them.
 
-use serde_json::json;
-
 use super::pending_change;
 use crate::{
     decide::safety::pod_deletion,
     model::{
         assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+        cluster_health::ClusterHealth,
         command::Command,
-        inventory::{Binding, Inventory},
-        names::PodName,
+        inventory::{self, Binding, Inventory},
+        names::{ClusterRef, PodName},
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
@@ -25,6 +24,13 @@ fn is_saved(claim: &Claim, inventory: &Inventory) -> bool {
         .is_some_and(|it| it.is_retained && it.binding == Binding::Reserved(claim.name.clone()))
 }
 
+/// The pods that keep a server's claims. Even a helper pod that has finished does.
+fn holders(server: &PodName, observed: &Observation, inventory: &Inventory) -> Vec<String> {
+    let helper = inventory.helpers.contains(server).then(|| server.helper());
+    let own = observed.pod(server).map(|_| server.to_string());
+    helper.into_iter().chain(own).collect()
+}
+
 /// A claim without a pod is about to disappear, and a repair retains a volume before it deletes its
 /// claim.
 fn held_by_pods<'a>(
@@ -38,7 +44,9 @@ fn held_by_pods<'a>(
     };
     inventory
         .deleting()
-        .filter(|(pod, claim)| observed.pod(pod).is_some() && !is_retired(pod, claim))
+        .filter(|(pod, claim)| {
+            !holders(pod, observed, inventory).is_empty() && !is_retired(pod, claim)
+        })
         .collect()
 }
 
@@ -70,6 +78,7 @@ pub(super) fn deleting(
     observed: &Observation,
     evidence: &Evidence,
     servers: &[Server],
+    health: &ClusterHealth,
 ) -> Option<Problem> {
     let (cluster, inventory) = (observed.cluster.known()?, &evidence.inventory);
     let claims = held_by_pods(observed, evidence);
@@ -85,7 +94,8 @@ pub(super) fn deleting(
             .map(|(_, it)| *it)
             .filter(|it| !is_saved(it, inventory))
     };
-    let restart = Command::kubectl(&cluster.reference.namespace, "delete pod").arg(first);
+    let restart = Command::kubectl(&cluster.reference.namespace, "delete pod")
+        .args(holders(first, observed, inventory));
     // The restart waits for the other servers only to keep a quorum. If they need a repair that
     // this claim holds up, they would never become healthy.
     let has_leader = servers.iter().any(|it| it.role == Role::Leader);
@@ -99,28 +109,26 @@ pub(super) fn deleting(
             && server.pod != *first
             && (server.condition).is_some_and(|id| !(holds_repair_up && needs_repair(id)))
     };
+    let is_needed = has_leader
+        && !holds_repair_up
+        && health.voters > health.quorum
+        && health.serving == health.quorum
+        && !health.away.contains_key(first);
     let pending = pending_change::of_pod(first, observed, evidence);
     let steps = if unsaved().next().is_some() {
-        let patch = json!({ "spec": {
-            "persistentVolumeReclaimPolicy": "Retain",
-            "claimRef": { "uid": null, "resourceVersion": null },
-        } });
-        let command = Command::new(Command::KUBECTL, "patch persistentvolume")
-            .args(unsaved().filter_map(|it| it.volume.as_ref()))
-            .merge_patch(&patch);
         let next = if unsaved().all(|it| inventory.volume(it).is_some()) {
             "Then run baoctl status again"
         } else {
-            "baoctl may not read the volumes. Once that command has succeeded, delete these pods \
+            "baoctl cannot read the volumes. Once that command has succeeded, delete these pods \
              one at a time, and wait until each is Ready"
         };
-        vec![
-            NextStep::run(
-                "Restart no pod yet. To keep the volumes, and reserve them for the next claims",
-                command,
-            ),
-            pending.unwrap_or_else(|| NextStep::note(next)),
-        ]
+        let next = pending.unwrap_or_else(|| NextStep::note(next));
+        save(
+            &unsaved().collect::<Vec<_>>(),
+            inventory,
+            &cluster.reference,
+            next,
+        )
     } else if let Some(pending) = pending {
         vec![NextStep::note("The volumes are safe"), pending]
     } else if let Some(down) = servers.iter().find(is_awaited) {
@@ -128,6 +136,17 @@ pub(super) fn deleting(
             "The volumes are safe. Run baoctl status again once {} is healthy",
             down.pod
         ))]
+    } else if (servers.iter())
+        .any(|it| it.pod == *first && it.condition == Some(ProblemId::NodeLost))
+    {
+        // Without its node, a deleted pod would only stay Terminating.
+        vec![NextStep::note(
+            "The volumes are safe. Handle the lost node next",
+        )]
+    } else if is_needed {
+        let wait =
+            "The volumes are safe. Run baoctl status again once the cluster can spare a voter";
+        vec![NextStep::note(wait)]
     } else {
         let description =
             format!("The volumes are safe. To restart {first} with a new claim on its own volume");
@@ -153,4 +172,43 @@ pub(super) fn deleting(
         pods,
         ..Problem::new(ProblemId::ClaimDeleting, message).steps(steps)
     })
+}
+
+/// The steps that keep the volumes of these claims, before the `next` one. Reserving a volume unbinds
+/// it, so one that is also being deleted would disappear at once.
+fn save(
+    claims: &[&Claim],
+    inventory: &Inventory,
+    cluster: &ClusterRef,
+    next: NextStep,
+) -> Vec<NextStep> {
+    let is_deleting = |name: &&String| {
+        inventory
+            .volumes
+            .get(*name)
+            .is_some_and(|it| it.is_deleting)
+    };
+    let volumes = claims.iter().filter_map(|it| it.volume.as_ref());
+    let (deleting, intact): (Vec<&String>, Vec<&String>) = volumes.partition(is_deleting);
+    let mut steps = Vec::from_iter((!intact.is_empty()).then(|| inventory::reserve(intact)));
+    if deleting.is_empty() {
+        steps.push(next);
+        return steps;
+    }
+    let retain = serde_json::json!({ "spec": { "persistentVolumeReclaimPolicy": "Retain" } });
+    steps.extend([
+        NextStep::run(
+            "Restart no pod yet. These volumes are also being deleted, so no new claim can get \
+             them. To keep their storage",
+            Command::new(Command::KUBECTL, "patch persistentvolume")
+                .args(deleting)
+                .merge_patch(&retain),
+        ),
+        NextStep::run(
+            "Their servers will restart empty, and must rejoin or be restored. Before you restart \
+             them one at a time, save a snapshot",
+            Command::baoctl("snapshot save", cluster).arg("now.snap"),
+        ),
+    ]);
+    steps
 }

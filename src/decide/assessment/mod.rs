@@ -99,7 +99,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
-    problems.extend(claims::deleting(observed, evidence, &servers));
+    problems.extend(claims::deleting(observed, evidence, &servers, &health));
     problems.extend(storage::pending_change(own, &evidence.servers));
     let other_storage = storage_type::in_use(own, &evidence.servers);
     if other_storage.is_none() {

@@ -11,12 +11,15 @@ pub(super) fn of_image(observed: &Observation) -> Option<NextStep> {
         .voters
         .known()
         .filter(|_| !is_confirmed(observed))?;
-    let other = set.pods.iter().find(|it| it.image != set.image)?;
-    let (next, now) = (set.image.as_ref()?, other.image.as_ref()?);
+    let next = set.image.as_ref()?;
+    let data = match set.pods.iter().find(|it| it.image != set.image) {
+        Some(other) => format!("{} has {}", other.pod.name, other.image.as_ref()?),
+        None if set.pods.is_empty() => "no pod shows which image last ran".to_owned(),
+        None => return None,
+    };
     Some(NextStep::note(format!(
-        "The pod template has {next}, but {} has {now}. Unless the data already belongs to the \
-         template's version, set the previous image first: new pods could upgrade it irreversibly",
-        other.pod.name
+        "The pod template has {next}, but {data}. Unless the data already belongs to the \
+         template's version, set the previous image first: new pods could upgrade it irreversibly"
     )))
 }
 
@@ -26,6 +29,12 @@ pub(super) fn of_pod(
     observed: &Observation,
     evidence: &Evidence,
 ) -> Option<NextStep> {
+    if let Some(secret) = &evidence.replaced_key {
+        return Some(NextStep::note(format!(
+            "{secret} changed after {name} read its seal key from it. Delete the pod only once \
+             you have checked that it has the same key"
+        )));
+    }
     let set = observed
         .voters
         .known()

@@ -24,6 +24,12 @@ impl Refusal {
         self.steps(steps)
     }
 
+    /// Omits the steps that are not safe to follow now.
+    pub(super) fn permitted(mut self, view: &View) -> Self {
+        let steps = view.whole.permitted(&std::mem::take(&mut self.next_steps));
+        self.steps(steps)
+    }
+
     pub(crate) fn unfinished(repair: &Repair, cluster: &ClusterRef) -> Self {
         let why = format!(
             "the {} that {} started is unfinished",

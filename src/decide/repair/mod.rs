@@ -106,6 +106,9 @@ pub(crate) struct View {
     pub(crate) removal: Removal,
     /// The empty servers that can join with the files that they have. Read only for a new plan.
     pub(crate) blank: Vec<PodName>,
+    /// The Secret with the seal's key, if no unsealed server has started with its current contents.
+    /// Read only for a new plan.
+    pub(crate) replaced_key: Option<String>,
     /// The stores on a standalone server's volume. Read only for the plan of a migration.
     pub(crate) scan: Option<Scan>,
     /// Read only before and after a migration.

@@ -4,7 +4,7 @@ use super::{View, held_back, new_volume, uncompared};
 use crate::{
     decide::{
         assessment::{is_lost, ways_to_keep},
-        facts::{cluster_ids, leadership, unreached},
+        facts::{absent_servers, cluster_ids, leadership, unreached},
         run_choice::Refusal,
         safety::irreversible,
     },
@@ -192,7 +192,14 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
             return refusal;
         }
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
-        return refusal.run("No server has usable data. To restore a snapshot", restore);
+        // The members in a log can be outdated, so they rule out no claim here.
+        return match absent_servers::scale_back(&view.observed, &view.inventory, None) {
+            Some(scale) => (refusal.steps([scale])).run(
+                "Only if no other claim has your data, restore a snapshot",
+                restore,
+            ),
+            None => refusal.run("No server has usable data. To restore a snapshot", restore),
+        };
     };
     let is_away = |pod: PodName| {
         is_lost(&pod)

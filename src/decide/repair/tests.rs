@@ -232,6 +232,7 @@ impl Case {
             reserved: Vec::new(),
             has_tls_mismatch: false,
             blank: Vec::new(),
+            replaced_key: None,
             scan: self.scan.clone(),
             mounts: self.mounts.clone(),
             removal: Removal::Required,

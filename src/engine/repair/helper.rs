@@ -6,10 +6,7 @@ use super::{POLL, Repairer, Settings, TRANSFER};
 use crate::{
     decide::repair::{View, check_claim},
     engine::{Kube, lease::Ownership},
-    model::{
-        names::PodName,
-        repair::{Claim, ClaimState, Event, FileOperation, Repair, Volume},
-    },
+    model::repair::{Claim, ClaimState, Event, FileOperation, Repair, Volume},
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
         repair::{Deletion, HELPER_START, HelperState, HelperTask, RepairKube, RepairNodes},
@@ -120,7 +117,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (kube, Job { volume, view, .. }) = (self.kube, job);
         let server = &volume.pod;
         let decided = self.clock.monotonic();
-        self.remove_earlier_helper(server, lease).await?;
+        self.remove_earlier_helper(volume, lease).await?;
         let claim = self.api(kube.claim(&volume.claim)).await?;
         let is_exclusive = claim
             .as_ref()
@@ -204,28 +201,43 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 }
             }
         };
-        self.guarded(
-            lease,
-            self.api(kube.delete_helper(server, Deletion::Graceful)),
-        )
-        .await?;
+        self.guarded(lease, self.remove_helper(volume)).await?;
         result
+    }
+
+    /// Deletes a server's helper pod, unless it may be the last pod that keeps a deleted claim, and
+    /// so the volume.
+    pub(super) async fn remove_helper(&self, volume: &Volume) -> Result<(), PortError> {
+        let (kube, Volume { pod, claim, .. }) = (self.kube, volume);
+        if self.api(kube.helper(pod)).await?.is_none() {
+            return Ok(());
+        }
+        let found = self.api(kube.claim(claim)).await?;
+        let doomed = found.filter(|it| it.state == ClaimState::Deleting);
+        if let Some(name) = doomed.and_then(|it| it.volume) {
+            let found = self.api(kube.volume(&name)).await;
+            if !found.is_ok_and(|it| it.is_none_or(|it| it.is_retained)) {
+                return Err(PortError::Invalid(format!(
+                    "claim {claim} is being deleted, and could disappear with the helper pod {}. \
+                     `baoctl status` prints how to save the volume",
+                    pod.helper()
+                )));
+            }
+        }
+        self.api(kube.delete_helper(pod, Deletion::Graceful)).await
     }
 
     /// Lets a running helper finish first, so that no operation stops halfway.
     async fn remove_earlier_helper(
         &self,
-        server: &PodName,
+        volume: &Volume,
         lease: &Ownership,
     ) -> Result<(), PortError> {
+        let server = &volume.pod;
         let began = self.clock.monotonic();
         while let Some(state) = self.api(self.kube.helper(server)).await? {
             if !matches!(state, HelperState::Running) {
-                self.guarded(
-                    lease,
-                    self.api(self.kube.delete_helper(server, Deletion::Graceful)),
-                )
-                .await?;
+                self.guarded(lease, self.remove_helper(volume)).await?;
             }
             if self.since(began) > HELPER_START {
                 return Err(PortError::Invalid(format!(
@@ -240,15 +252,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     /// Deletes the helpers that have not started, because no process checks their preconditions
     /// any longer. If this fails, their deadline stops them.
     pub(super) async fn recall_helpers(&self, repair: &Repair, lease: &Ownership) {
-        for server in repair.volumes.iter().map(|it| &it.pod) {
-            match self.api(self.kube.helper(server)).await {
+        for volume in &repair.volumes {
+            match self.api(self.kube.helper(&volume.pod)).await {
                 Ok(Some(HelperState::Pending(_))) => {
-                    let _ = self
-                        .guarded(
-                            lease,
-                            self.api(self.kube.delete_helper(server, Deletion::Graceful)),
-                        )
-                        .await;
+                    let _ = self.guarded(lease, self.remove_helper(volume)).await;
                 }
                 Ok(_) => {}
                 Err(_) => return,

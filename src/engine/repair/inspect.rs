@@ -20,7 +20,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, PortError,
-        repair::{Deletion, RepairKube, RepairNodes},
+        repair::{RepairKube, RepairNodes},
         within,
     },
 };
@@ -168,9 +168,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let result = Box::pin(self.run_helper(job, &async || true, lease)).await;
             if result.is_err() {
                 // The repair has no record yet, so no later run would delete this pod.
-                let _ = self
-                    .api(self.kube.delete_helper(pod, Deletion::Graceful))
-                    .await;
+                let _ = self.remove_helper(volume).await;
             }
             Ok::<_, PortError>(result?.map(|it| it.output).unwrap_or_default())
         };

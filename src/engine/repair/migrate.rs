@@ -12,7 +12,7 @@ use crate::{
     model::repair::{FileOperation, Goal, Mounts, Repair, Scan, Stage, Step},
     ports::{
         BaoNodes, Clock, Workloads as _,
-        repair::{Deletion, RepairKube, RepairNodes},
+        repair::{RepairKube, RepairNodes},
     },
 };
 
@@ -59,9 +59,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Err(error) => error.to_string(),
         };
         // The migration has no record yet, so no later run would delete this pod.
-        let _ = self
-            .api(self.kube.delete_helper(&volume.pod, Deletion::Graceful))
-            .await;
+        let _ = self.remove_helper(volume).await;
         let refusal = if is_copier {
             Refusal::cannot_copy(&why)
         } else {

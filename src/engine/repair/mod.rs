@@ -38,7 +38,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, PortError, of_requests,
-        repair::{Deletion, RecordWrite, RepairKube, RepairNodes, TRANSFER, TemporaryRoot},
+        repair::{RecordWrite, RepairKube, RepairNodes, TRANSFER, TemporaryRoot},
         within,
     },
 };
@@ -335,11 +335,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
 
     async fn finish(&self, repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
         for volume in &repair.volumes {
-            self.guarded(
-                lease,
-                self.api(self.kube.delete_helper(&volume.pod, Deletion::Graceful)),
-            )
-            .await?;
+            self.guarded(lease, self.remove_helper(volume)).await?;
         }
         let write = if repair.has_reinitialized() {
             RecordWrite::FinishWithRun

@@ -61,7 +61,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
         let began = self.clock.monotonic();
         let (view, mut proposal) = loop {
-            let (view, proposal) = Box::pin(self.propose(None)).await?;
+            let (view, proposal) = Box::pin(self.propose(None, None)).await?;
             let is_new_recovery = matches!(self.settings.request.goal, Goal::Quorum { .. })
                 && self.stored.borrow().is_none();
             if !is_new_recovery || !has_restarting_voter(&view) || self.since(began) > RESTART {
@@ -93,6 +93,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     async fn propose(
         &self,
         scan: Option<Scan>,
+        confirmed: Option<&Repair>,
     ) -> Result<(View, Result<Proposal, Refusal>), PortError> {
         let recorded = self.api(self.kube.recorded()).await?;
         self.run.replace(recorded.run);
@@ -102,6 +103,20 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (mut view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
         if stored.is_none() {
             view.blank = self.blank_servers(&view).await;
+            // The first probe can have failed. Setting a blank server's files aside does no harm.
+            view.blank
+                .retain(|pod| confirmed.is_none_or(|it| it.ignores_files_of(pod)));
+            if matches!(
+                self.settings.request.goal,
+                Goal::Quorum { .. } | Goal::Restore { .. }
+            ) {
+                view.replaced_key = Box::pin(crate::engine::replaced_key(
+                    self.kube,
+                    self.clock,
+                    &view.observed,
+                ))
+                .await;
+            }
             view.scan = match scan {
                 None => Box::pin(self.scan_in_server(&view)).await,
                 scan => scan,
@@ -378,7 +393,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         } else {
             None
         };
-        let (view, proposal) = Box::pin(self.propose(scan)).await?;
+        let (view, proposal) = Box::pin(self.propose(scan, Some(confirmed))).await?;
         let is_resumed = self.stored.borrow().is_some();
         let mut repair = proposal?.accepted()?.repair;
         let scope = |it: &Repair| {

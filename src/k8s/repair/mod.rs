@@ -26,7 +26,8 @@ use super::{
     layout::RunStore,
     names::{MAINTENANCE, MAINTENANCE_OURS, core_path},
     operator::locked_objects::LockedObject,
-    workload::config_files::CONFIG,
+    server_config,
+    workload::{config_files::CONFIG, statefulsets},
 };
 use crate::{
     model::{
@@ -131,7 +132,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     async fn helper_pod(&self, server: &PodName) -> Result<Option<Pod>, PortError> {
-        let name = helper_pod::name(server);
+        let name = server.helper();
         match self.core_object::<Pod>("pod", &name).await? {
             Some(pod) if !pod.labels().contains_key(helper_pod::LABEL) => Err(PortError::Invalid(
                 format!("pod {name} exists, and baoctl did not create it"),
@@ -252,7 +253,7 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
                 now.saturating_add(HELPER_START).unwrap_or(now),
             )
         };
-        let what = format!("pod {}", helper_pod::name(&task.volume.pod));
+        let what = format!("pod {}", task.volume.pod.helper());
         let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
         let create = async |body: &Value, mode| {
             wire::create::<Pod>(&self.own, &what, &path, body, mode).await
@@ -314,6 +315,19 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             Err(PortError::NotFound(_)) => Ok(()),
             result => result,
         }
+    }
+
+    async fn replaced_key(&self, set: &Workload, servers: &[PodName]) -> Option<String> {
+        let object = self.voters_object(&set.name).await.ok()?;
+        let started = |it: &&PodName| server_config::started(set, it);
+        let newest = servers.iter().max_by_key(started)?;
+        let details = self
+            .server_details()
+            .into_iter()
+            .find(|it| it.pod == *newest)?;
+        let volumes = server_config::volumes_of(&object, newest);
+        self.read_replaced_key(set, &details, (statefulsets::server(&object)?, &volumes))
+            .await
     }
 
     async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError> {

@@ -45,9 +45,8 @@ impl<C: Clock + 'static> Kube<C> {
         );
         let unbound = |all: Vec<core::PersistentVolume>| {
             all.into_iter()
-                .filter(|it| it.metadata.deletion_timestamp.is_none())
                 .map(|it| parse(it, &self.reference.namespace))
-                .filter(|it| it.binding != Binding::Taken)
+                .filter(|it| it.binding != Binding::Taken && !it.is_deleting)
                 .collect()
         };
         Ok(Supply {
@@ -116,6 +115,7 @@ fn parse(volume: core::PersistentVolume, namespace: &str) -> PersistentVolume {
     PersistentVolume {
         name,
         binding,
+        is_deleting: volume.metadata.deletion_timestamp.is_some(),
         reach: reach(&spec),
         source: source(&spec),
         is_retained: spec.persistent_volume_reclaim_policy.as_deref() == Some("Retain"),

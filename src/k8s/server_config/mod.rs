@@ -29,15 +29,14 @@ use k8s_openapi::api::{
 };
 use kube::ResourceExt;
 
-pub(super) use self::{
-    details::key_sources,
-    launch::{CHART_COPY, CHART_PLACEHOLDERS, Generated, rendered_by_operator},
-    sources::Source,
-    trial::{ConfigInput, RealConfig, chart_inputs},
-};
 use self::{
     launch::Launch,
     sources::{Contents, Sources},
+};
+pub(super) use self::{
+    launch::{CHART_COPY, CHART_PLACEHOLDERS, Generated, rendered_by_operator},
+    sources::Source,
+    trial::{ConfigInput, RealConfig, chart_inputs},
 };
 pub(crate) use self::{
     manifests::{Manifests, Proposed},
@@ -173,6 +172,23 @@ impl<C: Clock + 'static> Kube<C> {
         let (servers, details) = join_all(servers).await.into_iter().unzip();
         self.server_details.replace(details);
         Ok(servers)
+    }
+
+    /// The Secret with a static seal's key, if it was written or deleted after the server read it.
+    pub(super) async fn read_replaced_key(
+        &self,
+        workload: &Workload,
+        details: &ServerDetails,
+        (server, volumes): (&Container, &[Volume]),
+    ) -> Option<String> {
+        let started = started(workload, &details.pod)?;
+        for source in details::key_sources(&details.next, server, volumes) {
+            let contents = self.read_source(&source).await;
+            if contents.is_ok_and(|it| it.is_none_or(|it| it.changed > Some(started))) {
+                return Some(source.to_string());
+            }
+        }
+        None
     }
 
     /// Returns the details that the last successful call to `read_servers` stored.

@@ -120,7 +120,7 @@ impl<C: Clock + 'static> Kube<C> {
             .isolation
             .extend(policy.map(|it| (Route::Network, it)));
         design.replaced_key = self
-            .replaced_key(workload, &details, (server, &volumes))
+            .read_replaced_key(workload, &details, (server, &volumes))
             .await;
         let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
         let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
@@ -201,23 +201,6 @@ impl<C: Clock + 'static> Kube<C> {
                          applied"
                     )));
                 }
-            }
-        }
-        None
-    }
-
-    /// The Secret with a static seal's key, if it was written after the server read it.
-    async fn replaced_key(
-        &self,
-        workload: &Workload,
-        details: &ServerDetails,
-        (server, volumes): (&Container, &[Volume]),
-    ) -> Option<String> {
-        let started = server_config::started(workload, &details.pod)?;
-        for source in server_config::key_sources(&details.next, server, volumes) {
-            let contents = self.read_source(&source).await.ok().flatten();
-            if contents.is_some_and(|it| it.changed > Some(started)) {
-                return Some(source.to_string());
             }
         }
         None

@@ -25,7 +25,7 @@ use crate::{
         command::Command,
         names::PodName,
         observation::Observation,
-        repair::{Goal, Method, Migration, Repair, Request, Step, Volume},
+        repair::{Goal, Method, Migration, Repair, Request, SealKey, Step, Volume},
         workload::Workload,
     },
 };
@@ -137,7 +137,9 @@ pub(crate) fn propose(
             .obstacles
             .drain(..)
             .rfold(last, |rest, it| it.and(rest))
+            .permitted(view)
     })?;
+    draft.keeps_key(&steps);
     hide_self_init(&mut steps, set, view);
     let newest = || {
         set.pods
@@ -279,6 +281,32 @@ impl Draft<'_> {
         let refusal = Refusal::new(why).steps(self.view.remedies());
         let refusal = remedy.into_iter().fold(refusal, Refusal::hint);
         self.obstacles.push(refusal.hint(ACCEPT));
+    }
+
+    /// Without its key, the last unsealed server is the only one that can read the data. If a standby
+    /// restarts first, that tests the key.
+    fn keeps_key(&mut self, steps: &[Step]) {
+        let is_intended = matches!(
+            self.request.goal,
+            Goal::Restore {
+                seal: SealKey::Different,
+                ..
+            }
+        );
+        let restarts_last = steps.iter().any(|it| match it {
+            Step::Lead { .. } => true,
+            Step::RollingRestart => self.set.replicas < 3 && !is_intended,
+            _ => false,
+        });
+        if let Some(secret) = self.view.replaced_key.as_ref().filter(|_| restarts_last) {
+            self.risk(
+                format!(
+                    "{secret} changed after the servers read their seal key from it, so they may \
+                     not unseal again"
+                ),
+                Some("Restart no pod until you have checked that it has the same key".to_owned()),
+            );
+        }
     }
 
     /// Adds this pod's volume to the plan, and checks that its server may safely start empty.

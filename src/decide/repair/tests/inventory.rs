@@ -14,6 +14,7 @@ fn volume(name: &str, source: &str) -> PersistentVolume {
         reach: Reach::Network,
         source: source.to_owned(),
         is_retained: false,
+        is_deleting: false,
         binding: Binding::Taken,
         capacity: capacity(10),
     }
@@ -120,6 +121,86 @@ fn no_repair_restarts_a_pod_whose_claim_is_being_deleted() {
         assert!(text.contains("patch persistentvolume pv-2"), "{text}");
         assert!(!text.contains("delete pod"), "{text}");
     }
+}
+
+#[test]
+fn a_volume_that_is_being_deleted_is_retained_but_not_unbound() {
+    let mut case = running();
+    case.has_claim(2, ClaimState::Deleting);
+    case.inventory
+        .volumes
+        .get_mut("pv-2")
+        .expect("pv-2")
+        .is_deleting = true;
+    let text = case.refusal();
+    assert!(
+        text.contains("Retain") && text.contains("snapshot save"),
+        "{text}"
+    );
+    assert!(!text.contains("claimRef"), "{text}");
+}
+
+#[test]
+fn a_saved_claim_waits_for_a_spare_voter_and_a_checked_seal_key() {
+    let mut case = running();
+    case.has_claim(2, ClaimState::Deleting);
+    let volume = case.inventory.volumes.get_mut("pv-2").expect("pv-2");
+    (volume.is_retained, volume.binding) = (true, Binding::Reserved("data-prod-2".to_owned()));
+    let suggests_restart = |case: &Case, replaced_key: Option<&str>| {
+        let evidence = Evidence {
+            inventory: case.inventory.clone(),
+            replaced_key: replaced_key.map(str::to_owned),
+            ..Evidence::default()
+        };
+        let problems = assess(&case.world.observed, &evidence).problems;
+        assert_eq!(problems[0].id, ProblemId::ClaimDeleting);
+        problems[0].next_steps.iter().any(NextStep::may_stop_pods)
+    };
+    assert!(suggests_restart(&case, None));
+    assert!(!suggests_restart(&case, Some("Secret seal")));
+
+    // A scale-down has left a voter without a pod.
+    let Fact::Known(members) = &mut case.world.observed.membership else {
+        panic!("no members")
+    };
+    let mut absent = members.peers[2].clone();
+    (absent.id, absent.pod) = ("prod-3".to_owned(), None);
+    members.peers.push(absent);
+    assert!(!suggests_restart(&case, None));
+}
+
+#[test]
+fn the_last_unsealed_server_restarts_with_a_replaced_seal_key_only_with_consent() {
+    let plans = |case: &Case| {
+        let (mut view, id) = case.view();
+        view.replaced_key = Some("Secret seal".to_owned());
+        plan(&case.request, None, id, &view)
+            .map(drop)
+            .map_err(|it| it.message)
+    };
+    let mut case = quorum();
+    assert!(plans(&case).is_err_and(|it| it.contains("Secret seal changed")));
+    case.request.options.accepts_data_loss = true;
+    assert_eq!(plans(&case), Ok(()));
+    // A standby restarts first, and so tests the key.
+    assert_eq!(plans(&running()), Ok(()));
+}
+
+#[test]
+fn the_claims_of_a_scale_down_come_before_a_restore_and_after_a_warning_about_the_image() {
+    let mut case = member();
+    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    case.world.observed.nodes.clear();
+    let set = case.world.voters_mut();
+    (set.replicas, set.pods) = (0, Vec::new());
+    case.has_claim(0, ClaimState::Bound);
+    let refusal = survivor_choice(&case.view().0, &case.world.cluster().reference);
+    let text = refusal.hints.join("\n");
+    assert!(
+        text.contains("no pod shows which image") && text.contains("replicas"),
+        "{text}"
+    );
+    assert!(!text.contains("No server has usable data"), "{text}");
 }
 
 #[test]

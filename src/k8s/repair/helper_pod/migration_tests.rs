@@ -57,7 +57,7 @@ fn run(root: &Scratch, operation: &FileOperation, changes: u32, ending: &str) ->
         "raft"
     };
     let volume = Volume {
-        pod: PodName::of("prod", 0),
+        pod: crate::model::names::PodName::of("prod", 0),
         claim: String::new(),
         claim_uid: None,
         bound_to: None,

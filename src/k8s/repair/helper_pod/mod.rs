@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
-        names::PodName,
         repair::{FileOperation, MountedStore, Volume},
         store::relative_path,
     },
@@ -25,13 +24,6 @@ const HELPER: &str = "helper";
 /// The helper's UID if the server has no non-root `runAsUser`. This is the UID of the official
 /// image's user, which the image itself specifies only by name.
 pub(super) const DEFAULT_USER: i64 = 100;
-
-/// Returns the name of a server's helper pod. The name is fixed, so if a killed baoctl process left
-/// a helper behind, that helper must be deleted before a new one can be created. This keeps the old
-/// helper from changing the files later.
-pub(super) fn name(server: &PodName) -> String {
-    format!("baoctl-{server}")
-}
 
 /// The command that performs an operation in a container that has the volume's Raft path at `path`.
 pub(super) fn command(
@@ -162,7 +154,7 @@ pub(super) fn manifest(
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {
-            "name": name(&task.volume.pod),
+            "name": task.volume.pod.helper(),
             "labels": pod_labels,
             "annotations": { "sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled" },
         },

@@ -38,6 +38,9 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
         }
     } else if has(command, "delete") && (has(command, "pod") || has(command, "pods")) {
         let (now, is_forced) = (world.now(), has(command, "--force"));
+        let pods = command
+            .iter()
+            .filter(|it| PODS.iter().any(|pod| it.ends_with(pod)));
         pods.for_each(|pod| world.kubernetes.delete_pod("vault", pod, is_forced, now));
     } else {
         return None;

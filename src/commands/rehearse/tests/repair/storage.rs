@@ -6,7 +6,7 @@ use super::{
     case,
     incidents::{HALTED, OK, REFUSED, exits, passes, transcript},
     terminal::{Terminal, words},
-    user::NEEDED_RETURN,
+    user::{self, NEEDED_RETURN},
 };
 
 /// The verbs of the `kubectl` commands that made the cluster healthy without further help.
@@ -86,6 +86,27 @@ fn a_restore_halts_if_a_claim_is_deleted_before_the_restart_of_its_pod() {
 #[test]
 fn a_saved_claim_of_the_survivor_does_not_wait_for_the_servers_that_need_the_recovery() {
     passes("tainted-nodes start:before:recover-prod-0#1:claim-deleted-0 continue");
+}
+
+#[test]
+fn a_helper_pod_that_keeps_a_deleted_claim_is_deleted_only_after_the_volume_is_saved() {
+    let mut terminal =
+        case::begin("reinitialize start:before:delete-baoctl-prod-0#2:claim-deleted-0").0;
+    assert_eq!(terminal.other(&words("kubectl delete pod prod-0")), Ok(()));
+    terminal.wait(45);
+    let cancel = words("baoctl repair cancel prod -n vault --skip-unreachable");
+    assert_eq!(terminal.baoctl(&cancel), Ok(()));
+    terminal.wait(45);
+    for expected in ["patch persistentvolume", "delete pod baoctl-prod-0"] {
+        let commands = terminal.status().into_iter().filter_map(|it| it.command);
+        let mut commands = commands.map(|it| it.to_string());
+        let command = commands.find(|it| it.contains(expected));
+        let command = command.unwrap_or_else(|| panic!("{}", transcript(&terminal)));
+        assert_eq!(terminal.other(&words(&command)), Ok(()));
+        terminal.wait(10);
+    }
+    let ended = user::follow_advice(&mut terminal, false);
+    assert_eq!(ended, Ok(()), "{}", transcript(&terminal));
 }
 
 #[test]
