@@ -119,13 +119,13 @@ def keeping_volumes(world: World, culprit: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def watching(world: World, command: str, has_downtime: bool, is_killed: bool) -> Iterator[None]:
+def watching(world: World, command: str, has_downtime: bool, is_unfinished: bool) -> Iterator[None]:
     """Check that a command destroys no volume, and interrupts a serving cluster only as planned."""
     was_serving, began = is_serving(world, 3), time.monotonic()
     with keeping_volumes(world, f"`{command}`"):
         yield
     if was_serving and has_downtime:
-        if not is_killed and not is_serving(world, _LONGEST_GAP):
+        if not is_unfinished and not is_serving(world, _LONGEST_GAP):
             world.harm("outage", f"the downtime of `{command}` does not end")
     elif was_serving:
         is_serving(world, _LONGEST_GAP + 1)

@@ -84,6 +84,7 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     # These commands state their downtime in the plan, or continue one that did.
     has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"] or "--allow-downtime" in words
     has_downtime = has_downtime or world.cluster.shape.replicas < 3
+    world.has_unfinished_downtime |= has_downtime and kill is not None
     with checks.watching(world, line, has_downtime, kill is not None):
         run = start(world, *words, *(extra if is_confirmed else ()))
         result = _result(world, run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)

@@ -48,7 +48,8 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
     if program == "baoctl":
         return commands.change(world, words)
     world.say(f"$ {' '.join(command)}")
-    with checks.watching(world, " ".join(command), world.cluster.shape.replicas < 3, is_killed=False):
+    is_unfinished = world.has_unfinished_downtime
+    with checks.watching(world, " ".join(command), is_unfinished or world.cluster.shape.replicas < 3, is_unfinished):
         _run_other(world, command, program, words)
         time.sleep(_EFFECT_SECONDS)
     return None
@@ -106,7 +107,7 @@ def respond(world: World) -> Response:
             is_healthy = checks.is_healthy(world, 15)
             result = commands.status(world)
             if is_healthy and _passes(result):
-                response.is_healthy = True
+                response.is_healthy, world.has_unfinished_downtime = True, False
                 return response
         causes = _pointed_to(world, result)
         response.has_seen_cause |= bool(causes)

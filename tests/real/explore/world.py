@@ -60,6 +60,8 @@ class World:
     rolled_back: set[int] = field(default_factory=set)
     # The volumes that an action has made Kubernetes delete.
     deleted_volumes: set[str] = field(default_factory=set)
+    # Whether a killed command has planned a downtime that only its continuation ends.
+    has_unfinished_downtime: bool = False
     # When the user's backups were taken. No earlier change may ever be lost.
     backed_up_at: float = 0.0
     # When the user's snapshot was complete. It has no later change.
