@@ -518,9 +518,9 @@
 
 - file: src/decide/assessment/repair.rs
   rule: |
-    warning.into_iter().chain(scale).chain(moves).collect()
+    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).collect();
   wrong: |
-    warning.into_iter().chain(scale).chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect()
+    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect();
 
 - file: src/decide/repair/loss.rs
   rule: |

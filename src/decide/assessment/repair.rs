@@ -30,9 +30,8 @@ pub(crate) fn remedies(
         .filter(|_| needs_absent_voters(assessment, observed) && !members::are_changing(observed));
     let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
     let warning = pending_change::of_image(observed).filter(|_| scale.is_some() || moves.is_some());
-    assessment.permitted(&Vec::from_iter(
-        warning.into_iter().chain(scale).chain(moves),
-    ))
+    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).collect();
+    assessment.permitted(&steps)
 }
 
 /// Whether the present servers have shown that they cannot form a quorum. One that is sealed or down

@@ -70,6 +70,19 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .0
     }
 
+    async fn emit_start(&self) {
+        self.emit(EventKind::RunStarted {
+            run: self.run.id.clone(),
+            holder: self.run.holder(),
+            from: self.run.leaves().clone(),
+            to: self.run.target.version.clone(),
+            image: self.run.target.image.clone(),
+            resumed: self.resumed,
+            started_at: self.run.started_at,
+        })
+        .await;
+    }
+
     /// Like `run`, with extra inputs. They are parameters because adding fields to the public
     /// [`Engine`] struct would break code that constructs it.
     pub(crate) async fn run_with(
@@ -82,16 +95,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> (Outcome, OutcomeSupplement) {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
-        self.emit(EventKind::RunStarted {
-            run: self.run.id.clone(),
-            holder: self.run.holder(),
-            from: self.run.leaves().clone(),
-            to: self.run.target.version.clone(),
-            image: self.run.target.image.clone(),
-            resumed: self.resumed,
-            started_at: self.run.started_at,
-        })
-        .await;
+        self.emit_start().await;
         let mut run_state = RunState {
             cleanup,
             verifier,

@@ -105,6 +105,7 @@ fn a_helper_pod_that_keeps_a_deleted_claim_is_deleted_only_after_the_volume_is_s
         assert_eq!(terminal.other(&words(&command)), Ok(()));
         terminal.wait(10);
     }
+    terminal.history.clear();
     let ended = user::follow_advice(&mut terminal, false);
     assert_eq!(ended, Ok(()), "{}", transcript(&terminal));
 }
