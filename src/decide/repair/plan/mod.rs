@@ -304,7 +304,10 @@ impl Draft<'_> {
                     "{secret} changed after the servers read their seal key from it, so they may \
                      not unseal again"
                 ),
-                Some("Restart no pod until you have checked that it has the same key".to_owned()),
+                Some(
+                    "Check that it has the same key, and only then pass --accept-data-loss"
+                        .to_owned(),
+                ),
             );
         }
     }
