@@ -91,8 +91,9 @@ impl Context<'_> {
     }
 
     fn withheld(self, name: &PodName) -> Option<Problem> {
+        // A server that has lost its majority can claim to lead until its pending requests end.
         let why = held_back::reason(name, self.observed)
-            .filter(|_| !leadership::is_claimed(self.observed))?;
+            .filter(|_| leadership::followed(self.observed).is_none())?;
         let inventory = &self.evidence.inventory;
         let evidence = match inventory.claims_of(name) {
             Some([]) => return None,

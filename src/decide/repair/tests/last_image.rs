@@ -86,3 +86,19 @@ fn the_image_of_a_remaining_pod_is_named() {
             .is_err_and(|it| it.message.contains(&expected))
     );
 }
+
+#[test]
+fn a_leader_without_a_majority_does_not_hide_the_withheld_pods() {
+    let mut case = withheld(&[("2.6.2", 1)]);
+    let mut healthy = Example::three("2.6.2");
+    *case.world.node(1) = healthy.node(1).clone();
+    let pods = &mut case.world.voters_mut().pods;
+    pods.push(healthy.voters().pods[1].clone());
+    case.world.lead(1);
+    case.has_claim(2, ClaimState::Bound);
+    let (view, _) = case.view();
+    assert_eq!(
+        view.condition(&PodName("prod-2".to_owned())),
+        Some(ProblemId::Withheld)
+    );
+}
