@@ -3,7 +3,11 @@
 use super::View;
 use crate::{
     decide::{
-        facts::{image_version, members, storage_advice, storage_type, versions},
+        facts::{
+            image_version, members,
+            storage_advice::{self, Release},
+            storage_type, versions,
+        },
         operator::{migration, restore_lock},
         run_choice::Refusal,
     },
@@ -13,6 +17,7 @@ use crate::{
         cluster::Cluster,
         command::Command,
         fact::Fact,
+        image,
         names::PodName,
         next_step::NextStep,
         repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
@@ -329,7 +334,12 @@ pub(super) fn template_fits_config(
 
 /// Refuses to recreate a pod with an image other than that of the pod `reference`. If the new pod
 /// became the leader, it would upgrade the cluster without checks or consent.
-pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Result<(), Refusal> {
+pub(super) fn keeps_image(
+    pod: &PodName,
+    reference: &Pod,
+    set: &Workload,
+    view: &View,
+) -> Result<(), Refusal> {
     let next = next_image(pod, set);
     if next == reference.image.as_ref() {
         return Ok(());
@@ -337,10 +347,21 @@ pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Res
     let [next, now] =
         [next, reference.image.as_ref()].map(|it| it.map_or("no image", String::as_str));
     let name = &reference.pod.name;
+    let set_tag = || {
+        let (cluster, server) = (
+            view.observed.user_managed()?,
+            view.servers.known()?.first()?,
+        );
+        let tag = image::tag(now).filter(|_| image::repository(now) == image::repository(next))?;
+        Some(Release { cluster, server }.set_tag("To keep that version", tag))
+    };
+    let step = set_tag().unwrap_or_else(|| {
+        NextStep::note(format!("Set the image of the pod template to {now} first"))
+    });
     Err(Refusal::new(format!(
         "{pod} would restart with {next}, but {name} runs {now}"
     ))
-    .hint(format!("Set the image of the pod template to {now} first")))
+    .steps([step]))
 }
 
 /// Like [`keeps_image`], but also allows an image that belongs to an unfinished upgrade. If that
@@ -354,7 +375,7 @@ pub(super) fn rejoins(
     if belongs_to_upgrade(next_image(pod, set), set, view) {
         Ok(())
     } else {
-        keeps_image(pod, reference, set)
+        keeps_image(pod, reference, set, view)
     }
 }
 

@@ -145,7 +145,7 @@ impl<'a> Draft<'a> {
             },
         ];
         if server.and_then(|it| configured_address(it.running.as_ref()?)) != Some(address) {
-            self.check(checks::keeps_image(pod, leader, self.set));
+            self.check(checks::keeps_image(pod, leader, self.set, self.view));
             steps.push(Step::replace(pod));
         }
         steps.push(Step::Verify);

@@ -108,15 +108,17 @@ impl Draft<'_> {
         })?;
         for pod in &pods {
             self.volumes.push(checks::volume(pod, view)?);
-            self.check(checks::keeps_image(pod, leader, self.set).map_err(|it| {
-                let hint = "To return to an older version, pass --reinitialize instead";
-                it.steps(
-                    self.cluster
-                        .platform()
-                        .has_user_template()
-                        .then(|| NextStep::note(hint)),
-                )
-            }));
+            self.check(
+                checks::keeps_image(pod, leader, self.set, view).map_err(|it| {
+                    let hint = "To return to an older version, pass --reinitialize instead";
+                    it.steps(
+                        self.cluster
+                            .platform()
+                            .has_user_template()
+                            .then(|| NextStep::note(hint)),
+                    )
+                }),
+            );
         }
         self.restores(&pods)?;
         Ok(upload_steps(&leader.pod.name, view))

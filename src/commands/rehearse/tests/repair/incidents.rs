@@ -2,8 +2,9 @@
 
 use super::{
     case,
-    setups::{MAIN, VARIANTS},
+    setups::{self, MAIN, VARIANTS},
     terminal::{Terminal, has, words},
+    user,
 };
 use crate::model::exit_code::ExitCode;
 
@@ -252,4 +253,21 @@ fn the_cluster_is_recoverable_after_a_second_failure_during_volume_replacement()
     passes("dead-nodes start:after:record#5:init-job continue");
     passes("new-volume start:before:delete-data-prod-2#1:corrupt-1 cancel");
     passes("new-volume start:before:record#2:corrupt-2 cancel");
+}
+
+#[test]
+fn the_printed_helm_command_reverts_a_pending_image_that_blocks_a_repair() {
+    let mut terminal = case::begin("member-shamir").0;
+    let pending = words("helm upgrade --set server.image.tag=2.7.2");
+    assert_eq!(terminal.other(&pending), Ok(()));
+    terminal.wait(5);
+    let member = words(setups::named("member-shamir").command);
+    assert_eq!(terminal.baoctl(&member), Ok(()));
+    let step = terminal.history[0].steps[0].to_string();
+    assert!(
+        step.contains("server.image.tag to 2.6.2") && step.contains("helm upgrade"),
+        "{step}"
+    );
+    let ended = user::follow_advice(&mut terminal, false);
+    assert_eq!(ended, Ok(()), "{}", transcript(&terminal));
 }
