@@ -22,7 +22,7 @@ mod workload;
 
 pub use access::{serves_clusters, user};
 pub use adapter::{Access, Kube};
-pub(crate) use chart::remains::find as find_remains;
+pub(crate) use chart::remains::{Remains, find as find_remains};
 pub use client::configuration::contexts;
 pub use client::connect::{ConnectError, Connection, Target};
 pub use client::count::RequestCounts;

@@ -121,6 +121,10 @@ impl World {
 
     /// Runs a command in a server's container, and returns its output if it succeeds.
     pub(crate) fn exec(&mut self, pod: &str, command: &[String]) -> Option<String> {
+        let is_meant = |word: &mut &str| command.iter().any(|it| it == word);
+        if self.repair.failing_exec.take_if(is_meant).is_some() {
+            return None;
+        }
         let output = self.try_exec(pod, command)?;
         self.apply_output(pod, &output);
         if output.has_signalled {

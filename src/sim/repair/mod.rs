@@ -38,6 +38,8 @@ pub(crate) struct Environment {
     pub(super) is_enabled: bool,
     /// The interruption that has yet to happen.
     pub(crate) interruption: Option<Interruption>,
+    /// An argument of the next command in a server's container that fails.
+    pub(crate) failing_exec: Option<&'static str>,
     /// The writes of the current baoctl process, named like `delete-prod-1#2`.
     pub(crate) writes: Vec<String>,
     pub(crate) transcript: Vec<String>,

@@ -5,6 +5,7 @@
 use super::{
     case,
     incidents::{HALTED, OK, REFUSED, exits, passes, transcript},
+    setups,
     terminal::{Terminal, words},
     user::{self, NEEDED_RETURN},
 };
@@ -108,6 +109,26 @@ fn a_helper_pod_that_keeps_a_deleted_claim_is_deleted_only_after_the_volume_is_s
     terminal.history.clear();
     let ended = user::follow_advice(&mut terminal, false);
     assert_eq!(ended, Ok(()), "{}", transcript(&terminal));
+}
+
+#[test]
+fn a_failed_inspection_leaves_the_helper_pod_of_a_deleted_claim() {
+    let case = "reinitialize start:lost:inspect-prod-0#1:claim-deleted-0";
+    let writes = case::begin(case).0.world.lock().repair.writes.clone();
+    let deletes = |pod: &str| writes.contains(&format!("delete-baoctl-{pod}#1"));
+    assert!(deletes("prod-1") && !deletes("prod-0"), "{writes:?}");
+    passes(case);
+}
+
+#[test]
+fn a_failed_first_probe_of_an_empty_server_does_not_outdate_the_plan() {
+    let mut terminal = case::begin("quorum-lost-claims").0;
+    terminal.world.lock().repair.failing_exec = Some("probe-log");
+    let command = words(setups::named("quorum-lost-claims").command);
+    assert_eq!(terminal.baoctl(&command), Ok(()));
+    assert_eq!(terminal.world.lock().repair.failing_exec, None);
+    let code = terminal.history[0].code;
+    assert_eq!(code, Some(OK[0]), "{}", transcript(&terminal));
 }
 
 #[test]
