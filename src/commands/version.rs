@@ -17,15 +17,9 @@ use super::shown;
 /// `tests/real/pins/openbao/wheels.txt`.
 pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 
-/// The newest Kubernetes version that `tests/real/run` runs, as pinned in
-/// `tests/real/pins/kubernetes/go.mod`.
-pub const KUBERNETES: [&str; 1] = ["1.37.2"];
-
-/// The versions with the status "Real" in `docs/compatibility.md`.
-const TESTED_OPENBAO: [&str; 7] = [
-    "2.4.4", "2.5.5", "2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2",
-];
-const TESTED_KUBERNETES: [&str; 2] = ["1.34.3", "1.37.2"];
+/// The Kubernetes version that `tests/real/run` runs, as pinned in
+/// `tests/real/pins/kubernetes/prebuilt.txt`.
+pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 
 /// The commit of <https://github.com/dc-tec/openbao-operator> that was run on real clusters. The
 /// simulated cluster reproduces the Kubernetes objects that this commit creates.
@@ -47,9 +41,9 @@ pub(super) fn this() -> VersionInfo {
             .map(str::to_owned),
         target: target(),
         tested: Tested {
-            openbao: owned(&TESTED_OPENBAO),
+            openbao: owned(&OPENBAO),
             operator: owned(&OPERATOR),
-            kubernetes: owned(&TESTED_KUBERNETES),
+            kubernetes: owned(&KUBERNETES),
         },
         ..VersionInfo::new(ExitCode::Ok)
     }

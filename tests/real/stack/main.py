@@ -34,7 +34,7 @@ def main(arguments):
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
-        environment = _prepared(options.kubernetes or "auto")
+        environment = _prepared()
         if any(getattr(scenario, "needs_plugins", False) for scenario in scenarios):
             tools.plugins()
         if options.prepare:
@@ -77,11 +77,6 @@ def _parse(arguments):
         "fail the run; without names: the scenarios marked bench",
     )
     parser.add_argument(
-        "--kubernetes", choices=("auto", "prebuilt", "source"),
-        help="prebuilt: install from conda-forge; source: build the newest pinned version; "
-        "auto (default): prebuilt if available, otherwise source",
-    )
-    parser.add_argument(
         "--chart", metavar="DIR",
         help="install the chart scenarios with helm from this checkout of openbao/openbao-helm instead of using "
         "the imitation; without names: run the chart scenarios",
@@ -118,8 +113,6 @@ def _parse(arguments):
         parser.error("--embedded-only goes with --conformance")
     if options.bench and (options.conformance or options.keep or options.exec):
         parser.error("--bench cannot be combined with --conformance, --keep or --exec")
-    if options.kubernetes and options.kubeconfig:
-        parser.error("--kubernetes cannot be combined with --kubeconfig")
     if options.servers is not None and options.kubeconfig:
         parser.error("--servers cannot be combined with --kubeconfig")
     if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
@@ -169,11 +162,11 @@ def _elsewhere(options, scenarios):
     return code or concluded
 
 
-def _prepared(kubernetes):
+def _prepared():
     """Everything that is built and fetched before the first sandbox; returns its environment."""
     sandbox.sweep()
     packages.install_missing()
-    programs = tools.build_all(kubernetes)
+    programs = tools.build_all()
     images.prepare()
     find = {program.name: program for folder in programs for program in folder.iterdir()}
     environment = dict(os.environ)

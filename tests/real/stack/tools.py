@@ -8,37 +8,17 @@ from pathlib import Path
 from . import cache, prebuilt
 from .errors import StackError
 from .paths import PINS
-from .progress import long_part, say
+from .progress import long_part
 
-_VERSION = "k8s.io/component-base/version"
+_KUBERNETES = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet", "kubectl")
 
 # Go gives a TLS handshake 10 s and never asks again; on a busy machine it may
 # not get that far. What it has fetched is kept for the next try.
 _TIMED_OUT = re.compile(r"TLS handshake timeout|i/o timeout|connection reset|unexpected EOF")
 _TRIES = 10
 
-
-def _kubernetes_flags(version):
-    # Without these the server calls itself v0.0.0 and clients misjudge the version skew.
-    major, minor = version.lstrip("v").split(".")[:2]
-    values = {"gitVersion": version, "gitMajor": major, "gitMinor": minor, "gitTreeState": "clean"}
-    return " ".join(f"-X {_VERSION}.{name}={value}" for name, value in values.items())
-
-
 # Folder below pins/, module whose version is told, packages, build tags, what it takes from cold.
 _TOOLS = [
-    (
-        "kubernetes",
-        "k8s.io/kubernetes",
-        [
-            f"k8s.io/kubernetes/cmd/{name}"
-            for name in (
-                "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet", "kubectl",
-            )
-        ],
-        "",
-        "about 7 minutes on 2 cores",
-    ),
     ("etcd", "go.etcd.io/etcd/server/v3", ["go.etcd.io/etcd/server/v3"], "", "about half a minute"),
     (
         "containerd",
@@ -52,12 +32,9 @@ _TOOLS = [
 ]
 
 
-def build_all(kubernetes: str) -> list[Path]:
-    """Install or build what the cache lacks; return the folders that hold the programs, in no special order.
-
-    `kubernetes` is the value of --kubernetes.
-    """
-    return [_kubernetes(kubernetes, tool) if tool[0] == "kubernetes" else _build(*tool) for tool in _TOOLS]
+def build_all() -> list[Path]:
+    """Install or build what the cache lacks; return the folders that hold the programs, in no special order."""
+    return [prebuilt.kubernetes(_KUBERNETES), *(_build(*tool) for tool in _TOOLS)]
 
 
 def plugins() -> Path:
@@ -65,22 +42,10 @@ def plugins() -> Path:
     return _build("plugins", None, ["./kms", "./probe"], "", "about 1.5 minutes")
 
 
-def _kubernetes(origin: str, tool: tuple) -> Path:
-    _, _, packages, *_ = tool
-    if origin != "source":
-        try:
-            return prebuilt.kubernetes([Path(package).name for package in packages])
-        except StackError as error:
-            if origin == "prebuilt":
-                raise
-            say(f"using a source build of Kubernetes: {error}")
-    return _build(*tool)
-
-
 def _build(name, module, packages, tags, cost):
     source = PINS / name
     version = _pinned(source, module) if module else ""
-    linker = "-s -w " + (_kubernetes_flags(version) if name == "kubernetes" else "")
+    linker = "-s -w "
     # etcd's main package is called `server`: name the program ourselves when there is one.
     single = {"etcd": "etcd", "coredns": "coredns", "pause": "pause"}.get(name)
     files = [(source / file).read_bytes() for file in ("go.mod", "go.sum", "main.go") if (source / file).exists()]
