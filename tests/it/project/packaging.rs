@@ -1,11 +1,8 @@
-//! Packaging: the Krew plugin manifest, package file lists and the container image.
+//! Packaging: the kubectl plugin, package file lists and the container image.
 
 use std::{fs, path::Path};
 #[cfg(target_os = "linux")]
-use std::{
-    path::PathBuf,
-    process::{Command, Output},
-};
+use std::{path::PathBuf, process::Command};
 
 use serde_json::Value;
 
@@ -34,78 +31,9 @@ fn plugin(name: &str, line: &str) -> String {
 }
 
 #[cfg(target_os = "linux")]
-const RELEASE_URL: &str = "https://downloads.example.com/baoctl/latest";
-#[cfg(target_os = "linux")]
-const ARCHIVES: [&str; 2] = ["baoctl-x86_64-linux.tar.gz", "baoctl-aarch64-linux.tar.gz"];
-
-/// Runs the manifest generator in a directory of its own. Each archive contains its name.
-#[cfg(target_os = "linux")]
-fn generate_manifest(test: &str, url: &str, archives: &[&str]) -> Output {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
-    fs::create_dir_all(&folder).expect("a directory");
-    for name in ARCHIVES {
-        fs::write(folder.join(name), name).expect("an archive");
-    }
-    Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/packaging/krew-manifest"))
-        .arg(url)
-        .args(archives)
-        .current_dir(folder)
-        .output()
-        .expect("the script runs")
-}
-
-#[cfg(target_os = "linux")]
-fn krew_manifest(test: &str) -> Value {
-    let output = generate_manifest(test, &format!("{RELEASE_URL}/"), &ARCHIVES);
-    assert!(output.status.success(), "{output:?}");
-    serde_yaml::from_str(&String::from_utf8_lossy(&output.stdout)).expect("YAML")
-}
-
-#[cfg(target_os = "linux")]
-#[test]
-fn krew_installs_this_version_from_the_given_url() {
-    use sha2::{Digest as _, Sha256};
-    let manifest = krew_manifest("krew-url");
-    let version = format!("v{}", env!("CARGO_PKG_VERSION"));
-    assert_eq!(manifest["spec"]["version"], version);
-    let platforms = manifest["spec"]["platforms"].as_array().expect("platforms");
-    assert_eq!(platforms.len(), ARCHIVES.len());
-    for ((platform, name), arch) in platforms.iter().zip(ARCHIVES).zip(["amd64", "arm64"]) {
-        assert_eq!(
-            binary().file_stem(),
-            platform["bin"].as_str().map(AsRef::as_ref)
-        );
-        assert_eq!(platform["selector"]["matchLabels"]["arch"], arch);
-        assert_eq!(platform["uri"], format!("{RELEASE_URL}/{name}"));
-        let digest = Sha256::digest(name);
-        let hex: Vec<String> = digest.iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(platform["sha256"], hex.concat());
-    }
-}
-
-#[cfg(target_os = "linux")]
-#[test]
-fn invalid_arguments_produce_no_krew_manifest() {
-    let cases: [(&str, &[&str]); 6] = [
-        (RELEASE_URL, &[]),
-        ("http://downloads.example.com", &ARCHIVES),
-        ("https://downloads.example.com/a #b", &ARCHIVES),
-        (RELEASE_URL, &["baoctl.zip"]),
-        (RELEASE_URL, &["missing/baoctl-x86_64-linux.tar.gz"]),
-        (RELEASE_URL, &[ARCHIVES[0], ARCHIVES[0]]),
-    ];
-    for (url, archives) in cases {
-        let output = generate_manifest("krew-invalid", url, archives);
-        assert_eq!(output.status.code(), Some(2), "{url} {archives:?}");
-        assert!(output.stdout.is_empty(), "{url} {archives:?}");
-    }
-}
-
-#[cfg(target_os = "linux")]
 #[test]
 fn plugin_help_and_usage_show_the_kubectl_command_name() {
-    let manifest = krew_manifest("krew-help");
-    let name = manifest["metadata"]["name"].as_str().expect("a name");
+    let name = "openbao-upgrade";
     let typed = format!("kubectl {name}");
     assert!(read("README.md").contains(&format!("`{typed}`")));
     for (line, usage) in [

@@ -1,10 +1,13 @@
-"""baoctl's container image, assembled from the Containerfile without a container builder."""
+"""baoctl's container image: the release's, or one that is assembled from the Containerfile without a builder."""
 
 from __future__ import annotations
 
+import io
 import json
+import os
 import re
 import subprocess
+import tarfile
 from pathlib import Path
 from typing import BinaryIO
 
@@ -14,13 +17,16 @@ from .errors import StackError
 # The name in examples/job.yaml. The node has the image, so nothing is pulled.
 REFERENCE = "registry.example.com/baoctl:0.3.0"
 _CONTAINERFILE = paths.REPOSITORY / "docs/packaging/Containerfile"
-_SUPPORTED = ["ARG", "FROM", "COPY", "ENV", "USER", "ENTRYPOINT"]
+_SUPPORTED = ["ARG", "FROM", "COPY", "COPY", "ENV", "USER", "ENTRYPOINT"]
 
 
 def write(stream: BinaryIO, scratch: Path) -> None:
-    """Write the OCI archive of an image with the binary under test. `scratch` is a directory for its layer."""
+    """Write the OCI archive in BAOCTL_IMAGE, or one with the binary under test. `scratch` can hold its layer."""
+    if released := os.environ.get("BAOCTL_IMAGE"):
+        return _write_renamed(stream, Path(released))
     lines = [line.split(maxsplit=1) for line in _CONTAINERFILE.read_text().splitlines() if line[:1].isalpha()]
-    instructions = {keyword: arguments for keyword, arguments in lines}
+    # The first COPY has the binary.
+    instructions = {keyword: arguments for keyword, arguments in reversed(lines)}
     if [keyword for keyword, _ in lines] != _SUPPORTED or instructions["ARG"] != "BASE=scratch":
         raise StackError(f"{_CONTAINERFILE} must have an empty base and exactly the instructions {_SUPPORTED}")
     files = {instructions["COPY"].split()[1]: program.path()}
@@ -29,6 +35,19 @@ def write(stream: BinaryIO, scratch: Path) -> None:
     layers = [oci.write_layer(scratch / "baoctl.tar", entries)]
     entrypoint = json.loads(instructions["ENTRYPOINT"])
     oci.write_archive(stream, REFERENCE, layers, entrypoint, instructions["USER"], instructions["ENV"].split())
+
+
+def _write_renamed(stream: BinaryIO, archive: Path) -> None:
+    """Copy an OCI archive, and change only the name under which containerd imports it."""
+    with tarfile.open(archive) as source, tarfile.open(fileobj=stream, mode="w|") as copy:
+        for member in source:
+            content = source.extractfile(member)
+            if content and member.name == "index.json":
+                index = json.load(content)
+                index["manifests"][0]["annotations"] = {"io.containerd.image.name": REFERENCE}
+                text = json.dumps(index).encode()
+                content, member.size = io.BytesIO(text), len(text)
+            copy.addfile(member, content)
 
 
 def _shared_libraries(binary: Path) -> list[str]:
