@@ -1,4 +1,4 @@
-"""Take-overs and declared upgrades beside the real operator (--operator)."""
+"""Take-overs, declared upgrades and a repair beside the real operator (--operator)."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import NAME, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check, entry, image_of
-from .drill_case import NEWER, TEXT
+from .drill_case import NEWER, TEXT, Incident, diagnosed
 from .drills_operator import return_to_newer
 from .repair_case import Case
 
@@ -106,6 +106,20 @@ def reverted(ctx: Context) -> Entry:
     _check_settled(ctx, cluster, NEWER)
     check(case.read() == TEXT, "the secret is lost")
     return entry(TO, NEWER, exit_code=0)
+
+
+def repair(ctx: Context) -> Entry:
+    """The first pod, which would initialize a new cluster if it started empty, is corrupt."""
+    cluster, _ = built(ctx, TO, TO, make=build_operated, namespace=ctx.name)
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    case.token = ""
+    case.corrupt(0)
+    Incident(case, limit=1).resolve(diagnosed(case, "corrupt-data")).check_used("member")
+    until(lambda: all(it.ready for it in cluster.nodes()), 20, "every pod is Ready", every=0.5)
+    _check_settled(ctx, cluster, TO)
+    case.check_whole(TEXT)
+    return entry(TO, TO, exit_code=0)
 
 
 @contextlib.contextmanager
@@ -232,6 +246,7 @@ SCENARIOS = [
         ("operator-rolling-stuck", "roll back or correct a rolling upgrade to a missing image", rolling_stuck),
         ("operator-bluegreen-promoted", "finish a blue/green upgrade after the operator stops", blue_green_promoted),
         ("operator-reverted", "end the outage after the spec returns to a version that cannot lead", reverted),
+        ("operator-repair", "replace a corrupt member with the command that status prints", repair),
         ("operator-declared", "upgrade to the version in the spec; exit 0 if it already runs", declared),
         ("operator-bluegreen-stuck", "abort a blue/green upgrade to a missing image", blue_green_stuck),
     )
