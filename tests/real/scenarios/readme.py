@@ -22,8 +22,13 @@ OF_THE_CHART = re.compile(r"^baoctl upgrade rolling (?!.* --to )").match
 
 def commands(page: Path = README) -> list[str]:
     """Return the lines of a page's console blocks, in order."""
-    blocks = re.findall(r"^```console\n(.*?)^```$", page.read_text(), re.M | re.S)
-    return [line for block in blocks for line in block.splitlines() if line.strip()]
+    return console_lines(page.read_text())
+
+
+def console_lines(text: str) -> list[str]:
+    """Return the lines of the console blocks in a part of a page."""
+    blocks = re.findall(r"^ *```console\n(.*?)^ *```$", text, re.M | re.S)
+    return [line.strip() for block in blocks for line in block.splitlines() if line.strip()]
 
 
 def _operator_commands() -> list[str]:
