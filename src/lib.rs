@@ -1,4 +1,5 @@
-//! `baoctl` upgrades OpenBao (Raft) clusters on Kubernetes from outside.
+//! `baoctl` upgrades, repairs and restores OpenBao Raft clusters on Kubernetes, from outside the
+//! cluster.
 //!
 //! Each layer imports only the layers to the right of its arrow:
 //!

@@ -25,11 +25,13 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub token_file: Option<PathBuf>,
-    /// Mount path of the JWT or Kubernetes auth method. For the Helm chart, defaults to kubernetes
+    /// Mount path of the JWT or Kubernetes auth method. Defaults to jwt-operator for the operator,
+    /// and to kubernetes for the Helm chart
     #[arg(
         long,
         value_name = "PATH",
         default_value = MOUNT,
+        hide_default_value = true,
         env = "BAOCTL_AUTH_MOUNT",
         hide_env_values = true
     )]
@@ -62,11 +64,13 @@ pub struct AccessArgs {
         conflicts_with = "service_account"
     )]
     pub jwt_file: Option<PathBuf>,
-    /// Audience of the ServiceAccount token. For the Helm chart, defaults to the API server's
+    /// Audience of the ServiceAccount token. Defaults to openbao-internal for the operator, and to
+    /// the API server's for the Helm chart
     #[arg(
         long,
         value_name = "AUDIENCE",
         default_value = AUDIENCE,
+        hide_default_value = true,
         env = "BAOCTL_JWT_AUDIENCE",
         hide_env_values = true
     )]

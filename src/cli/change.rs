@@ -119,7 +119,7 @@ fn step_down_timeout(text: &str) -> Result<Duration, String> {
 /// The flags that each waive one safety rule.
 #[derive(Debug, Clone, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags, each by itself")]
-#[command(next_help_heading = "Waivers (each is recorded on the cluster)")]
+#[command(next_help_heading = "Waivers")]
 pub struct WaiverArgs {
     /// Continue even if this preflight check fails; can be repeated
     #[arg(long, value_name = "ID")]

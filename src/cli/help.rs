@@ -242,6 +242,10 @@ Examples:
   baoctl snapshot verify prod prod.snap -n vault --trial";
 
 pub(super) const RESTORE_EXAMPLES: &str = "\
+Arguments:
+  [CLUSTER]  Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
+  <FILE>     Snapshot to restore
+
 Examples:
   baoctl restore prod prod.snap -n vault --dry-run
   baoctl restore prod prod.snap -n vault

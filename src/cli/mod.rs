@@ -277,7 +277,7 @@ pub enum Command {
         after_help = help::UPGRADE_EXAMPLES
     )]
     Upgrade(UpgradeCommand),
-    /// Show versions, leader, pods, locks, pauses and any unfinished upgrade
+    /// Show a cluster's health, its problems with their remedies, and any unfinished run
     #[command(display_order = 2, after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
     Status(Box<StatusArgs>),
     /// Hold a Helm chart's rollout, pause the operator, or stop a running upgrade

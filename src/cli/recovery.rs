@@ -44,7 +44,6 @@ pub(crate) enum RecoveryCommand {
     Snapshot(SnapshotCommand),
     /// Replace a cluster's data with a snapshot
     ///
-    /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
     /// baoctl verifies FILE, saves the current data, restores the snapshot, restarts every
     /// server, and checks that each serves it. If the restore is interrupted, run the same
     /// command again.
