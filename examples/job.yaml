@@ -73,7 +73,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: baoctl
-          # Your own image with baoctl, preferably pinned by digest.
+          # The release's image in your registry, preferably pinned by digest.
           image: registry.example.com/baoctl:0.3.0
           command: [baoctl]
           # An irreversible upgrade also requires --accept-one-way, and --snapshot with
@@ -83,7 +83,7 @@ spec:
             - rolling
             - prod
             - --namespace=vault
-            - --to=2.6.6
+            - --to=2.7.2
             - --yes
             - --timeout=2h
             # The operator's admission policies let only its ServiceAccount change the

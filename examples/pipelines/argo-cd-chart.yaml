@@ -4,10 +4,10 @@
 #
 # After you initialize the cluster, add this file next to the chart in the Application, or
 # to the chart's `extraObjects`. Turn off sync retries, as in argo-cd-application.yaml.
-# See docs/gitops.md for failures and limits.
+# See docs/pipelines.md for failures and limits.
 #
 # The cluster is the StatefulSet `prod` in the namespace `vault`. You need:
-# - Your own image with baoctl, preferably pinned by digest.
+# - The release's image (docs/installation.md), preferably pinned by digest.
 # - The Role, which you create once:
 #     baoctl rbac prod -n vault --kind statefulset --subject serviceaccount:baoctl | kubectl apply -f -
 # - An OpenBao token with the policy from `baoctl rbac --openbao-policy`, under the key

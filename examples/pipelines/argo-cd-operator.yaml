@@ -2,11 +2,11 @@
 # Application. Each sync pauses the operator, applies the spec, and then upgrades to it.
 # Turn off sync retries, as in argo-cd-application.yaml.
 #
-# Before you add these Jobs, create the cluster, build an image that contains baoctl, and create
+# Before you add these Jobs, create the cluster, copy baoctl's image to a registry, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
 #   kubectl create serviceaccount baoctl -n vault
 #   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
-# See docs/gitops.md for failures and limits.
+# See docs/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: batch/v1

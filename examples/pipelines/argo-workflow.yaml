@@ -9,7 +9,7 @@
 #   argo submit -n vault --from workflowtemplate/openbao --entrypoint resume
 #
 # You need:
-# - Your own image with baoctl and a shell, preferably pinned by digest.
+# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
 # - The ServiceAccount and its permissions, as described in examples/job.yaml. Set
 #   `automountServiceAccountToken: true` on the ServiceAccount, because Argo creates the
 #   pods and relies on that setting. Argo also requires permission to create and patch
@@ -39,7 +39,7 @@ spec:
       # Save the snapshot on storage that outlives the pod: a run that is resumed within
       # an hour does not take another.
       - name: upgrade
-        value: --to 2.6.6
+        value: --to 2.7.2
   templates:
     - name: upgrade
       steps:
@@ -55,7 +55,7 @@ spec:
 
     - name: preflight
       container: &container
-        image: registry.example.com/baoctl:0.3.0
+        image: registry.example.com/baoctl:0.3.0-shell
         command: [sh, -c]
         args:
           - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > /out/preflight.json

@@ -6,7 +6,7 @@
 # of this file. The Job needs an image, a ServiceAccount, a token and a CA certificate,
 # as described in argo-cd-chart.yaml.
 #
-# Flux does not rerun a failed Job. See docs/gitops.md for failures and limits.
+# Flux does not rerun a failed Job. See docs/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
@@ -76,7 +76,7 @@ spec:
             - rolling
             - prod
             - --namespace=vault
-            - --to=2.6.6
+            - --to=2.7.2
             - --yes
             - --timeout=2h
             # Add these for an irreversible upgrade, and remove them after it.

@@ -6,11 +6,11 @@
 # `example.com/release` of BOTH Jobs in the commit that changes the version. Other commits run
 # neither Job. Do not set ttlSecondsAfterFinished: Flux would recreate the pause Job on its own.
 #
-# Before you add these Jobs, create the cluster, build an image that contains baoctl, and create
+# Before you add these Jobs, create the cluster, copy baoctl's image to a registry, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
 #   kubectl create serviceaccount baoctl -n vault
 #   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
-# Flux does not rerun a failed Job. See docs/gitops.md for failures and limits.
+# Flux does not rerun a failed Job. See docs/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
@@ -66,7 +66,7 @@ spec:
   template:
     metadata:
       annotations:
-        example.com/release: 2.6.6
+        example.com/release: 2.7.2
     spec:
       restartPolicy: Never
       serviceAccountName: baoctl
@@ -104,7 +104,7 @@ spec:
   template:
     metadata:
       annotations:
-        example.com/release: 2.6.6
+        example.com/release: 2.7.2
     spec:
       restartPolicy: Never
       serviceAccountName: baoctl

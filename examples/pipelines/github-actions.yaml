@@ -4,7 +4,7 @@
 # request. The upgrade runs after the merge, when a reviewer approves it.
 #
 # Save this file as .github/workflows/openbao.yaml. You need:
-# - Your own image with baoctl and a shell, preferably pinned by digest.
+# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The environments `openbao-preflight` and `openbao`, each with required reviewers.
 #   Restrict `openbao` to the main branch. Preflight tests every write as a dry run, so
@@ -37,7 +37,7 @@ env:
   #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
   # Save the snapshot on storage that outlives the runner: a run that is resumed within
   # an hour does not take another.
-  UPGRADE: --to 2.6.6
+  UPGRADE: --to 2.7.2
 
 permissions: {}
 
@@ -51,7 +51,7 @@ jobs:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.3.0
+      image: registry.example.com/baoctl:0.3.0-shell
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao-preflight
@@ -80,7 +80,7 @@ jobs:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.3.0
+      image: registry.example.com/baoctl:0.3.0-shell
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao

@@ -5,7 +5,7 @@
 #
 # Save this file as .gitlab-ci.yml. You need:
 # - GitLab 16.11 or later. Not every version has all the `retry` reasons below.
-# - Your own image with baoctl and a shell, preferably pinned by digest.
+# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The protected environments `openbao-preflight` and `openbao`. Preflight tests every
 #   write as a dry run, so its account can also upgrade. Allow only users who may
@@ -25,11 +25,11 @@ variables:
   #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
   # Save the snapshot on storage that outlives the runner: a run that is resumed within
   # an hour does not take another.
-  UPGRADE: --to 2.6.6
+  UPGRADE: --to 2.7.2
 
 default:
   image:
-    name: registry.example.com/baoctl:0.3.0
+    name: registry.example.com/baoctl:0.3.0-shell
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
 

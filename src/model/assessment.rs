@@ -228,7 +228,7 @@ problems! {
         "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     SeveralClusters "several-clusters" Critical false,
         "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
-        "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](#replace-a-member) the other servers.";
+        "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](repair.md#replace-a-member) the other servers.";
     SealStalled "seal-stalled" Critical true,
         "The elected leader has not finished its setup, which calls the external service of the seal.",
         "Restore access to the seal's service. Restart no server, because it could not unseal.";
@@ -240,13 +240,13 @@ problems! {
         "Restart no pod. Revert the Helm values, or [migrate](migrate.md) a standalone server to Raft.";
     AheadOfLeader "ahead-of-leader" Critical false,
         "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes.",
-        "[Replace the member](#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
+        "[Replace the member](repair.md#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
-        "[Replace the member](#replace-a-member).";
+        "[Replace the member](repair.md#replace-a-member).";
     Blocked "blocked" Error false,
         "A repair has set the server's data aside, and keeps it from starting.",
-        "Finish the repair. If it was cancelled, [replace the member](#replace-a-member).";
+        "Finish the repair. If it was cancelled, [replace the member](repair.md#replace-a-member).";
     VolumeFull "volume-full" Error false,
         "A server logs that its Raft volume has no space left.",
         "Expand the claim, or remove files other than `vault.db`, `raft/` and `node-id`.";
@@ -261,16 +261,16 @@ problems! {
         "Renew the certificate, then [reload it](#reload-a-certificate).";
     Removed "removed" Error false,
         "A server has data, but the leader does not list it. It serves outdated reads.",
-        "[Replace the member](#replace-a-member). Check autopilot's cleanup of dead servers.";
+        "[Replace the member](repair.md#replace-a-member). Check autopilot's cleanup of dead servers.";
     StaleAddress "stale-address" Error false,
         "Raft lists a pod IP that the pod no longer has.",
-        "Use DNS names as cluster addresses, then [replace the member](#replace-a-member).";
+        "Use DNS names as cluster addresses, then [replace the member](repair.md#replace-a-member).";
     LoopbackAddress "loopback-address" Error false,
         "Raft lists a server at a loopback address, which no other server can reach.",
         "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
     DataDiffers "data-differs" Error false,
         "A server's data differs from the leader's, for example after a failed restore.",
-        "Cancel the restore, then [replace the member](#replace-a-member).";
+        "Cancel the restore, then [replace the member](repair.md#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod. If a newer version has led, return to that version.";

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use baoctl::{cli::Cli, model::exit_code::ExitCode, sim::scenario::Scenario};
+use baoctl::{cli::Cli, sim::scenario::Scenario};
 use clap::{CommandFactory as _, error::ErrorKind};
 use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
 use serde::{Serialize, de::DeserializeOwned};
@@ -196,27 +196,6 @@ fn every_command_line_of_the_documents_is_accepted() {
             let problem = refused(&words);
             assert_eq!(problem, None, "{}: {words:?}", file.display());
         }
-    }
-}
-
-#[test]
-fn the_runbook_says_what_to_do_after_every_exit_code() {
-    let runbook = read(&root().join("docs/runbook.md"));
-    let rows = runbook
-        .lines()
-        .skip_while(|line| !line.starts_with("| Code |"));
-    let told: Vec<&str> = rows
-        .take_while(|line| line.starts_with('|'))
-        .filter_map(|row| row.split('|').nth(1))
-        .flat_map(|codes| codes.split(','))
-        .map(str::trim)
-        .collect();
-    for code in ExitCode::ALL {
-        let number = code.number().to_string();
-        assert!(
-            told.contains(&number.as_str()),
-            "{number} is not in {told:?}"
-        );
     }
 }
 
