@@ -63,7 +63,7 @@ def main(sources: Path) -> None:
     if failed:
         sys.exit(
             f"Released tests no longer compile: {', '.join(failed)}. "
-            "Restore the public API; see docs/contributing.md#public-rust-api."
+            "Restore the public API; see docs/development/contributing.md#public-rust-api."
         )
 
 

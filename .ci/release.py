@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the files of a release. docs/contributing.md describes them."""
+"""Builds the files of a release. docs/development/contributing.md describes them."""
 
 from __future__ import annotations
 

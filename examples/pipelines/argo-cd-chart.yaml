@@ -4,10 +4,10 @@
 #
 # After you initialize the cluster, add this file next to the chart in the Application, or
 # to the chart's `extraObjects`. Turn off sync retries, as in argo-cd-application.yaml.
-# See docs/pipelines.md for failures and limits.
+# See docs/guides/pipelines.md for failures and limits.
 #
 # The cluster is the StatefulSet `prod` in the namespace `vault`. You need:
-# - The release's image (docs/installation.md), preferably pinned by digest.
+# - The release's image (docs/guides/installation.md), preferably pinned by digest.
 # - The Role, which you create once:
 #     baoctl rbac prod -n vault --kind statefulset --subject serviceaccount:baoctl | kubectl apply -f -
 # - An OpenBao token with the policy from `baoctl rbac --openbao-policy`, under the key
@@ -36,7 +36,7 @@ metadata:
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:
   # After a lost pod or these exit codes, the next pod finishes the upgrade. Any other
-  # exit code fails the sync; investigate it first (docs/runbook.md).
+  # exit code fails the sync; investigate it first (docs/guides/runbook.md).
   backoffLimit: 3
   podFailurePolicy:
     rules:

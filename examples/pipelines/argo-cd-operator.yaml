@@ -6,7 +6,7 @@
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
 #   kubectl create serviceaccount baoctl -n vault
 #   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
-# See docs/pipelines.md for failures and limits.
+# See docs/guides/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: batch/v1
@@ -51,7 +51,7 @@ metadata:
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:
   # Retry after a lost pod and after the exit codes that are safe to retry. Any other exit
-  # code needs a person (docs/runbook.md).
+  # code needs a person (docs/guides/runbook.md).
   backoffLimit: 3
   podFailurePolicy:
     rules:

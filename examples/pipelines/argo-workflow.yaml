@@ -9,7 +9,7 @@
 #   argo submit -n vault --from workflowtemplate/openbao --entrypoint resume
 #
 # You need:
-# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
+# - The release's image with a shell (docs/guides/installation.md), preferably pinned by digest.
 # - The ServiceAccount and its permissions, as described in examples/job.yaml. Set
 #   `automountServiceAccountToken: true` on the ServiceAccount, because Argo creates the
 #   pods and relies on that setting. Argo also requires permission to create and patch
@@ -85,7 +85,7 @@ spec:
 
     - name: change
       # After a lost pod or these exit codes, a retry finishes the upgrade. Investigate
-      # any other exit code first (docs/runbook.md).
+      # any other exit code first (docs/guides/runbook.md).
       retryStrategy: &retryStrategy
         limit: "2"
         retryPolicy: Always

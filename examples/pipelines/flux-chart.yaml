@@ -6,7 +6,7 @@
 # of this file. The Job needs an image, a ServiceAccount, a token and a CA certificate,
 # as described in argo-cd-chart.yaml.
 #
-# Flux does not rerun a failed Job. See docs/pipelines.md for failures and limits.
+# Flux does not rerun a failed Job. See docs/guides/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1

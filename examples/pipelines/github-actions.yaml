@@ -4,7 +4,7 @@
 # request. The upgrade runs after the merge, when a reviewer approves it.
 #
 # Save this file as .github/workflows/openbao.yaml. You need:
-# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
+# - The release's image with a shell (docs/guides/installation.md), preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The environments `openbao-preflight` and `openbao`, each with required reviewers.
 #   Restrict `openbao` to the main branch. Preflight tests every write as a dry run, so
@@ -16,7 +16,7 @@
 #     kubectl create token baoctl -n vault --duration 720h
 #
 # If the runner is lost, or after the exit codes 10, 124, 130 and 143, re-run the failed
-# job to finish the upgrade. Investigate any other exit code first (docs/runbook.md).
+# job to finish the upgrade. Investigate any other exit code first (docs/guides/runbook.md).
 # After you fix the cause, run this workflow manually to resume.
 #
 # The operator's admission policies let only its ServiceAccount change the StatefulSet,

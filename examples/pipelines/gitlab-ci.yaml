@@ -5,7 +5,7 @@
 #
 # Save this file as .gitlab-ci.yml. You need:
 # - GitLab 16.11 or later. Not every version has all the `retry` reasons below.
-# - The release's image with a shell (docs/installation.md), preferably pinned by digest.
+# - The release's image with a shell (docs/guides/installation.md), preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The protected environments `openbao-preflight` and `openbao`. Preflight tests every
 #   write as a dry run, so its account can also upgrade. Allow only users who may
@@ -57,7 +57,7 @@ preflight:
   # Longer than --timeout, so that baoctl stops at a safe point and is not killed.
   timeout: 150 minutes
   # After a lost runner or these exit codes, a retry finishes the upgrade. Investigate
-  # any other exit code first (docs/runbook.md).
+  # any other exit code first (docs/guides/runbook.md).
   retry:
     max: 2
     # If your GitLab version rejects one of these reasons, remove it. Before GitLab 19.0,

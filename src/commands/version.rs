@@ -67,7 +67,7 @@ mod tests {
 
     /// The versions with the status "Real" in one table of the compatibility page.
     fn real(heading: &str) -> Vec<&'static str> {
-        let mut sections = include_str!("../../docs/compatibility.md").split("\n## ");
+        let mut sections = include_str!("../../docs/reference/compatibility.md").split("\n## ");
         let section = sections.find(|it| it.starts_with(heading)).expect(heading);
         let rows = section
             .lines()

@@ -228,7 +228,7 @@ problems! {
         "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     SeveralClusters "several-clusters" Critical false,
         "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
-        "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](repair.md#replace-a-member) the other servers.";
+        "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](../guides/repair.md#replace-a-member) the other servers.";
     SealStalled "seal-stalled" Critical true,
         "The elected leader has not finished its setup, which calls the external service of the seal.",
         "Restore access to the seal's service. Restart no server, because it could not unseal.";
@@ -237,16 +237,16 @@ problems! {
         "Fix the problems of the servers, and undo a scale-down. Do not restart a server that responds.";
     StorageChange "storage-change" Critical false,
         "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
-        "Restart no pod. Revert the Helm values, or [migrate](migrate.md) a standalone server to Raft.";
+        "Restart no pod. Revert the Helm values, or [migrate](../guides/migrate.md) a standalone server to Raft.";
     AheadOfLeader "ahead-of-leader" Critical false,
         "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes.",
-        "[Replace the member](repair.md#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
+        "[Replace the member](../guides/repair.md#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
-        "[Replace the member](repair.md#replace-a-member).";
+        "[Replace the member](../guides/repair.md#replace-a-member).";
     Blocked "blocked" Error false,
         "A repair has set the server's data aside, and keeps it from starting.",
-        "Finish the repair. If it was cancelled, [replace the member](repair.md#replace-a-member).";
+        "Finish the repair. If it was cancelled, [replace the member](../guides/repair.md#replace-a-member).";
     VolumeFull "volume-full" Error false,
         "A server logs that its Raft volume has no space left.",
         "Expand the claim, or remove files other than `vault.db`, `raft/` and `node-id`.";
@@ -261,16 +261,16 @@ problems! {
         "Renew the certificate, then [reload it](#reload-a-certificate).";
     Removed "removed" Error false,
         "A server has data, but the leader does not list it. It serves outdated reads.",
-        "[Replace the member](repair.md#replace-a-member). Check autopilot's cleanup of dead servers.";
+        "[Replace the member](../guides/repair.md#replace-a-member). Check autopilot's cleanup of dead servers.";
     StaleAddress "stale-address" Error false,
         "Raft lists a pod IP that the pod no longer has.",
-        "Use DNS names as cluster addresses, then [replace the member](repair.md#replace-a-member).";
+        "Use DNS names as cluster addresses, then [replace the member](../guides/repair.md#replace-a-member).";
     LoopbackAddress "loopback-address" Error false,
         "Raft lists a server at a loopback address, which no other server can reach.",
         "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
     DataDiffers "data-differs" Error false,
         "A server's data differs from the leader's, for example after a failed restore.",
-        "Cancel the restore, then [replace the member](repair.md#replace-a-member).";
+        "Cancel the restore, then [replace the member](../guides/repair.md#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod. If a newer version has led, return to that version.";
@@ -279,13 +279,13 @@ problems! {
         "Correct or revert the Helm values. Restart no pod until then.";
     NodeLost "node-lost" Error true,
         "A server does not respond, and its node is not Ready or no longer exists.",
-        "Wait for the node, or power it off and [move the server](repair.md#lost-nodes) with its volume. If the volume cannot move, give the server [a new one](repair.md#use-a-new-volume).";
+        "Wait for the node, or power it off and [move the server](../guides/repair.md#lost-nodes) with its volume. If the volume cannot move, give the server [a new one](../guides/repair.md#use-a-new-volume).";
     VolumeUnavailable "volume-unavailable" Error true,
         "No available node can attach or mount a server's volume, or the volume rejects writes.",
-        "Check the volume and its node. If it is lost, give the server [a new volume](repair.md#use-a-new-volume).";
+        "Check the volume and its node. If it is lost, give the server [a new volume](../guides/repair.md#use-a-new-volume).";
     Withheld "withheld" Error true,
         "There is no leader, and the StatefulSet does not create a pod that has a claim, because a lower pod is not Ready.",
-        "Unseal or fix the lower pod, or [start the missing servers](repair.md#start-missing-servers).";
+        "Unseal or fix the lower pod, or [start the missing servers](../guides/repair.md#start-missing-servers).";
     StartFailing "start-failing" Error true,
         "A pod or its server does not start.",
         "Fix the cause that the evidence shows.";
@@ -312,7 +312,7 @@ problems! {
         "Ask its key holders to unseal it.";
     RolloutUnchecked "rollout-unchecked" Warning true,
         "On a chart cluster with `RollingUpdate`, Kubernetes is replacing the pods or is stuck doing so, or the partition of a hold was reset.",
-        "Wait, or [take over](helm-chart.md#take-over-a-rollout).";
+        "Wait, or [take over](../guides/helm-chart.md#take-over-a-rollout).";
     RolloutHeld "rollout-held" Warning false,
         "baoctl holds the rollout of a chart cluster, which also blocks restarts for a new certificate.",
         "Run the upgrade, or end the pause.";
@@ -402,7 +402,7 @@ mod tests {
                 "| `{name}` | {severity} | {may_clear} | {meaning} | {remedy} |"
             );
         }
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/problems.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/problems.md");
         let page = fs::read_to_string(path).expect("the page");
         let (before, rest) = page.split_once(START).expect("a start marker");
         let (_, after) = rest.split_once(END).expect("an end marker");
@@ -410,7 +410,7 @@ mod tests {
         if env::var_os("BLESS").is_some() {
             fs::write(path, expected).expect("a writable file");
         } else {
-            assert!(page == expected, "docs/problems.md is outdated");
+            assert!(page == expected, "docs/reference/problems.md is outdated");
         }
     }
 }

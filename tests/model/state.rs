@@ -271,7 +271,7 @@ pub(crate) struct Stepped {
     pub age: u8,
 }
 
-/// A violated invariant from `docs/invariants.md`.
+/// A violated invariant from `docs/development/invariants.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Rule {
     S1,

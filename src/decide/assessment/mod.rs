@@ -1,4 +1,4 @@
-//! Assesses a cluster from what its servers report. `docs/problems.md` describes the result.
+//! Assesses a cluster from what its servers report. `docs/reference/problems.md` describes the result.
 
 mod certificate;
 mod claims;

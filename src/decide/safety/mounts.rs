@@ -73,8 +73,8 @@ pub(crate) fn final_halt(
         match mount.zip(other) {
             Some((mount, version)) => halt.advise(plugin_advice::switch(mount, details, version)),
             None => halt.advise([NextStep::note(format!(
-                "Install the plugin of {path} as docs/upgrade-to-2.7.md describes, or disable the \
-                 mount"
+                "Install the plugin of {path} as docs/guides/upgrade-to-2.7.md describes, or \
+                 disable the mount"
             ))]),
         }
     }
@@ -186,7 +186,8 @@ impl Broken {
         let mut halt = Halt::new(HaltReason::CannotLead, self.message(pod, leader)).about(pod);
         halt.advise([NextStep::note(format!(
             "Give {pod} the plugin version that each mount uses and recreate the pod, or disable \
-             the mount. To replace a built-in plugin, follow the order in docs/upgrade-to-2.7.md"
+             the mount. To replace a built-in plugin, follow the order in \
+             docs/guides/upgrade-to-2.7.md"
         ))]);
         halt
     }

@@ -1,4 +1,4 @@
-# What baoctl knows about OpenBao releases. docs/version-data.md describes the format.
+# What baoctl knows about OpenBao releases. docs/reference/version-data.md describes the format.
 #
 # "Release notes" are the files in website/content/community/release-notes of
 # github.com/openbao/openbao, at commit 418d28a. "Changelog" is its CHANGELOG.md at v2.6.2.

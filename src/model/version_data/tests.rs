@@ -121,7 +121,7 @@ fn a_mistake_is_reported_with_its_field() {
 
 #[test]
 fn the_example_in_the_manual_is_valid() {
-    let page = include_str!("../../../docs/version-data.md");
+    let page = include_str!("../../../docs/reference/version-data.md");
     let (_, rest) = page.split_once("```yaml\n").expect("an example");
     let (example, _) = rest.split_once("```").expect("its end");
     let data = VersionData::with_file(Path::new("f"), example).expect("valid");

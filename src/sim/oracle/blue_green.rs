@@ -1,4 +1,4 @@
-//! Checks each write of a blue/green upgrade (G in `docs/invariants.md`).
+//! Checks each write of a blue/green upgrade (G in `docs/development/invariants.md`).
 
 use serde_json::Value;
 

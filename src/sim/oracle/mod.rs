@@ -1,7 +1,7 @@
 //! The invariant checker. It checks baoctl's actions against the simulation's actual state, and
 //! shares no code with baoctl's decision logic.
 //!
-//! The invariants and their numbers are those of `docs/invariants.md`. A condition counts only once
+//! The invariants and their numbers are those of `docs/development/invariants.md`. A condition counts only once
 //! it has lasted for two seconds, because baoctl may not have observed it earlier.
 
 mod acts;

@@ -1,6 +1,6 @@
 //! The list of invariants, including those that are not checked.
 
-/// An invariant from `docs/invariants.md`.
+/// An invariant from `docs/development/invariants.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rule {
     /// The ID of the invariant, such as `S2`.
@@ -35,7 +35,7 @@ impl Rule {
     }
 }
 
-/// All invariants in `docs/invariants.md`.
+/// All invariants in `docs/development/invariants.md`.
 const RULES: &[Rule] = &[
     Rule {
         id: "S1",

@@ -1,4 +1,4 @@
-//! Checks the invariants of repairs (`docs/invariants.md`). It reads command lines, exit codes and
+//! Checks the invariants of repairs (`docs/development/invariants.md`). It reads command lines, exit codes and
 //! the actual state of the simulation, and shares no code with baoctl's rules.
 
 use std::{collections::BTreeSet, fs, path::Path};

@@ -158,7 +158,7 @@ fn the_permissions_of_the_example_are_documented() {
         kinds.contains(&"Role") && kinds.contains(&"RoleBinding"),
         "{kinds:?}"
     );
-    let page = read("docs/permissions.md");
+    let page = read("docs/reference/permissions.md");
     for role in manifests
         .iter()
         .filter(|manifest| manifest["kind"] == "Role")
@@ -169,7 +169,7 @@ fn the_permissions_of_the_example_are_documented() {
                 let row = page
                     .lines()
                     .find(|line| line.starts_with('|') && line.contains(&format!("`{resource}`")))
-                    .unwrap_or_else(|| panic!("docs/permissions.md lacks {resource}"));
+                    .unwrap_or_else(|| panic!("docs/reference/permissions.md lacks {resource}"));
                 for verb in rule["verbs"].as_array().expect("verbs") {
                     let verb = verb.as_str().expect("text");
                     assert_ne!(verb, "*", "{resource}");

@@ -233,7 +233,7 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
             .collect();
         assert!(
             added.is_empty(),
-            "unknown to {release}; see docs/compatibility.md: {added:#?}"
+            "unknown to {release}; see docs/reference/compatibility.md: {added:#?}"
         );
     }
 }

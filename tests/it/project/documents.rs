@@ -35,8 +35,14 @@ fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
     files
 }
 
+fn pages() -> Vec<PathBuf> {
+    let folders = ["docs/guides", "docs/reference", "docs/development"];
+    folders.iter().flat_map(|it| files(it, "md")).collect()
+}
+
 fn manuals() -> Vec<PathBuf> {
-    let mut manuals = files("docs", "md");
+    let mut manuals = pages();
+    manuals.push(root().join(".github/SECURITY.md"));
     manuals.push(root().join("README.md"));
     manuals.push(root().join("examples/README.md"));
     manuals
@@ -213,6 +219,7 @@ fn anchors(page: &str) -> Vec<String> {
 #[test]
 fn every_relative_link_leads_to_a_file_and_heading() {
     let mut pages = manuals();
+    pages.extend(files("docs", "md"));
     pages.extend(files("docs/facts", "md"));
     pages.push(root().join("CHANGELOG.md"));
     for page in pages {
@@ -237,15 +244,22 @@ fn every_relative_link_leads_to_a_file_and_heading() {
 #[test]
 fn every_page_is_linked_from_the_readme_or_a_page_that_it_lists() {
     let readme = read(&root().join("README.md"));
-    let pages = files("docs", "md");
+    let pages = pages();
     let name = |page: &Path| page.file_name().expect("a name").display().to_string();
     let (listed, others): (Vec<_>, Vec<_>) = pages
         .iter()
-        .partition(|page| readme.contains(&format!("](docs/{})", name(page))));
+        .partition(|page| readme.contains(&format!("/{})", name(page))));
     let listed: String = listed.into_iter().map(|page| read(page)).collect();
     for page in others {
         let name = name(page);
-        assert!(listed.contains(&format!("]({name}")), "no link to {name}");
+        assert!(listed.contains(&name), "no link to {name}");
+    }
+}
+
+#[test]
+fn the_pages_that_released_binaries_name_exist() {
+    for page in ["repair", "snapshots", "upgrade-to-2.7", "facts/openbao"] {
+        assert!(root().join(format!("docs/{page}.md")).exists(), "{page}");
     }
 }
 
@@ -259,7 +273,7 @@ fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
 
 #[test]
 fn the_documented_rehearsals_succeed() {
-    let pages = ["README.md", "docs/rehearsals.md"].map(|name| read(&root().join(name)));
+    let pages = ["README.md", "docs/reference/rehearsals.md"].map(|name| read(&root().join(name)));
     let lines: BTreeSet<&str> = pages
         .iter()
         .flat_map(|page| code_blocks(page, "console"))
@@ -280,7 +294,7 @@ fn the_documented_rehearsals_succeed() {
 
 #[test]
 fn the_documented_scenario_is_valid() {
-    let page = read(&root().join("docs/rehearsals.md"));
+    let page = read(&root().join("docs/reference/rehearsals.md"));
     let scenarios = code_blocks(&page, "yaml");
     assert!(!scenarios.is_empty());
     for scenario in scenarios {
@@ -301,7 +315,7 @@ fn every_halt_reason_has_a_cause_and_a_remedy() {
         .chain(causes.expect("the causes"))
         .map(|variant| variant["const"].as_str().expect("a name"))
         .collect();
-    let page = read(&root().join("docs/halt-reasons.md"));
+    let page = read(&root().join("docs/reference/halt-reasons.md"));
     let mut documented = Vec::new();
     for row in page.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
@@ -333,10 +347,13 @@ fn every_file_path_in_the_documentation_exists() {
 const EXPLAINED: &[(char, &[&str])] = &[
     ('O', &["docs/facts/openbao.md"]),
     ('P', &["docs/facts/operator.md"]),
-    ('K', &["docs/facts/kubernetes.md", "docs/invariants.md"]),
+    (
+        'K',
+        &["docs/facts/kubernetes.md", "docs/development/invariants.md"],
+    ),
     ('H', &["docs/facts/chart.md"]),
-    ('B', &["docs/invariants.md"]),
-    ('F', &["docs/faults.md"]),
+    ('B', &["docs/development/invariants.md"]),
+    ('F', &["docs/reference/faults.md"]),
 ];
 
 /// Recursively lists the files in `folder` that have one of the extensions.
@@ -414,7 +431,7 @@ fn texts_of<'a>(source: &'a str, field: &str) -> Vec<&'a str> {
 fn the_documented_invariants_match_the_invariant_checker() {
     let rules = read(&root().join("src/sim/oracle/rules.rs"));
     let checked: BTreeSet<&str> = texts_of(&rules, "id").into_iter().collect();
-    let rows = explained("docs/invariants.md");
+    let rows = explained("docs/development/invariants.md");
     let documented: BTreeSet<&str> = rows
         .iter()
         .map(String::as_str)
@@ -429,7 +446,7 @@ fn no_file_cites_notes_outside_the_repository() {
     // The patterns are concatenated so that this file does not match them.
     let absent = [
         ["contracts", "/"].concat(),
-        ["reference", "/"].concat(),
+        ["shared/", "reference"].concat(),
         ["-live", ".md"].concat(),
     ];
     for folder in ["src", "tests", "docs"] {

@@ -91,7 +91,7 @@ fn regression_seeds_keep_every_invariant() {
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
         assert_invariants_hold(&line, 1);
     }
-    // These seeds cover the invariants S1, S2 and S8 (`docs/invariants.md`), false alarms of the
+    // These seeds cover the invariants S1, S2 and S8 (`docs/development/invariants.md`), false alarms of the
     // invariant checker, and a halt without an explanation (1009).
     for (flags, seed) in [
         ("--to 2.7.2", 7_000_356),

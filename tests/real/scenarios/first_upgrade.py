@@ -1,4 +1,4 @@
-"""Runs the separate commands of docs/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
+"""Runs the separate commands of docs/guides/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from .restarted import renewed
 from .terminal import Terminal, shell, shown
 
 FROM, TO = "2.6.2", "2.7.2"
-_PAGE = README.parent / "docs/first-upgrade.md"
+_PAGE = README.parent / "docs/guides/first-upgrade.md"
 _PLACEHOLDERS = {"openbao/openbao": "CHART", "values.yaml": "VALUES"}
 _CTRL_C, _INTERRUPTED = "\x03", 130
 

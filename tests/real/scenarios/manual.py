@@ -29,7 +29,7 @@ from .trial_case import audit_file
 
 FROM, TO, MISSING = "2.6.2", "2.7.2", "2.7.3"
 _REFUSED, _HALTED = 3, 5
-_SNAPSHOTS = readme.README.parent / "docs/snapshots.md"
+_SNAPSHOTS = readme.README.parent / "docs/guides/snapshots.md"
 
 
 class _Recorder:

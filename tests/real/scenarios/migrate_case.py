@@ -139,7 +139,7 @@ class Migration(Case):
 
     def remove_old_files(self) -> bool:
         """Run the manual's command for this storage, and return whether it succeeded."""
-        *_, for_file, for_pebbledb = readme.commands(readme.README.parent / "docs/migrate.md")
+        *_, for_file, for_pebbledb = readme.commands(readme.README.parent / "docs/guides/migrate.md")
         words = shlex.split((for_file if self.source == "file" else for_pebbledb).replace("openbao-0", "prod-0"))
         return not self.ctx.stack.kubectl(*words[1:], check=False).returncode
 

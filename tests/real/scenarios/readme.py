@@ -8,7 +8,7 @@ from .terminal import Terminal, shell
 
 README = Path(__file__).resolve().parents[3] / "README.md"
 # The pages whose console blocks run on one operator cluster, in this order.
-_PAGES = ("docs/installation.md", "docs/rolling.md", "README.md", "docs/pause-and-resume.md", "docs/permissions.md")
+_PAGES = ("docs/guides/installation.md", "docs/guides/rolling.md", "README.md", "docs/reference/pause-and-resume.md", "docs/reference/permissions.md")
 # Other CI steps build and test the repository.
 _ELSEWHERE = ("tests/real/run", "cargo ")
 # OpenBao's own client, which this machine does not have.

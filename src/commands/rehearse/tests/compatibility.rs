@@ -139,7 +139,7 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
 }
 
 /// The pattern names every field, so a new one does not compile until it is reviewed here. A released
-/// baoctl would resume the run without it: see "Stored data" in `docs/contributing.md`.
+/// baoctl would resume the run without it: see "Stored data" in `docs/development/contributing.md`.
 #[test]
 fn each_field_of_the_supplement_is_read_from_a_released_record() {
     for (name, expected) in [

@@ -80,7 +80,7 @@ impl Draft<'_> {
                 } else {
                     format!(
                         "{why}. To return to {stored}, restore into a new cluster as \
-                         docs/snapshots.md describes. Do not lower this cluster's version, \
+                         docs/guides/snapshots.md describes. Do not lower this cluster's version, \
                          because no server could lead"
                     )
                 });

@@ -1,7 +1,7 @@
 //! The bugs that can be injected, and the switch that enables one of them.
 
 /// An injected bug. Each ID refers to the operator weakness that the bug reproduces, or to the fact
-/// that it ignores (`docs/invariants.md`, `docs/facts/operator.md`).
+/// that it ignores (`docs/development/invariants.md`, `docs/facts/operator.md`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bug {
     /// B1: mistakes an old pod that is still Ready for its replacement.
