@@ -2,7 +2,7 @@
 //!
 //! `BLESS=1 cargo test --test it generated_docs` regenerates them.
 
-use std::{collections::BTreeMap, env, fmt::Write as _, fs, path::PathBuf};
+use std::{collections::BTreeMap, env, fmt::Write as _, fs, io, path::PathBuf};
 
 use baoctl::{
     cli::Cli,
@@ -11,6 +11,7 @@ use baoctl::{
     ui::{live::LiveView, style::Look},
 };
 use clap::CommandFactory as _;
+use flate2::read::GzDecoder;
 use serde_json::Value;
 
 use crate::support::program::baoctl;
@@ -126,7 +127,11 @@ fn the_input_page_lists_every_variable() {
 /// What the terminal of the scenario `manual-recordings` showed when a command had exited.
 fn screen(recording: &str) -> String {
     let mut terminal = vt100::Parser::new(500, 100, 0);
-    terminal.process(read(&format!("tests/it/fixtures/manual/{recording}.txt")).as_bytes());
+    let file = fs::File::open(path(&format!(
+        "tests/it/fixtures/manual/{recording}.txt.gz"
+    )));
+    let received = io::read_to_string(GzDecoder::new(file.expect(recording)));
+    terminal.process(received.expect(recording).as_bytes());
     let contents = terminal.screen().contents();
     let lines: Vec<&str> = contents.trim_end().lines().map(str::trim_end).collect();
     lines.join("\n")
@@ -137,7 +142,7 @@ fn the_pages_show_the_recorded_output() {
     for (page, recording) in [
         ("README.md", "status"),
         ("docs/guides/first-upgrade.md", "upgrade"),
-        ("docs/reference/trial.md", "trial"),
+        ("docs/guides/first-upgrade.md", "trial"),
         ("docs/guides/runbook.md", "status"),
         ("docs/guides/runbook.md", "repair"),
         ("docs/reference/halt-reasons.md", "halt"),
@@ -145,6 +150,10 @@ fn the_pages_show_the_recorded_output() {
         let block = format!("```text\n{}\n```\n", screen(recording));
         check_after(page, &format!("<!-- Recording: {recording} -->\n"), &block);
     }
+    let upgrade = screen("upgrade");
+    let (questions, _) = upgrade.split_once("\n\nThe checks pass").expect("a result");
+    let block = format!("```text\n{questions}\n```\n");
+    check_after("README.md", "<!-- Recording: upgrade -->\n", &block);
 }
 
 /// The live view of a recorded upgrade on real servers, while its second pod starts.

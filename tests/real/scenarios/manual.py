@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import gzip
 import secrets
 import shlex
 import shutil
@@ -27,7 +28,7 @@ from .repair_case import Case
 from .terminal import shell
 from .trial_case import audit_file
 
-FROM, TO, MISSING = "2.6.2", "2.7.2", "2.7.3"
+FROM, TO = "2.6.2", "2.7.2"
 _REFUSED, _HALTED = 3, 5
 _SNAPSHOTS = readme.README.parent / "docs/guides/snapshots.md"
 
@@ -47,7 +48,9 @@ class _Recorder:
         dialogue.finish(expect, (token,) if token else ())
         # The first and the last line are the terminal's settings.
         shown = dialogue.seen.partition("\n")[2].rpartition(dialogue.text.split()[0])[0]
-        (self.ctx.workdir / f"recordings/{name}.txt").write_bytes(f"$ {line}\r\n{shown}".encode())
+        # A live view is redrawn hundreds of times.
+        compressed = gzip.compress(f"$ {line}\r\n{shown}".encode(), mtime=0)
+        (self.ctx.workdir / f"recordings/{name}.txt.gz").write_bytes(compressed)
 
     def show(self, name: str, line: str, token: str, expect: int = 0) -> str:
         with self.record(name, line, token, expect) as dialogue:
@@ -61,8 +64,7 @@ def recordings(ctx: Context) -> Entry:
     settings = {"tls": True, "retry_join": (0, 1), "http_readiness": True}
     cluster = installed(ctx, FROM, TO, release="openbao", keep_root_token=root.append, **settings)
     case = Case(ctx, cluster)
-    # The output names this directory, so it must not depend on the checkout.
-    with tempfile.TemporaryDirectory(dir="/run", prefix="") as folder:
+    with tempfile.TemporaryDirectory() as folder:
         recorder = _Recorder(ctx, Path(folder))
 
         values = replace(cluster.values, extra_config=audit_file("log", "/var/log/openbao/audit.log"))
@@ -86,9 +88,10 @@ def recordings(ctx: Context) -> Entry:
         check(root[0] not in dialogue.seen, "the root token appeared on the terminal")
         check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
 
-        cluster.helm_upgrade(image_of(MISSING))
+        failing = {"name": "fetch-plugins", "image": image_of(TO), "command": ["ls", "/plugins"]}
+        cluster.helm_upgrade(init_containers=(failing,))
         shown = recorder.show("halt", "baoctl upgrade rolling -n vault --yes --quiet", cluster.token(), _HALTED)
-        check("ImagePullFailed" in shown, f"the halt has another reason: {shown}")
+        check("CrashLoop" in shown, f"the halt has another reason: {shown}")
     check_secret(cluster)
     return entry(FROM, TO, exit_code=_HALTED)
 
