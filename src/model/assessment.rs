@@ -291,7 +291,7 @@ problems! {
         "Fix the cause that the evidence shows.";
     UnsealFailing "unseal-failing" Error true,
         "A server logs that it cannot unseal itself.",
-        "Fix the seal's error in the evidence. The server tries again every five seconds.";
+        "Fix the seal's error in the evidence. The server tries again every five seconds, but reads its key and configuration only when it starts.";
     Sealed "sealed" Error true,
         "A server is sealed.",
         "With a Shamir seal, enter the keys. Otherwise, read the server's log.";

@@ -382,7 +382,8 @@ impl<'a> Context<'a> {
             }
             LogCause::UnsealFailed => {
                 Problem::new(ProblemId::UnsealFailing, message).steps([NextStep::note(
-                    "Fix the seal's error. The server tries again",
+                    "Fix the seal's error. The server tries again, but reads its key and \
+                     configuration only when it starts",
                 )])
             }
             _ => unexplained(message),
