@@ -15,6 +15,7 @@ from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
     "operator-reverted",
+    "operator-repair",
     "operator-rolling-stuck",
     "operator-bluegreen-stuck",
     "operator-bluegreen-promoted",
