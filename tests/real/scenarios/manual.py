@@ -132,17 +132,19 @@ def restore_from_s3(ctx: Context) -> Entry:
         raise NotAvailable("aws and minio must be on PATH; .ci/full manual installs them")
     case = Case(ctx, installed(ctx, FROM, tls=True, retry_join=(0, 1), http_readiness=True))
     section = _SNAPSHOTS.read_text().split("## Restore from an S3 bucket")[1].split("\n## ")[0]
-    listing, download, *steps = readme.console_lines(section)
+    listing, *steps = readme.console_lines(section)
     with tempfile.TemporaryDirectory() as scratch, _s3_server(Path(scratch, "s3"), shell(ctx)[1]) as environment:
 
         def aws(*words: object) -> None:
             subprocess.run(["aws", "s3", *map(str, words)], env=environment, stdout=subprocess.DEVNULL, check=True)
 
-        def run(line: str) -> str:
+        def run(line: str, fails: bool = False) -> str:
+            # Each failure becomes exit code 1.
+            line = f"{line} || (exit 1)"
             dialogue = Dialogue(ctx, Path(scratch), {**environment, "BAO_TOKEN": case.token}, line)
             if dialogue.until("[y/N]"):
                 dialogue.press("y\r")
-            return dialogue.finish(0, (case.token,))
+            return dialogue.finish(int(fails), (case.token,))
 
         bucket = shlex.split(listing)[3]
         aws("mb", bucket.rstrip("/"))
@@ -150,8 +152,13 @@ def restore_from_s3(ctx: Context) -> Entry:
             case.store(text)
             aws("cp", case.save(f"{day}.snap"), f"{bucket}vault/prod/2026-12-{day}T03-00-00Z.snap")
         key = next(word for word in run(listing).split() if "2026-12-01T" in word)
-        for line in (download.replace("KEY", key), *steps):
-            run(line)
+        # An upgrade leaves a snapshot in the same directory.
+        earlier = Path(shutil.copy(ctx.workdir / "02.snap", Path(scratch, "prod.snap")))
+        for line in steps:
+            run(line.replace("KEY", "mistyped.snap"), fails=True)
+        for line in steps:
+            run(line.replace("KEY", key))
+        check(earlier.read_bytes() == (ctx.workdir / "02.snap").read_bytes(), "another snapshot was overwritten")
     case.check_whole("the wanted secret")
     return entry(FROM, FROM, exit_code=0)
 
