@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use super::{proposal::Proposal, retry::Retry};
+use super::{proposal::Proposal, retry::Retry, saved_snapshot};
 use crate::{
     bao::Transport,
     commands::{
@@ -13,7 +13,7 @@ use crate::{
     },
     decide::{
         preflight::{Invoker, Preflight, Supplement, check_with, trial},
-        safety::services,
+        safety::{irreversible, services},
         steps::order_choice,
     },
     engine,
@@ -29,6 +29,7 @@ use crate::{
         survey::Survey,
         trial::{Assignment, TrialMode},
         version_data::VersionData,
+        waiver::Waiver,
     },
     ports::{Clock, Freshness, PortError, Probes as _},
 };
@@ -178,6 +179,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         };
         let mut findings = check_with(&preflight, &supplement);
         self.check_snapshot_file(run, &mut findings);
+        self.check_saved_snapshot(run, &survey.observed, &mut findings);
         (findings, trial::assignment(&preflight, &supplement).ok())
     }
 
@@ -198,6 +200,32 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             let error = error.body();
             *finding =
                 Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
+        }
+    }
+
+    /// Reports a snapshot that was lost during an interruption, while the run can still stop.
+    fn check_saved_snapshot(
+        &self,
+        run: &RunRecord,
+        observed: &Observation,
+        findings: &mut [Finding],
+    ) {
+        // The runs of a rehearsal do not keep their files.
+        let is_needed = !self.session.is_simulated
+            && irreversible::is_ahead(run, observed)
+            && run
+                .pending_snapshot()
+                .and(self.intent.snapshot.as_ref())
+                .is_none();
+        let waiver = Waiver::AllowNoSnapshot;
+        let is_waived = self.intent.waives(&waiver) || run.waivers.contains(&waiver);
+        if let Some(saved) = run.snapshot.as_ref().filter(|_| is_needed)
+            && let Some(found) = saved_snapshot::check(saved, is_waived)
+            && let Some(finding) = findings
+                .iter_mut()
+                .find(|it| it.id == check_id::BACKUP_SNAPSHOT)
+        {
+            *finding = found;
         }
     }
 

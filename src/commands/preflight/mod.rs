@@ -8,6 +8,7 @@ pub(super) mod outdated_config;
 pub(super) mod proposal;
 pub(super) mod refusal;
 mod retry;
+mod saved_snapshot;
 mod targets;
 
 use std::{collections::BTreeSet, time::Duration};

@@ -13,8 +13,8 @@ from fixture.key_holder import KeyHolder
 from stack import images
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry
-from .chart import served
+from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .chart import served, token
 from .chart_case import GROUP, Entry, check_secret, installed, verdicts
 from .chart_rolling_update import check_strategy_restored
 from .readme import README, commands
@@ -25,7 +25,7 @@ from .terminal import Terminal, shell, shown
 FROM, TO = "2.6.2", "2.7.2"
 _PAGE = README.parent / "docs/guides/first-upgrade.md"
 _PLACEHOLDERS = {"openbao/openbao": "CHART", "values.yaml": "VALUES"}
-_CTRL_C, _INTERRUPTED = "\x03", 130
+_CTRL_C, _INTERRUPTED, _PAUSED = "\x03", 130, 7
 
 
 class _Reader:
@@ -76,13 +76,13 @@ class _Reader:
 def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool = False) -> Entry:
     """The page's commands, in their order, upgrade every pod and lose no write."""
     # The guided scenarios run the first command.
-    _, policy, token, preflight, pause, helm, upgrade, status = commands(_PAGE)
+    _, policy, create_token, preflight, pause, helm, upgrade, status = commands(_PAGE)
     # The scenario's own directory is kept, and must not contain a token.
     with tempfile.TemporaryDirectory() as scratch:
         reader = _Reader(ctx, Path(scratch), strategy)
         cluster, pods = reader.cluster, pod_uids(reader.cluster)
         reader.check_root_token_is_refused()
-        for line in (policy, token, preflight):
+        for line in (policy, create_token, preflight):
             reader.run(line)
         with served(ctx, cluster, TO) as beside, KeyHolder(cluster, after=3):
             if strategy == "RollingUpdate":
@@ -102,7 +102,31 @@ def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool =
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
+def damaged_snapshot(ctx: Context) -> Entry:
+    """The snapshot is truncated during an interruption, and the user follows the refusal."""
+    cluster = installed(ctx, FROM, TO, http_readiness=True)
+    cluster.helm_upgrade(image_of(TO))
+    file = ctx.workdir / "prod.snap"
+
+    def run(command: str, *flags: object, expect: int = 0) -> Baoctl:
+        words = (*command.split(), *ON, "--allow-plain-http", *flags)
+        return Baoctl(ctx, *words, output="json", environment=token(cluster)).finish(expect)
+
+    stop = ("--until-point-of-no-return", "--no-trial", "--yes")
+    run("upgrade rolling", "--accept-one-way", "--snapshot", file, *stop, expect=_PAUSED)
+    check(verdicts(run("preflight"), "backup.snapshot") == {"pass"}, "the intact snapshot is reported")
+    file.write_bytes(file.read_bytes()[:9000])
+    error = run("resume", "--yes", expect=3).result["error"]
+    check("is not the snapshot" in error["message"], f"resume fails with {error}")
+    run("snapshot save", "another.snap")
+    run("resume", "--yes", "--allow-no-snapshot")
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    check_secret(cluster)
+    return entry(FROM, TO, exit_code=0)
+
+
 SCENARIOS = [
+    Scenario("first-upgrade-damaged-snapshot", GROUP, "a resume after the snapshot was truncated", damaged_snapshot),
     Scenario("first-upgrade", GROUP, "the commands of the page about a first upgrade", follow_page),
     Scenario(
         "first-upgrade-held",
