@@ -7,7 +7,7 @@ use crate::{
     model::{
         names::{ClusterRef, PodName},
         next_step::NextStep,
-        repair::{Repair, Volume},
+        repair::{Goal, Repair, Request, Volume},
     },
 };
 
@@ -39,6 +39,28 @@ impl Refusal {
         Self::new(why).steps(super::to_continue(repair, cluster))
     }
 
+    /// Refuses a request that does not continue the unfinished `repair`.
+    pub(super) fn occupied(repair: &Repair, request: &Request, cluster: &ClusterRef) -> Self {
+        let refusal = Self::unfinished(repair, cluster);
+        match (&repair.goal, &request.goal) {
+            // The command that continues the restore could name the file that was just refused.
+            (Goal::Restore { sha256: begun, .. }, Goal::Restore { sha256, .. })
+                if begun != sha256 =>
+            {
+                let why = refusal.message;
+                Self::new(format!(
+                    "{why}, and has another snapshot, whose SHA-256 is {begun}"
+                ))
+                .run(
+                    "To restore this file instead, first cancel that restore",
+                    Goal::Cancel.command(cluster, ""),
+                )
+                .hint("To finish that restore, repeat this command with its snapshot")
+            }
+            _ => refusal,
+        }
+    }
+
     pub(crate) fn claim_at_risk(risk: &ClaimAtRisk, view: &View) -> Self {
         let cluster = view.observed.cluster.known();
         let remedy = cluster.map(|it| ClaimAtRisk::remedy(&it.reference));
@@ -49,8 +71,9 @@ impl Refusal {
         Self::new(format!("--step-timeout expired while waiting: {why}")).steps(advice)
     }
 
-    pub(crate) fn outdated_plan() -> Self {
-        Self::new("the cluster changed after the plan was shown").hint("Run this command again")
+    pub(crate) fn outdated_plan(changed: &str) -> Self {
+        Self::new(format!("{changed} changed after the plan was shown"))
+            .hint("Run this command again")
     }
 
     pub(crate) fn cannot_signal(pod: &PodName, error: &str) -> Self {

@@ -26,7 +26,6 @@ mod uncompared;
 
 use std::collections::BTreeMap;
 
-pub(crate) use self::checks::gets_template;
 pub(crate) use self::{
     advice::{
         after_cancellation, after_success, remaining_problems, report, restart_read_replicas,
@@ -46,6 +45,7 @@ pub(crate) use self::{
     temporary::containment,
     uncompared::has_restarting_voter,
 };
+pub(crate) use self::{checks::gets_template, pins::check_unchanged};
 use super::{
     assessment::remedies,
     facts::{held_back, leadership, unreached},

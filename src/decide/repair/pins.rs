@@ -40,6 +40,30 @@ pub(super) fn current(id: &str, set: &Workload, view: &View) -> Pins {
     }
 }
 
+/// Refuses a plan that differs from the one that the user `confirmed`.
+pub(crate) fn check_unchanged(confirmed: &Repair, now: &Repair) -> Result<(), Refusal> {
+    let claims =
+        |it: &Repair| -> Vec<_> { it.volumes.iter().map(|it| it.claim_uid.clone()).collect() };
+    let mut sources = confirmed.migration.iter().zip(&now.migration);
+    let changed = if (&now.id, now.done) != (&confirmed.id, confirmed.done) {
+        "the repair's record"
+    } else if now.cluster_id != confirmed.cluster_id {
+        "the cluster ID that the servers report"
+    } else if now.pins != confirmed.pins {
+        "the StatefulSet or the configuration"
+    } else if claims(now) != claims(confirmed) {
+        "a volume claim"
+    } else if sources.any(|(a, b)| a.source != b.source) {
+        "the storage to migrate"
+    // The steps of a cancellation follow the servers, which may still be starting.
+    } else if now.goal != Goal::Cancel && now.steps != confirmed.steps {
+        "the state of a server"
+    } else {
+        return Ok(());
+    };
+    Err(Refusal::outdated_plan(changed))
+}
+
 /// The fingerprint of the seal settings with which a server has unsealed.
 pub(super) fn working_seal(id: &str, view: &View) -> Option<String> {
     let mut unsealed = view

@@ -37,7 +37,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         lease: &Ownership,
     ) -> Result<Scan, Failure> {
         let view = &self.view(None).await;
-        let volume = &volume_to_scan(view).ok_or_else(Refusal::outdated_plan)?;
+        let volume = &volume_to_scan(view).ok_or_else(|| Refusal::outdated_plan("the storage"))?;
         let is_copier = repair.has_stage(Stage::Copy);
         let operation = if is_copier {
             &FileOperation::ScanAsCopier

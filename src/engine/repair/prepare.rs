@@ -9,7 +9,7 @@ use crate::{
     decide::{
         repair::{
             Plan, Proposal, View, check_claim, check_standstill, check_supply, check_token,
-            has_restarting_voter, may_have_unseen_leader, propose, token_paths,
+            check_unchanged, has_restarting_voter, may_have_unseen_leader, propose, token_paths,
         },
         run_choice::Refusal,
     },
@@ -396,24 +396,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (view, proposal) = Box::pin(self.propose(scan, Some(confirmed))).await?;
         let is_resumed = self.stored.borrow().is_some();
         let mut repair = proposal?.accepted()?.repair;
-        let scope = |it: &Repair| {
-            let claims: Vec<_> = it.volumes.iter().map(|it| it.claim_uid.clone()).collect();
-            // The steps of a cancellation follow the servers, which may still be starting.
-            let steps = (it.goal != Goal::Cancel).then(|| it.steps.clone());
-            (
-                it.id.clone(),
-                it.cluster_id.clone(),
-                it.pins.clone(),
-                it.done,
-                steps,
-                claims,
-            )
-        };
-        let sources = confirmed.migration.as_ref().zip(repair.migration.as_ref());
-        if scope(&repair) != scope(confirmed) || sources.is_some_and(|(a, b)| a.source != b.source)
-        {
-            return Err(Refusal::outdated_plan().into());
-        }
+        check_unchanged(confirmed, &repair)?;
         if !is_resumed && !is_new_migration {
             check_standstill(confirmed, &view)?;
             let inspections = repair

@@ -117,7 +117,7 @@ pub(crate) fn propose(
                 obstacles: Vec::new(),
             });
         }
-        Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
+        Some(stored) => return Err(Refusal::occupied(stored, request, &cluster.reference)),
         None if request.goal.scans_volume() => checks::cluster(cluster, view)?,
         None => checks::uses_raft(view).and_then(|()| checks::cluster(cluster, view))?,
     }

@@ -418,3 +418,35 @@ fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dea
         );
     }
 }
+
+#[test]
+fn an_outdated_plan_names_what_changed() {
+    let mut case = member();
+    let confirmed = case.plan(None).expect("a plan");
+    let changed = |now: &Repair| check_unchanged(&confirmed, now).map_err(|it| it.message);
+    assert_eq!(changed(&confirmed), Ok(()));
+    let mut shorter = confirmed.clone();
+    shorter.steps.pop();
+    assert!(changed(&shorter).is_err_and(|it| it.contains("state of a server")));
+    case.world.voters_mut().uid = "another".to_owned();
+    let recreated = case.plan(None).expect("a plan");
+    assert!(changed(&recreated).is_err_and(|it| it.contains("StatefulSet")));
+}
+
+#[test]
+fn another_snapshot_is_not_told_to_continue_an_unfinished_restore() {
+    let mut case = running();
+    let stored = case.plan(None).expect("a plan");
+    let Goal::Restore { sha256, .. } = &mut case.request.goal else {
+        panic!("not a restore")
+    };
+    *sha256 = "b".to_owned();
+    let refusal = case.plan(Some(&stored)).expect_err("a refusal");
+    assert!(refusal.message.contains("another snapshot"), "{refusal:?}");
+    let commands = refusal
+        .next_steps
+        .iter()
+        .filter_map(|it| it.command.clone());
+    let cancel = Goal::Cancel.command(&case.world.cluster().reference, "");
+    assert_eq!(commands.collect::<Vec<_>>(), [cancel]);
+}
