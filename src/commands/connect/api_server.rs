@@ -43,7 +43,13 @@ impl ApiServer {
                 ExitCode::Unreachable,
                 format!("no response from the API server {self}: {why}"),
             )
-            .hint("Nothing was changed. When the API server responds, run the same command again"),
+            .hint(if why.contains("dns error") {
+                "Nothing was changed. If kubectl can resolve that name, add its address to \
+                 /etc/hosts, or put its full name in the kubeconfig. Then run the same command \
+                 again"
+            } else {
+                "Nothing was changed. When the API server responds, run the same command again"
+            }),
             PortError::Unauthenticated(why) => Error::new(
                 ExitCode::Unreachable,
                 format!("the API server {self} rejected the credentials: {why}"),

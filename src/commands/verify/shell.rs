@@ -39,6 +39,8 @@ impl Shell {
     }
 }
 
+const SHELL: &str = "/bin/sh";
+
 impl VerifyCommand for Shell {
     fn start(&self, context: &VerifyContext) -> io::Result<Box<dyn Execution>> {
         let (reader, writer) = io::pipe()?;
@@ -52,7 +54,7 @@ impl VerifyCommand for Shell {
         let pod = context.pod.as_ref().map(ToString::to_string);
         let version = context.version.as_ref().map(ToString::to_string);
         // Values from the cluster reach the shell only as variables, never as code.
-        let child = Command::new("/bin/sh")
+        let child = Command::new(SHELL)
             .args(["-c", "--", self.script.as_str()])
             .env("BAOCTL_CLUSTER", &self.cluster.name)
             .env("BAOCTL_NAMESPACE", &self.cluster.namespace)
@@ -65,7 +67,8 @@ impl VerifyCommand for Shell {
             .stdout(writer.try_clone()?)
             .stderr(writer)
             .process_group(0)
-            .spawn()?;
+            .spawn()
+            .map_err(|error| io::Error::new(error.kind(), format!("{SHELL}: {error}")))?;
         Ok(Box::new(Process {
             group: Group(Some(child)),
             tail,
