@@ -20,6 +20,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[1]
 NOTICES = "THIRD-PARTY-LICENSES"
+_MACH_O_ARM64 = bytes.fromhex("cffaedfe0c000001")
 _LICENSE_FILE = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.I)
 
 
@@ -83,14 +84,18 @@ def compile_for(subcommand: str, *platforms: Platform) -> None:
 
 def notices(crates: list[dict[str, Any]], libraries: dict[str, Path]) -> str:
     """Return the license of each crate and C library, and the license files that it comes with."""
-    sections = ["==== The Rust standard library: MIT OR Apache-2.0\n"]
+    rust = Path(run("rustc", "--print", "sysroot").strip(), "share/doc/rust")
+    sections = ["==== The Rust standard library: MIT OR Apache-2.0\n", (rust / "licenses/MIT.txt").read_text()]
     sections += [f"==== {name}\n\n{file.read_text()}" for name, file in libraries.items()]
     for crate in crates:
         sections.append(f"==== {crate['name']} {crate['version']}: {crate['license']}\n")
         # Some crates bundle C code, which has license files of its own.
         files = Path(crate["manifest_path"]).parent.rglob("*")
         texts = (it for it in files if _LICENSE_FILE.match(it.name) and it.is_file() and it.suffix != ".rs")
-        sections += dict.fromkeys(it.read_text(errors="replace") for it in sorted(texts))
+        found = dict.fromkeys(it.read_text(errors="replace") for it in sorted(texts))
+        # Without a file of its own, a crate gets the standard text of each of its licenses.
+        standard = (rust / f"licenses/{it}.txt" for it in re.findall(r"[\w.-]+", crate["license"]))
+        sections += found or [f"Authors: {crate['authors']}\n", *(it.read_text() for it in standard if it.exists())]
     return "\n".join(sections)
 
 
@@ -119,6 +124,12 @@ def build_image(project: Project, base: str, scratch: Path, file: Path) -> None:
     store = scratch / file.stem
     buildah = ("buildah", "--storage-driver=vfs", f"--root={store / 'root'}", f"--runroot={store / 'run'}")
     for platform in LINUX:
+        if base != "scratch":
+            # buildah only warns if the base has no image for a platform.
+            image = run(*buildah, "pull", "--quiet", f"--platform=linux/{platform.architecture}", base).strip()
+            found = run(*buildah, "inspect", "--type=image", "--format={{.OCIv1.Architecture}}", image).strip()
+            if found != platform.architecture:
+                sys.exit(f".ci/release.py: {base} has no image for {platform.architecture}. No file was written.")
         run(
             *buildah,
             "build",
@@ -184,6 +195,15 @@ def build_release(project: Project, options: argparse.Namespace, scratch: Path, 
     (output / "SHA256SUMS").write_text(sums)
 
 
+def has_macos_binary(archive: Path) -> bool:
+    try:
+        with tarfile.open(archive, "r:gz") as tar:
+            binary = tar.extractfile("baoctl")
+            return binary is not None and binary.read(len(_MACH_O_ARM64)) == _MACH_O_ARM64
+    except (OSError, KeyError, EOFError, tarfile.TarError):
+        return False
+
+
 def release_url(text: str) -> str:
     # A file name is appended to it.
     if not re.fullmatch(r"https://[A-Za-z0-9][A-Za-z0-9._~:/%+@-]*", text):
@@ -204,8 +224,10 @@ def parse() -> argparse.Namespace:
         parser.error(f"{options.output} already exists")
     if options.macos and (options.macos_archive or options.shell_base):
         parser.error("--macos-archive and --shell-base require --url")
-    if options.macos_archive and not options.macos_archive.is_file():
-        parser.error(f"{options.macos_archive} is not a file")
+    if options.macos_archive and not has_macos_binary(options.macos_archive):
+        parser.error(f"{options.macos_archive} is not an archive with a baoctl for macOS")
+    if not options.output.resolve().parent.is_dir():
+        parser.error(f"the directory of {options.output} does not exist")
     required = ("cargo", "rustup", "git", *(() if options.macos else ("buildah",)))
     if missing := [it for it in required if not shutil.which(it)]:
         parser.error(f"these programs are not on PATH: {', '.join(missing)}")
