@@ -95,7 +95,7 @@ def notices(crates: list[dict[str, Any]], libraries: dict[str, Path]) -> str:
         found = dict.fromkeys(it.read_text(errors="replace") for it in sorted(texts))
         # Without a file of its own, a crate gets the standard text of each of its licenses.
         standard = (rust / f"licenses/{it}.txt" for it in re.findall(r"[\w.-]+", crate["license"]))
-        sections += found or [f"Authors: {crate['authors']}\n", *(it.read_text() for it in standard if it.exists())]
+        sections += found or [*crate["authors"], *(it.read_text() for it in standard if it.exists())]
     return "\n".join(sections)
 
 
