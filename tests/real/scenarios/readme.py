@@ -34,6 +34,9 @@ def console_lines(text: str) -> list[str]:
 def _operator_commands() -> list[str]:
     """Return each documented command for an operator cluster once, in order."""
     lines = dict.fromkeys(line for page in _PAGES for line in commands(README.parent / page))
+    # The runbook's other commands need an incident.
+    runbook = commands(README.parent / "docs/guides/runbook.md")
+    lines |= dict.fromkeys(line for line in runbook if "--take-over" in line)
     return [line for line in lines if not line.startswith(_ELSEWHERE) and _BAO not in line and not OF_THE_CHART(line)
             and line != _GUIDED]
 
