@@ -10,6 +10,7 @@ use crate::{
             session::KubeSession,
         },
         status::all_namespaces::filter,
+        version,
     },
     decide::facts::{image_version, versions},
     error::Error,
@@ -135,6 +136,25 @@ fn label(data: &VersionData, from: &Version, to: &Version, is_recommended: bool)
         0 => "no known vulnerability".to_owned(),
         some => format!("affected by {}", count(some as u64, "security issue")),
     };
+    let to = to.to_string();
+    let tested = if version::OPENBAO.contains(&to.as_str()) {
+        ""
+    } else {
+        ", untested with baoctl"
+    };
     let mark = if is_recommended { " (recommended)" } else { "" };
-    format!("{:<7} {way}, {security}{mark}", to.to_string())
+    format!("{to:<7} {way}, {security}{tested}{mark}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_menu_marks_a_version_that_baoctl_was_not_tested_with() {
+        let from = Version::new(2, 6, 1);
+        let offer = |to| label(VersionData::built_in(), &from, &to, false);
+        assert!(!offer(Version::new(2, 7, 2)).contains("untested"));
+        assert!(offer(Version::new(2, 6, 3)).contains("untested"));
+    }
 }
