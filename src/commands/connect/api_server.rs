@@ -165,6 +165,21 @@ mod tests {
     }
 
     #[test]
+    fn only_a_name_that_does_not_resolve_gets_advice_about_names() {
+        let advises = |why: &str| {
+            let error = ApiServer::default().unread(PortError::NoAnswer(why.to_owned()));
+            error
+                .body()
+                .hint
+                .is_some_and(|it| it.contains("/etc/hosts"))
+        };
+        assert!(advises(
+            "client error (Connect): dns error: failed to lookup address information"
+        ));
+        assert!(!advises("client error (Connect): connection refused"));
+    }
+
+    #[test]
     fn a_mistyped_context_gets_a_suggestion_and_the_list_of_contexts() {
         let error = unconfigured(ConnectError::NoContext {
             wanted: "prod-ue".to_owned(),
