@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 import time
 from datetime import datetime
@@ -157,6 +158,22 @@ def cancelled(ctx: Context) -> Entry:
     return entry(OLD, OLD, case.runs, kills=case.kills)
 
 
+def wrong_file(ctx: Context) -> Entry:
+    """After a restore of the wrong file onto damaged servers, the printed steps lead to the right one."""
+    cluster = installed(ctx, OLD)
+    case = Case(ctx, cluster)
+    case.store(_TEXT)
+    right, file = case.save("right.snap"), ctx.workdir / "prod.snap"
+    case.corrupt(0, 1, 2)
+    shutil.copy(foreign_snapshot(OLD), file)
+    case.run("restore", file, "--reinitialize", expect=6)
+    shutil.copy(right, file)
+    case.follow(case.run("restore", file, "--reinitialize", expect=3), "cancel")
+    case.run("restore", file, "--reinitialize")
+    case.check_whole(_TEXT)
+    return entry(OLD, OLD, case.runs)
+
+
 def _between(log: str, first: str, last: str) -> float:
     """Return the seconds between the first log lines that contain these texts."""
     stamps = [next(line for line in log.splitlines() if text in line).split()[0] for text in (first, last)]
@@ -208,5 +225,6 @@ SCENARIOS = [
         "restore-downgrade-killed", GROUP, "the same, killed after each write", partial(downgrade, is_killed=True)
     ),
     Scenario("restore-cancelled", GROUP, "a restore onto empty volumes fails, and is cancelled", cancelled),
+    Scenario("restore-wrong-file", GROUP, "the right snapshot is restored after a wrong one", wrong_file),
     Scenario("restore-transfers", GROUP, "the time and memory of transfers of 20 and 200 MB", transfers, alone=True),
 ]
