@@ -84,8 +84,7 @@ impl<C: Clock + 'static> Kube<C> {
             });
             let is_ready = (workload.pods.iter()).any(|it| it.pod.uid == uid && it.ready);
             let mut guess = inferred(container, template, endpoints.next);
-            // The probe shows that the pod still listens there, whatever its ConfigMap says now.
-            if is_ready && probes_default_port(container) {
+            if is_ready && is_on_default_port(route, container, &config.next.listeners) {
                 guess.port = DEFAULT_PORT;
             }
             let found = known.map_or(guess, endpoint);
@@ -168,16 +167,35 @@ fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoi
     }
 }
 
-/// Whether the readiness probe connects to the default port, directly or through `bao status`.
-fn probes_default_port(container: &Container) -> bool {
+/// Whether the probe of a Ready pod shows that `route` reaches it on the default port, whatever its
+/// ConfigMap says now (`next`). A probe on the other interface shows that only if `next` has no
+/// listener that could have answered it.
+fn is_on_default_port(route: Route, container: &Container, next: &[ApiListener]) -> bool {
+    default_port_probe(container).is_some_and(|probe| {
+        let answering = probe.choose(next, None);
+        probe == route || answering.is_none_or(|it| it.port != DEFAULT_PORT)
+    })
+}
+
+/// The route of a readiness probe that connects to the default port, directly or through
+/// `bao status`.
+fn default_port_probe(container: &Container) -> Option<Route> {
+    if probed_port(container) == Some(DEFAULT_PORT) {
+        return Some(Route::Direct);
+    }
     let runs_bao = (container.readiness_probe.iter())
         .filter_map(|it| it.exec.as_ref()?.command.as_ref())
         .flatten()
         .any(|it| it.contains("bao status"));
     let address = (container.env.iter().flatten()).rfind(|it| it.name == "BAO_ADDR");
-    let address = address.and_then(|it| it.value.as_deref());
-    probed_port(container) == Some(DEFAULT_PORT)
-        || runs_bao && address.is_some_and(|it| it.ends_with(&format!(":{DEFAULT_PORT}")))
+    let address = address.filter(|_| runs_bao)?.value.as_deref()?;
+    let host = address.strip_suffix(&format!(":{DEFAULT_PORT}"))?;
+    let is_loopback = ["//127.0.0.1", "//localhost", "//[::1]"].map(|it| host.ends_with(it));
+    Some(if is_loopback.contains(&true) {
+        Route::PortForward
+    } else {
+        Route::Direct
+    })
 }
 
 fn probed_port(container: &Container) -> Option<u16> {
@@ -216,6 +234,38 @@ mod tests {
             |gap| choose(Route::Direct, &config, gap, &Container::default()).map(|it| it.port);
         let gap = Gap::Inaccessible("the ConfigMap has changed".to_owned());
         assert_eq!((chosen(None), chosen(Some(&gap))), (Some(8210), None));
+    }
+
+    #[test]
+    fn a_probe_on_one_interface_does_not_overrule_the_listener_on_the_other() {
+        let listener = |interface, port| ApiListener {
+            interface,
+            port,
+            is_plain: false,
+            certificate_file: None,
+        };
+        let container = |probe| -> Container {
+            let spec = json!({ "name": CONTAINER, "readinessProbe": probe,
+                "env": [{ "name": "BAO_ADDR", "value": "https://127.0.0.1:8200" }] });
+            from_value(spec).expect("a container")
+        };
+        let http = container(json!({ "httpGet": { "port": 8200 } }));
+        let exec = container(json!({ "exec": { "command": ["sh", "-c", "bao status"] } }));
+        let routes = |container, next: &[_]| {
+            [Route::PortForward, Route::Direct].map(|it| is_on_default_port(it, container, next))
+        };
+        let split = |loopback, pod| {
+            [
+                listener(Interface::Loopback, loopback),
+                listener(Interface::Pod, pod),
+            ]
+        };
+        assert_eq!(routes(&http, &split(8443, 8200)), [false, true]);
+        assert_eq!(routes(&exec, &split(8200, 8443)), [true, false]);
+        let moved = [listener(Interface::All, 8300)];
+        assert_eq!(routes(&http, &moved), [true, true]);
+        assert_eq!(routes(&exec, &moved), [true, true]);
+        assert_eq!(routes(&Container::default(), &moved), [false, false]);
     }
 
     #[test]
