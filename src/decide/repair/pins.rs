@@ -56,12 +56,21 @@ pub(crate) fn check_unchanged(confirmed: &Repair, now: &Repair) -> Result<(), Re
     } else if sources.any(|(a, b)| a.source != b.source) {
         "the storage to migrate"
     // The steps of a cancellation follow the servers, which may still be starting.
-    } else if now.goal != Goal::Cancel && now.steps != confirmed.steps {
+    } else if now.goal != Goal::Cancel && !covers(&confirmed.steps, &now.steps) {
         "the state of a server"
     } else {
         return Ok(());
     };
     Err(Refusal::outdated_plan(changed))
+}
+
+/// Whether confirming these steps also confirms those of `now`. A pod that was to be deleted first may
+/// have restarted by itself.
+fn covers(confirmed: &[Step], now: &[Step]) -> bool {
+    matches!(
+        confirmed.strip_suffix(now),
+        Some([] | [Step::Replace { .. }])
+    )
 }
 
 /// The fingerprint of the seal settings with which a server has unsealed.

@@ -420,6 +420,20 @@ fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dea
 }
 
 #[test]
+fn a_confirmed_plan_may_lose_a_first_deletion_but_not_gain_one() {
+    let plain = member().plan(None).expect("a plan");
+    let mut deleting = plain.clone();
+    deleting
+        .steps
+        .insert(0, Step::replace(&PodName("prod-0".to_owned())));
+    assert_eq!(check_unchanged(&deleting, &plain), Ok(()));
+    assert!(check_unchanged(&plain, &deleting).is_err());
+    let mut later = plain.clone();
+    later.steps.remove(0);
+    assert!(check_unchanged(&plain, &later).is_err());
+}
+
+#[test]
 fn an_outdated_plan_names_what_changed() {
     let mut case = member();
     let confirmed = case.plan(None).expect("a plan");
