@@ -122,11 +122,12 @@ impl Command {
     }
 
     /// Whether this is a kubectl command that changes an object which the operator may manage.
+    /// The admission lock does not cover `scale`, and the operator's account may not use it (P13).
     pub(crate) fn writes_managed_object(&self) -> bool {
         let words = self.after_namespace().map(|at| &self.args[at..]);
         self.program == Self::KUBECTL
             && matches!(words, Some([verb, kind, ..])
-                if ["delete", "patch", "label", "scale"].contains(&verb.as_str()) && kind != "openbaocluster")
+                if ["delete", "patch", "label"].contains(&verb.as_str()) && kind != "openbaocluster")
     }
 
     /// Whether this is a kubectl command that shows an object or a log.
