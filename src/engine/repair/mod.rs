@@ -439,7 +439,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                     }
                 }
             };
-            self.wait(why, advice, deadline).await?;
+            // If a short timeout ended a grace period, every new attempt would stop at the same point.
+            let allowed = grace.filter(|(_, began)| *began <= deadline);
+            let end = allowed.map(|(kind, began)| began + kind.duration() + POLL);
+            self.wait(why, advice, deadline.max(end.unwrap_or_default()))
+                .await?;
         }
     }
 

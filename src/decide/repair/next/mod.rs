@@ -155,7 +155,7 @@ pub(crate) enum Grace {
 }
 
 impl Grace {
-    const fn duration(self) -> Duration {
+    pub(crate) const fn duration(self) -> Duration {
         Duration::from_secs(match self {
             Self::Confirmation => 8,
             Self::RetryJoin => 15,
