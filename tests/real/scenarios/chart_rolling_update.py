@@ -131,7 +131,7 @@ def pod_lost(ctx: Context) -> Entry:
 
     def advised() -> Document | None:
         result = dict(case.start("status", *case.on, *case.flags).finish().result)
-        return result if printed(result) else None
+        return result if any("resume" in it for it in printed(result)) else None
 
     status = until(advised, 60, "the Lease of the killed run expires", every=2)
     check(not any("delete" in it for it in printed(status)), f"status suggests {printed(status)}")

@@ -6,6 +6,7 @@ import json
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+from fixture import chart_release
 from fixture.cluster import OpenBaoCluster
 from fixture.node_faults import ResizableVolume
 from fixture.waiting import until
@@ -62,7 +63,9 @@ def template_changed(ctx: Context) -> Entry:
     cluster.wait()
     cluster.helm_upgrade(image_of(NEW))
     halt = case.run("restore", file, expect=HALTED)
-    check(case.paste(advice(halt), "image") == 1, f"no command sets the old image: {advice(halt)}")
+    step = advice(halt)[0]
+    arguments, change = step["command"]["args"], step["description"]
+    cluster.values = chart_release.run_printed(ctx.stack, cluster.api, cluster.values, arguments, ctx.workdir, change)
     case.follow(halt, "restore")
     case.check_whole(_TEXT, denied)
     check(set(cluster.versions().values()) == {OLD}, f"the servers run {cluster.versions()}")
