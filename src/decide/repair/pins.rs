@@ -65,7 +65,7 @@ pub(crate) fn check_unchanged(confirmed: &Repair, now: &Repair) -> Result<(), Re
 }
 
 /// Whether confirming these steps also confirms those of `now`. A pod that was to be deleted first may
-/// have restarted by itself.
+/// have restarted in the meantime.
 fn covers(confirmed: &[Step], now: &[Step]) -> bool {
     matches!(
         confirmed.strip_suffix(now),
