@@ -189,3 +189,8 @@ def _describe(ctx, cluster):
     with contextlib.suppress(Exception):
         seen = {"leader": cluster.leader(), "versions": cluster.versions()}
         (folder / "servers.json").write_text(json.dumps(seen, indent=1))
+    with contextlib.suppress(Exception):
+        for pod in cluster.api.get(cluster.shape.path("pods"))["items"]:
+            name = pod["metadata"]["name"]
+            log = ctx.stack.kubectl("logs", "-n", cluster.namespace, name, "--all-containers", check=False)
+            (folder / f"{name}.log").write_text(log.stdout + log.stderr)
