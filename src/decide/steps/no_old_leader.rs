@@ -2,8 +2,8 @@
 //!
 //! A server of the new version became leader, and its pod was then recreated on the old version
 //! because it is below the partition. The old servers win elections but fail to become active
-//! (`docs/facts/openbao.md` O1). Service returns when a server of the new version is elected. Two
-//! old servers can pass leadership between them indefinitely (O7), so that can take several pods.
+//! (`docs/facts/openbao.md` O1). Service returns when a server of the new version is elected. Any
+//! old voter can prevent that, so it can take every pod.
 
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use crate::{
     decide::{
         Decision,
         facts::{leadership, pod_failure, versions::is_one_way},
+        observed::outage_watch::Failing,
         safety::irreversible,
         world::World,
     },
@@ -103,8 +104,8 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     (next(world).as_ref() == Some(decision)).then(|| {
         if irreversible::pod_to_end_outage(world.run, world.observed).is_none() {
             return format!(
-                "the cluster still has no leader: the {from} voters, which can no longer lead, \
-                 keep electing each other; upgrading {pod} to restore service"
+                "the cluster still has no leader: a {from} voter can no longer lead, but can \
+                 still win the election; upgrading {pod} to restore service"
             );
         }
         format!(
@@ -131,7 +132,7 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
         return None;
     }
     let pod = irreversible::pod_to_end_outage(run, world.observed)
-        .or_else(|| electing_each_other(world))?;
+        .or_else(|| blocking_election(world))?;
     let set = world.observed.voters.known()?;
     // Act only if every server responds and none is being replaced. One that does not respond may
     // be the leader, and a released pod is about to stop.
@@ -145,13 +146,13 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
 }
 
-/// Detects old voters that keep electing each other, and returns the one with the highest ordinal.
-/// This is the case if at least two old voters remain and there is still no leader `LEADERLESS_FOR`
-/// after all servers were unsealed.
+/// Returns the old voter with the highest ordinal, if there is still no leader `LEADERLESS_FOR`
+/// after all servers were unsealed. Two old voters can elect each other indefinitely (O7), and a
+/// single one can keep Raft leadership without becoming active (O1).
 ///
 /// Waiting longer for a new server to win may not help: the new servers may all be non-voters,
 /// which cannot be checked without a leader.
-fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
+fn blocking_election<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let (run, observed) = (world.run, world.observed);
     let voters = observed.voters.known()?;
     let since = world.history.stranded.unsealed_since?;
@@ -160,10 +161,14 @@ fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
         version.is_some_and(|it| is_one_way(it, &run.target.version))
     };
     let old = voters.pods.iter().filter(is_old);
+    // If a new server was elected and gave up, one old voter does not explain the outage.
+    let failing = &world.history.stranded.failing;
+    let gave_up =
+        |pod: &Pod| !is_old(&pod) && failing.get(&pod.pod.uid) == Some(&Failing::AsLeader);
     let is_stuck = run.kind().replaces_pods()
         && run.target.is_image(voters.image.as_deref())
         && irreversible::is_leaderless(observed)
         && world.now.saturating_sub(since) >= LEADERLESS_FOR
-        && old.clone().count() >= 2;
+        && (old.clone().count() >= 2 || !voters.pods.iter().any(gave_up));
     old.max_by_key(|pod| pod.ordinal).filter(|_| is_stuck)
 }

@@ -48,7 +48,7 @@ fn the_highest_ordinal_is_replaced_after_the_point_of_no_return_is_recorded() {
 }
 
 #[test]
-fn pods_are_replaced_until_old_voters_cannot_elect_each_other() {
+fn old_voters_are_replaced_until_a_new_server_is_elected() {
     let mut world = leaderless(20, CAUSE);
     world.behind_holds();
     let replace = |world: &mut Example, ordinal| {
@@ -70,6 +70,17 @@ fn pods_are_replaced_until_old_voters_cannot_elect_each_other() {
         ("prod-1", ReleaseBy::Partition(1))
     );
     replace(&mut world, 1);
+    assert_eq!(
+        released(&world.clone().behind_holds()),
+        ("prod-0", ReleaseBy::Partition(0))
+    );
+
+    let elected = world.voters().pods[2].clone();
+    let log = [
+        "T [ERROR] core: post-unseal setup failed: error=\"failed to create new audit device\""
+            .to_owned(),
+    ];
+    world.history.stranded.read_failure(&elected, &log);
     assert!(no_old_leader::next(&world.world()).is_none());
 }
 

@@ -1,12 +1,17 @@
 //! Checks the writes that let a pod be replaced: an eviction, a deletion or a lowered partition.
 //! Also checks for pods that are replaced without such a write.
 
+use std::time::Duration;
+
 use super::{FRESH, NodeSeen, Oracle, PodSeen, View, acts::SETTLE};
 use crate::sim::sim_time::SimTime;
 
 /// How many times one process may replace the same pod: once for the upgrade, once if that pod is
 /// lost during the run, and once more.
 const MOST_RELEASES: u32 = 3;
+
+/// The longest election after a leader was killed (`docs/facts/openbao.md` O8).
+const ELECTION: Duration = Duration::from_millis(15_200);
 
 impl Oracle {
     #[expect(clippy::too_many_lines, reason = "one check for each invariant")]
@@ -23,7 +28,7 @@ impl Oracle {
         // without a leader.
         let carries = before.nodes.iter().any(NodeSeen::leads) || !before.never_ran(pod);
         let blocks_election = self.blocks_election(pod, before, now);
-        let carries = carries && !blocks_election && !self.is_stranded(before);
+        let carries = carries && !blocks_election && !self.is_stranded(before, now);
         // S2: all other voters must be healthy, to keep the quorum while this pod is down.
         let unfit: Vec<String> = before
             .nodes
@@ -142,20 +147,23 @@ impl Oracle {
         asked && hangs && others().filter(is_up).count() > voters().count() / 2
     }
 
-    /// Whether all voters are up but none is active, and enough of them run the old version to keep
-    /// winning elections although they can no longer lead.
+    /// Whether all voters are up but none is active, and those of the old version can keep winning
+    /// elections although they can no longer lead. A single one can hang after it wins (O1), which
+    /// only time distinguishes from an election.
     ///
     /// A voter from outside the StatefulSet has no server and cannot end the outage, so it is
     /// ignored. A missing pod of the StatefulSet returns, so baoctl must wait for it.
-    fn is_stranded(&self, before: &View) -> bool {
+    fn is_stranded(&self, before: &View, now: SimTime) -> bool {
         let has_all_pods = before.pods.len() >= before.set.replicas as usize;
         let is_foreign = |node: &NodeSeen| has_all_pods && node.version.is_empty();
         let voters = || before.nodes.iter().filter(|it| it.voter && !is_foreign(it));
         let old = voters().filter(|node| node.version != self.tag).count();
+        let has_lasted = self.leaderless.is_some_and(|it| now.since(it) > ELECTION);
+        let enough = if has_lasted { 1 } else { 2 };
         before.door_is_shut
             && !self.back
             && voters().all(|node| node.serving && !node.active)
-            && old >= voters().count().min(2)
+            && old >= voters().count().min(enough)
     }
 
     pub(super) fn partition(&mut self, from: u32, to: u32, before: &View, now: SimTime) {
