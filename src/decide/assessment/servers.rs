@@ -306,7 +306,10 @@ impl<'a> Context<'a> {
     fn has_lasting_cause(self, name: &PodName) -> bool {
         server_log::failure(self.log(name)).is_some_and(|it| {
             it.cause.origin().is_some()
-                || matches!(it.cause, LogCause::CorruptData | LogCause::BrokenVolume)
+                || matches!(
+                    it.cause,
+                    LogCause::CorruptData | LogCause::BrokenVolume | LogCause::MissingDirectory
+                )
         })
     }
 

@@ -140,6 +140,17 @@ impl Case {
 }
 
 #[test]
+fn a_missing_raft_directory_is_named_while_the_container_restarts() {
+    let mut case = Case::healthy();
+    let line = "previous: error initializing storage of type raft: open \
+                /openbao/data/raft/node-id: no such file or directory";
+    case.crashes(2, vec![line.to_owned()]);
+    let restarted = &mut case.world.voters_mut().pods[2];
+    (restarted.container, restarted.restarts) = (ContainerState::Running { since: None }, 1);
+    case.expect(&["start-failing"], &["its storage cannot be opened"], &[]);
+}
+
+#[test]
 fn a_healthy_cluster_has_no_problem() {
     let case = Case::healthy();
     case.expect(&[], &[], &[]);
