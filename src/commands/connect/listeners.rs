@@ -1,10 +1,14 @@
 //! Chooses the CA, server name and client certificate for the servers' listeners.
 
-use std::{fs, path::Path, rc::Rc};
+use std::{fs, path::Path, rc::Rc, time::Duration};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    time::timeout,
+};
 
-use super::{Listeners, bao_cli::BaoCli, ca_reload::CaLocation, session::KubeSession};
+use super::{Listeners, Streams, bao_cli::BaoCli, ca_reload::CaLocation, session::KubeSession};
 use crate::{
     bao::{Identity, Security, Trust},
     cli::access::AccessArgs,
@@ -18,6 +22,7 @@ use crate::{
         cluster::Cluster,
         endpoint::{Endpoints, Route},
         exit_code::ExitCode,
+        workload::Pod,
     },
     ports::PortError,
 };
@@ -47,13 +52,28 @@ pub(super) async fn endpoints(
     if !Conventions::of(cluster).has_own_listeners {
         return Err(PortError::NotFound("a listener of the user".to_owned()));
     }
-    let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route));
+    let streams = kubernetes.streams(route, None);
+    let responds = async |pod: &Pod, port| responds(&streams, pod, port).await;
+    let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route, &responds));
     let found = kubernetes.first_reads.read(&kubernetes.clock, find).await;
     if let Err(why) = &found {
         tracing::info!("using port 8200 and the scheme in the pod's spec: {why}");
     }
     kubernetes.kube.correct_scheme(cluster);
     found
+}
+
+/// Whether a server responds on a port. A port-forward opens even if nothing listens, so this sends
+/// a request. A listener with TLS rejects it, which is also a response.
+async fn responds(streams: &Streams, pod: &Pod, port: u16) -> bool {
+    const REQUEST: &[u8] = b"HEAD /v1/sys/health HTTP/1.0\r\n\r\n";
+    const LIMIT: Duration = Duration::from_secs(2);
+    let first_byte = async {
+        let mut stream = streams.dial_port(pod, port).await.ok()?;
+        stream.write_all(REQUEST).await.ok()?;
+        stream.read_u8().await.ok()
+    };
+    matches!(timeout(LIMIT, Box::pin(first_byte)).await, Ok(Some(_)))
 }
 
 /// How to connect to the listeners, and where the CA came from if they use TLS.

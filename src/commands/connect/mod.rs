@@ -57,10 +57,19 @@ pub(super) enum Streams {
 
 impl Dial for Streams {
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
-        let port = |all: Option<&Endpoints>| all.map_or(DEFAULT_PORT, |it| it.of(pod).port);
+        let port = match self {
+            Self::Forward(_, Some(all)) | Self::Direct(_, Some(all)) => all.of(pod).port,
+            _ => DEFAULT_PORT,
+        };
+        self.dial_port(pod, port).await
+    }
+}
+
+impl Streams {
+    async fn dial_port(&self, pod: &Pod, port: u16) -> Result<Box<dyn Stream>, PortError> {
         match self {
-            Self::Forward(forward, all) => forward.dial_port(pod, port(all.as_deref())).await,
-            Self::Direct(direct, all) => direct.dial_port(pod, port(all.as_deref())).await,
+            Self::Forward(forward, _) => forward.dial_port(pod, port).await,
+            Self::Direct(direct, _) => direct.dial_port(pod, port).await,
             Self::None(why) => Err(PortError::Forbidden(why.clone())),
         }
     }

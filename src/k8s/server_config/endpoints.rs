@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use futures::future::join_all;
 use k8s_openapi::{
     api::core::v1::{Container, PodSpec},
     apimachinery::pkg::util::intstr::IntOrString,
@@ -21,12 +22,14 @@ use crate::{
         names::Pool,
         server_config::Gap,
         server_details::{ApiListener, ConfigDetails},
+        workload::Pod,
     },
     ports::{Clock, Freshness, Inspection, PortError},
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Chooses the port and scheme that this baoctl process uses for each pod.
+    /// Chooses the port and scheme that this baoctl process uses for each pod. `responds` tests
+    /// whether `route` reaches a server on a port of a pod.
     ///
     /// # Errors
     /// The listener cannot be determined. baoctl then uses the default port, and takes the scheme
@@ -35,6 +38,7 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         cluster: &Cluster,
         route: Route,
+        responds: &impl AsyncFn(&Pod, u16) -> bool,
     ) -> Result<Rc<Endpoints>, PortError> {
         let missing = || PortError::NotFound("the server container".to_owned());
         let set = self.statefulset(&self.reference.name, Pool::Voters, Freshness::Watched);
@@ -67,6 +71,7 @@ impl<C: Clock + 'static> Kube<C> {
             certificate_file: certificate(next),
             authorities: config.next.authorities.clone(),
         };
+        let mut guesses = Vec::new();
         for (server, details) in servers.iter().zip(&details) {
             let pod = pods
                 .iter()
@@ -82,15 +87,20 @@ impl<C: Clock + 'static> Kube<C> {
             let known = running.and_then(|(config, details)| {
                 choose(route, details, config.gap.as_ref(), container)
             });
-            let is_ready = (workload.pods.iter()).any(|it| it.pod.uid == uid && it.ready);
-            let mut guess = inferred(container, template, endpoints.next);
-            if is_ready && is_on_default_port(route, container, &config.next.listeners) {
-                guess.port = DEFAULT_PORT;
+            if let Some(known) = known {
+                endpoints.running.insert(uid, endpoint(known));
+            } else if let Some(pod) = workload.pods.iter().find(|it| it.pod.uid == uid) {
+                let guess = inferred(container, template, endpoints.next);
+                guesses.push(async move {
+                    (
+                        uid,
+                        confirmed(guess, async |port| responds(pod, port).await).await,
+                    )
+                });
             }
-            let found = known.map_or(guess, endpoint);
-            endpoints.running.insert(uid, found);
             endpoints.certificate_file = endpoints.certificate_file.or(known.and_then(certificate));
         }
+        endpoints.running.extend(join_all(guesses).await);
         Ok(Rc::clone(self.endpoints.get_or_init(|| Rc::new(endpoints))))
     }
 }
@@ -167,35 +177,19 @@ fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoi
     }
 }
 
-/// Whether the probe of a Ready pod shows that `route` reaches it on the default port, whatever its
-/// ConfigMap says now (`next`). A probe on the other interface shows that only if `next` has no
-/// listener that could have answered it.
-fn is_on_default_port(route: Route, container: &Container, next: &[ApiListener]) -> bool {
-    default_port_probe(container).is_some_and(|probe| {
-        let answering = probe.choose(next, None);
-        probe == route || answering.is_none_or(|it| it.port != DEFAULT_PORT)
-    })
-}
-
-/// The route of a readiness probe that connects to the default port, directly or through
-/// `bao status`.
-fn default_port_probe(container: &Container) -> Option<Route> {
-    if probed_port(container) == Some(DEFAULT_PORT) {
-        return Some(Route::Direct);
+/// Corrects a guessed endpoint if the pod responds only on the default port. No object shows which
+/// listeners a pod read from a ConfigMap that has changed since.
+async fn confirmed(guess: Endpoint, responds: impl AsyncFn(u16) -> bool) -> Endpoint {
+    let has_old_port =
+        guess.port != DEFAULT_PORT && responds(DEFAULT_PORT).await && !responds(guess.port).await;
+    Endpoint {
+        port: if has_old_port {
+            DEFAULT_PORT
+        } else {
+            guess.port
+        },
+        ..guess
     }
-    let runs_bao = (container.readiness_probe.iter())
-        .filter_map(|it| it.exec.as_ref()?.command.as_ref())
-        .flatten()
-        .any(|it| it.contains("bao status"));
-    let address = (container.env.iter().flatten()).rfind(|it| it.name == "BAO_ADDR");
-    let address = address.filter(|_| runs_bao)?.value.as_deref()?;
-    let host = address.strip_suffix(&format!(":{DEFAULT_PORT}"))?;
-    let is_loopback = ["//127.0.0.1", "//localhost", "//[::1]"].map(|it| host.ends_with(it));
-    Some(if is_loopback.contains(&true) {
-        Route::PortForward
-    } else {
-        Route::Direct
-    })
 }
 
 fn probed_port(container: &Container) -> Option<u16> {
@@ -236,36 +230,21 @@ mod tests {
         assert_eq!((chosen(None), chosen(Some(&gap))), (Some(8210), None));
     }
 
-    #[test]
-    fn a_probe_on_one_interface_does_not_overrule_the_listener_on_the_other() {
-        let listener = |interface, port| ApiListener {
-            interface,
-            port,
+    #[tokio::test]
+    async fn a_guessed_port_is_dropped_only_if_just_the_default_port_responds() {
+        let guess = Endpoint {
+            port: 8443,
             is_plain: false,
-            certificate_file: None,
         };
-        let container = |probe| -> Container {
-            let spec = json!({ "name": CONTAINER, "readinessProbe": probe,
-                "env": [{ "name": "BAO_ADDR", "value": "https://127.0.0.1:8200" }] });
-            from_value(spec).expect("a container")
-        };
-        let http = container(json!({ "httpGet": { "port": 8200 } }));
-        let exec = container(json!({ "exec": { "command": ["sh", "-c", "bao status"] } }));
-        let routes = |container, next: &[_]| {
-            [Route::PortForward, Route::Direct].map(|it| is_on_default_port(it, container, next))
-        };
-        let split = |loopback, pod| {
-            [
-                listener(Interface::Loopback, loopback),
-                listener(Interface::Pod, pod),
-            ]
-        };
-        assert_eq!(routes(&http, &split(8443, 8200)), [false, true]);
-        assert_eq!(routes(&exec, &split(8200, 8443)), [true, false]);
-        let moved = [listener(Interface::All, 8300)];
-        assert_eq!(routes(&http, &moved), [true, true]);
-        assert_eq!(routes(&exec, &moved), [true, true]);
-        assert_eq!(routes(&Container::default(), &moved), [false, false]);
+        for (open, chosen) in [
+            (&[8200][..], 8200),
+            (&[8200, 8443], 8443),
+            (&[8443], 8443),
+            (&[], 8443),
+        ] {
+            let found = confirmed(guess, async |port| open.contains(&port)).await;
+            assert_eq!(found.port, chosen, "{open:?}");
+        }
     }
 
     #[test]

@@ -33,6 +33,17 @@ def listeners(ctx: Context) -> Entry:
     return entry(FROM, TO, [run])
 
 
+def split_listener(ctx: Context) -> Entry:
+    """The next pod has its loopback listener on port 8443, which the running pod does not serve."""
+    cluster = installed(ctx, tls=True, replicas=1, budget=False, listeners=_listener("[::]:8200", TLS_DIRECTORY))
+    split = _listener("POD_IP:8200", TLS_DIRECTORY) + _listener("127.0.0.1:8443", TLS_DIRECTORY)
+    cluster.helm_upgrade(image_of(TO), listeners=split)
+    run = Baoctl(ctx, "upgrade", "rolling", *ON, "--yes", "--allow-downtime", environment=token(cluster)).finish()
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    Baoctl(ctx, "status", *ON, "--check", environment=token(cluster)).finish()
+    return entry(FROM, TO, [run], replicas=1)
+
+
 def non_voter(ctx: Context) -> Entry:
     """A demoted server is replaced first, and stays a non-voter."""
     cluster = pending(ctx, replicas=4, policy="Parallel", set_node_id=True)
@@ -78,6 +89,7 @@ def dead_servers(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("config-listeners", GROUP, "the API is on another port, beside a listener of another CA", listeners),
+    Scenario("config-split-listener", GROUP, "new values move the loopback listener to another port", split_listener),
     Scenario("config-non-voter", GROUP, "a permanent non-voter is replaced first", non_voter),
     Scenario("config-seal-key", GROUP, "a static seal would lose its key: refused", seal_key),
     Scenario("config-dead-servers", GROUP, "autopilot removes a sealed server", dead_servers),
