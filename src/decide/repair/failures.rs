@@ -120,7 +120,9 @@ impl Refusal {
 
     /// The refusal for a volume that a helper pod cannot inspect.
     pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
-        Self::new(format!("cannot inspect claim {}: {error}", volume.claim))
-            .hint("If the servers' image has no shell, pass one that has with --helper-image")
+        Self::new(format!("cannot inspect claim {}: {error}", volume.claim)).hint(
+            "If the helper pod was still starting, raise --step-timeout. If the servers' image \
+             has no shell, pass one that has with --helper-image",
+        )
     }
 }
