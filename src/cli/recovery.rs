@@ -296,8 +296,8 @@ pub(crate) struct RepairArgs {
     #[arg(long)]
     pub(crate) allow_root_token: bool,
 
-    /// Maximum time for one step. Waiting for unseal keys extends it by up to 90 minutes, and a wait
-    /// that ends with another course of action by up to 6
+    /// Maximum time for one step. Waiting for unseal keys can add up to 90 minutes, and waiting
+    /// before a fallback up to 6 minutes
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub(crate) step_timeout: Duration,
     /// Image with a shell for the pods that move files [default: the servers' image]

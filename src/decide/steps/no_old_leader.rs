@@ -104,8 +104,8 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     (next(world).as_ref() == Some(decision)).then(|| {
         if irreversible::pod_to_end_outage(world.run, world.observed).is_none() {
             return format!(
-                "the cluster still has no leader: a {from} voter can no longer lead, but can \
-                 still win the election; upgrading {pod} to restore service"
+                "the cluster has no leader: a {from} voter can no longer lead, but can still win \
+                 the election; upgrading {pod} to restore service"
             );
         }
         format!(
