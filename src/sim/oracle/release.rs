@@ -28,7 +28,7 @@ impl Oracle {
         // without a leader.
         let carries = before.nodes.iter().any(NodeSeen::leads) || !before.never_ran(pod);
         let blocks_election = self.blocks_election(pod, before, now);
-        let carries = carries && !blocks_election && !self.is_stranded(before, now);
+        let carries = carries && !blocks_election && !self.is_stranded(pod, before, now);
         // S2: all other voters must be healthy, to keep the quorum while this pod is down.
         let unfit: Vec<String> = before
             .nodes
@@ -147,23 +147,28 @@ impl Oracle {
         asked && hangs && others().filter(is_up).count() > voters().count() / 2
     }
 
-    /// Whether all voters are up but none is active, and those of the old version can keep winning
-    /// elections although they can no longer lead. A single one can hang after it wins (O1), which
-    /// only time distinguishes from an election.
+    /// Whether all voters are up but none is active, and replacing `pod` can end that. Either the
+    /// setup of its own server failed, or the voters of the old version can keep winning elections
+    /// although they can no longer lead. A single one can hang after it wins (O1), which only time
+    /// distinguishes from an election.
     ///
     /// A voter from outside the StatefulSet has no server and cannot end the outage, so it is
     /// ignored. A missing pod of the StatefulSet returns, so baoctl must wait for it.
-    fn is_stranded(&self, before: &View, now: SimTime) -> bool {
+    fn is_stranded(&self, pod: &str, before: &View, now: SimTime) -> bool {
         let has_all_pods = before.pods.len() >= before.set.replicas as usize;
         let is_foreign = |node: &NodeSeen| has_all_pods && node.version.is_empty();
         let voters = || before.nodes.iter().filter(|it| it.voter && !is_foreign(it));
         let old = voters().filter(|node| node.version != self.tag).count();
         let has_lasted = self.leaderless.is_some_and(|it| now.since(it) > ELECTION);
         let enough = if has_lasted { 1 } else { 2 };
-        before.door_is_shut
-            && !self.back
-            && voters().all(|node| node.serving && !node.active)
-            && old >= voters().count().min(enough)
+        let own = voters().find(|node| node.pod == pod && node.cannot_lead);
+        let can_end = if before.door_is_shut {
+            let is_new = own.is_some_and(|node| node.version == self.tag);
+            !self.back && (is_new || old >= voters().count().min(enough))
+        } else {
+            own.is_some()
+        };
+        can_end && voters().all(|node| node.serving && !node.active)
     }
 
     pub(super) fn partition(&mut self, from: u32, to: u32, before: &View, now: SimTime) {

@@ -66,8 +66,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S5",
         of: Of::Both,
-        says: "no pod is replaced while there is no leader, unless it never ran, its step-down \
-               hangs, or no voter's version can lead",
+        says: "no pod is replaced while there is no leader, unless it never ran, its setup \
+               failed, its step-down hangs, or no voter's version can lead",
         unjudged: None,
     },
     Rule {

@@ -83,9 +83,10 @@ fn regression_seeds_keep_every_invariant() {
     // 8100169: a rollback runs while a server of the abandoned version cannot lead.
     // 8100432: the write that holds the StatefulSet's rollout after an unpause is lost.
     // 165: no step-down may precede the snapshot.
+    // 1632: a rollback without a leader replaces a server whose setup failed.
     for seed in [
         2446, 3144, 5861, 5561, 9019, 7053, 3713, 4243, 443, 6745, 2779, 103_366, 505_012,
-        1_002_287, 8_100_169, 8_100_432, 165,
+        1_002_287, 8_100_169, 8_100_432, 165, 1632,
     ] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");

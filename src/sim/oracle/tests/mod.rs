@@ -1,6 +1,7 @@
 //! Tests that the invariant checker detects violations.
 
 mod blue_green;
+mod leaderless;
 mod partition;
 mod repetition;
 mod rules;
