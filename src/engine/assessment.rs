@@ -74,8 +74,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence
 }
 
-/// Finds the servers that came back with the temporary cluster of a restore, while another one is
-/// unsealed.
+/// Finds the servers that came back with the temporary cluster of a restore. It asks those that
+/// wait for keys while another one is unsealed, and those from which a quorum could be recovered.
 pub(crate) async fn temporary_servers(
     observed: &Observation,
     repair: Option<&Repair>,
@@ -87,10 +87,15 @@ pub(crate) async fn temporary_servers(
     if !has_other || repair.is_some_and(Repair::reinitializes) {
         return Vec::new();
     }
+    let has_leader = leadership::is_claimed(observed);
+    let may_be_temporary = |node: &&NodeView| {
+        let keys = node.health.known().and_then(|it| it.keys);
+        keys.is_some_and(|it| it.needed == Repair::TEMPORARY_THRESHOLD)
+            || node.is_unsealed() && !has_leader
+    };
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let lookups = pods.map(async |pod| {
-        let keys = observed.node(&pod.pod.name)?.health.known()?.keys;
-        keys.filter(|it| it.needed == Repair::TEMPORARY_THRESHOLD)?;
+        observed.node(&pod.pod.name).filter(may_be_temporary)?;
         let shares = within(clock, SHARES_TIMEOUT, key_shares(pod)).await.ok()?;
         (shares == Repair::TEMPORARY_SHARES).then(|| pod.pod.name.clone())
     });

@@ -372,7 +372,7 @@ pub(crate) struct Evidence {
     /// Whether each server has the marker of an unfinished restore. A server that may lack it only
     /// because it is behind is omitted.
     pub(crate) markers: BTreeMap<PodName, bool>,
-    /// The sealed servers that hold the temporary cluster of a cancelled `restore --reinitialize`.
+    /// The servers that hold the temporary cluster of a cancelled `restore --reinitialize`.
     pub(crate) temporary: Vec<PodName>,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,

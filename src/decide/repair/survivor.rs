@@ -111,7 +111,11 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     }
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
     let candidates = voters.iter().filter(|pod| {
-        view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
+        view.index(pod).is_some()
+            && !matches!(
+                view.condition(pod),
+                Some(ProblemId::SeveralClusters | ProblemId::Empty)
+            )
     });
     // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
     // keeps a rollback possible.
@@ -179,8 +183,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
 
 /// Suggests a restore only if every volume is known to lack usable data.
 fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
-    let refusal =
-        Refusal::new("no server is unsealed, so none can be the survivor").steps(view.remedies());
+    let refusal = Refusal::new("no server is unsealed and has data, so none can be the survivor")
+        .steps(view.remedies());
     let is_lost = |pod: &PodName| {
         matches!(
             view.condition(pod),

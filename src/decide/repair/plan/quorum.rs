@@ -200,6 +200,14 @@ impl<'a> Draft<'a> {
                 None,
             );
         }
+        // An unsealed server counts as empty only if it has the temporary cluster.
+        if view.condition(survivor) == Some(ProblemId::Empty) {
+            let why = format!("{survivor} holds only the temporary cluster of a cancelled restore");
+            self.risk(
+                why,
+                Some("Name another survivor, or restore a snapshot".to_owned()),
+            );
+        }
         let absent = absent_servers::voters(self.set, &view.inventory, view.list());
         let voters = (1 + lost.len() + absent.len()).max(view.whole.health.voters);
         let compared = loss::by_choosing(survivor, lost, voters, view);

@@ -142,6 +142,33 @@ fn a_node_that_returns_with_the_temporary_cluster_gets_a_repair_instead_of_a_req
 }
 
 #[test]
+fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() {
+    let case = "new-release start:before:record#12:dead-node-1 cancel";
+    passes(case);
+
+    let (mut terminal, _) = case::begin(case);
+    let skip = words("baoctl repair cancel prod -n vault --skip-unreachable");
+    assert_eq!(terminal.baoctl(&skip), Ok(()));
+    assert!(terminal.world.lock().bring_back());
+    terminal.wait(90);
+    for command in [
+        "start prod",
+        "quorum prod --survivor prod-1 --lost prod-0,prod-2",
+    ] {
+        let command = words(&format!("baoctl repair {command} -n vault"));
+        assert_eq!(terminal.baoctl(&command), Ok(()));
+        terminal.wait(45);
+    }
+    let refused = terminal.history.last().expect("a result");
+    assert_eq!(refused.code, Some(REFUSED[0]));
+    assert!(
+        refused.error.contains("temporary cluster"),
+        "{}",
+        refused.error
+    );
+}
+
+#[test]
 fn a_repair_keeps_track_of_a_volume_whose_claim_is_deleted_and_saved() {
     passes("reinitialize start:lost:record#14:claim-deleted-0 continue");
     passes("new-release start:lost:record#8:claim-deleted-0");
