@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+from functools import partial
+
 from fixture import pki
 from fixture.chart_values import SEAL_DIRECTORY, TLS_DIRECTORY
 from fixture.key_holder import KeyHolder
@@ -33,14 +36,21 @@ def listeners(ctx: Context) -> Entry:
     return entry(FROM, TO, [run])
 
 
-def split_listener(ctx: Context) -> Entry:
-    """The next pod has its loopback listener on port 8443, which the running pod does not serve."""
+def split_listener(ctx: Context, route: str, ports: tuple[int, int]) -> Entry:
+    """The next pod has the listener for this route on port 8443, which the running pod does not serve."""
     cluster = installed(ctx, tls=True, replicas=1, budget=False, listeners=_listener("[::]:8200", TLS_DIRECTORY))
-    split = _listener("POD_IP:8200", TLS_DIRECTORY) + _listener("127.0.0.1:8443", TLS_DIRECTORY)
+    split = _listener(f"POD_IP:{ports[0]}", TLS_DIRECTORY) + _listener(f"127.0.0.1:{ports[1]}", TLS_DIRECTORY)
     cluster.helm_upgrade(image_of(TO), listeners=split)
-    run = Baoctl(ctx, "upgrade", "rolling", *ON, "--yes", "--allow-downtime", environment=token(cluster)).finish()
-    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
-    Baoctl(ctx, "status", *ON, "--check", environment=token(cluster)).finish()
+    if route == "direct":
+        # The chart's default probe uses the loopback listener, and so does not reveal the other port.
+        probe = {"httpGet": None, "exec": {"command": ["/bin/sh", "-ec", "bao status -tls-skip-verify"]}}
+        patch = {"spec": {"template": {"spec": {"containers": [{"name": "openbao", "readinessProbe": probe}]}}}}
+        ctx.stack.kubectl("patch", "statefulset", "prod", "-n", cluster.shape.namespace, "-p", json.dumps(patch))
+    on, login = (*ON, "--connect", route), token(cluster)
+    run = Baoctl(ctx, "upgrade", "rolling", *on, "--yes", "--allow-downtime", environment=login).finish()
+    image = cluster.object("pods", "prod-0")["spec"]["containers"][0]["image"]
+    check(image == image_of(TO), f"the server runs {image}")
+    Baoctl(ctx, "status", *on, "--check", environment=login).finish()
     return entry(FROM, TO, [run], replicas=1)
 
 
@@ -89,7 +99,18 @@ def dead_servers(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("config-listeners", GROUP, "the API is on another port, beside a listener of another CA", listeners),
-    Scenario("config-split-listener", GROUP, "new values move the loopback listener to another port", split_listener),
+    Scenario(
+        "config-split-listener",
+        GROUP,
+        "new values move the loopback listener to another port",
+        partial(split_listener, route="port-forward", ports=(8200, 8443)),
+    ),
+    Scenario(
+        "config-moved-listener",
+        GROUP,
+        "new values move the listener that a direct connection uses",
+        partial(split_listener, route="direct", ports=(8443, 8200)),
+    ),
     Scenario("config-non-voter", GROUP, "a permanent non-voter is replaced first", non_voter),
     Scenario("config-seal-key", GROUP, "a static seal would lose its key: refused", seal_key),
     Scenario("config-dead-servers", GROUP, "autopilot removes a sealed server", dead_servers),
