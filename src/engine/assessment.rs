@@ -74,8 +74,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence
 }
 
-/// Finds the servers that came back with the temporary cluster of a restore. It asks those that
-/// wait for keys while another one is unsealed, and those from which a quorum could be recovered.
+/// Finds the servers that came back with the temporary cluster of a restore.
 pub(crate) async fn temporary_servers(
     observed: &Observation,
     repair: Option<&Repair>,
@@ -87,11 +86,13 @@ pub(crate) async fn temporary_servers(
     if !has_other || repair.is_some_and(Repair::reinitializes) {
         return Vec::new();
     }
-    let has_leader = leadership::is_claimed(observed);
+    // No token exists for a temporary cluster, so a cluster that has accepted one is not temporary.
+    let has_accepted_token = observed.membership.known().is_some_and(|it| !it.assumed)
+        && cluster_ids::groups(observed).len() == 1;
     let may_be_temporary = |node: &&NodeView| {
         let keys = node.health.known().and_then(|it| it.keys);
         keys.is_some_and(|it| it.needed == Repair::TEMPORARY_THRESHOLD)
-            || node.is_unsealed() && !has_leader
+            || node.is_unsealed() && !has_accepted_token
     };
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let lookups = pods.map(async |pod| {

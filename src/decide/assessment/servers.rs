@@ -176,13 +176,9 @@ impl<'a> Context<'a> {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
-            (Some(_), Some(_)) if self.evidence.temporary.contains(name) => Some(Problem::new(
-                ProblemId::Empty,
-                format!(
-                    "{name} holds the temporary cluster of a cancelled restore, for which no keys \
-                     exist"
-                ),
-            )),
+            (Some(_), Some(_)) if self.evidence.temporary.contains(name) => {
+                Some(self.temporary(name))
+            }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
                 .cut_off(name)
@@ -206,6 +202,25 @@ impl<'a> Context<'a> {
                 Some(problem.steps(seal).steps([self.details(name)]))
             }
         }
+    }
+
+    fn temporary(self, name: &PodName) -> Problem {
+        let message = format!(
+            "{name} holds the temporary cluster of a cancelled restore, for which no keys exist"
+        );
+        let keep = NextStep::note(
+            "Keep its volume. If it had data before that restore, the files are in a directory \
+             baoctl-ID in its Raft path",
+        );
+        // While this server leads, no other problem shows a way out.
+        let leads = leadership::followed(self.observed).as_ref() == Some(name);
+        let way_out = (self.observed.cluster.known().filter(|_| leads)).map(|it| {
+            let command = Command::baoctl("repair quorum", &it.reference);
+            NextStep::run("To see how to get your data back", command)
+        });
+        Problem::new(ProblemId::Empty, message)
+            .steps([keep])
+            .steps(way_out)
     }
 
     pub(super) fn kubectl(self, words: &'static str) -> Command {

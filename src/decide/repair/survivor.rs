@@ -87,8 +87,13 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     }
     let status = Command::baoctl("status", cluster);
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
-    if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
-    {
+    let has_our_data = |pod: &PodName| {
+        !matches!(
+            view.condition(pod),
+            Some(ProblemId::SeveralClusters | ProblemId::Empty)
+        )
+    };
+    if let Some(leader) = leaders.find(|it| has_our_data(it)) {
         let refusal = Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
             .steps(view.remedies())
             .run("To see the problems", status);
@@ -110,13 +115,9 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         return refusal;
     }
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
-    let candidates = voters.iter().filter(|pod| {
-        view.index(pod).is_some()
-            && !matches!(
-                view.condition(pod),
-                Some(ProblemId::SeveralClusters | ProblemId::Empty)
-            )
-    });
+    let candidates = voters
+        .iter()
+        .filter(|pod| view.index(pod).is_some() && has_our_data(pod));
     // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
     // keeps a rollback possible.
     let rank = |pod: &&PodName| {

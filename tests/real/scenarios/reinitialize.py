@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from functools import partial
 
+from fixture.outages import dead_node
 from fixture.transit import transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry, installed
+from .drill_case import affected, diagnosed, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
@@ -36,6 +39,36 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
         until(lambda: cluster.node(1).health()["initialized"], 90, "prod-1 joins the temporary cluster")
     case.run("restore", file, *_FLAGS)
     case.check_whole(_TEXT, denied)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def temporary_returns(ctx: Context) -> Entry:
+    """A cancellation skips the node of the temporary leader. It returns, and the empty servers join it."""
+    case, cluster = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    cluster.reinstall()
+    run = case.run_until("Initialize prod-0", "restore", file, *_FLAGS)
+    until(lambda: cluster.node(0).leads(), 90, "the temporary cluster has a leader", every=0.02)
+    case.kill(run)
+    cluster.cordon(True)
+    with ExitStack() as outage:
+        try:
+            outage.enter_context(dead_node(cluster, 0, is_volume_local=False))
+        finally:
+            cluster.cordon(False)
+        case.run("repair cancel", ACCEPT, "--skip-unreachable")
+    cluster.api.delete(cluster.shape.path("pods", "prod-0"), {"gracePeriodSeconds": 0})
+    until(lambda: [node.ready for node in cluster.nodes()] == [True] * 3, 120, "all servers join the temporary cluster")
+
+    status = diagnosed(case, "empty")
+    check(affected(status, "empty") == ["prod-0", "prod-1", "prod-2"], f"not every server is empty: {status}")
+    case.refused("repair quorum", "--survivor", "prod-1", "--lost", "prod-0,prod-2", ACCEPT, saying="temporary cluster")
+    choice = case.start(*remedies(status)[0]["command"]["args"]).finish(expect=3).result
+    restore = remedies(choice)[0]["command"]["args"]
+    case.start(*(file if word == "FILE" else word for word in restore), "--yes").finish()
+    case.check_whole(_TEXT)
+    diagnosed(case)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
@@ -115,6 +148,7 @@ SCENARIOS = [
         "the same, killed after the initialization",
         partial(new_release, is_killed=True),
     ),
+    Scenario("reinitialize-temporary", GROUP, "a lost node returns with the temporary cluster", temporary_returns),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),
     Scenario("reinitialize-other-seal", GROUP, "the snapshot has another type of seal", other_seal),

@@ -19,8 +19,14 @@ impl Pass<'_> {
     /// Decides any step of a cancellation, and skips those that cannot or must not be performed.
     pub(super) fn cancelling(self, step: &Step) -> Decision {
         let skip = |why: &str| {
+            let effect = match step {
+                Step::Discard { pod } => {
+                    format!(". If {pod} returns with that volume, it runs on the new files")
+                }
+                _ => String::new(),
+            };
             Decision::Warn(
-                format!("skipped the step \"{step}\": {why}"),
+                format!("skipped the step \"{step}\": {why}{effect}"),
                 Box::new(self.repair.skipped()),
             )
         };

@@ -11,6 +11,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
+        command::Command,
         names::PodName,
         repair::{Restart, Step},
         server_config::ServerConfig,
@@ -20,9 +21,15 @@ use crate::{
 
 impl<'a> Draft<'a> {
     /// The survivor's pod. Refuses if the cluster may have a leader, or if the survivor is
-    /// missing or not unsealed.
+    /// missing, is not unsealed, or has no data.
     fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
         let view = self.view;
+        // An unsealed server counts as empty only if it has the temporary cluster.
+        if view.is_unsealed(name) && view.condition(name) == Some(ProblemId::Empty) {
+            let why = format!("{name} holds only the temporary cluster of a cancelled restore");
+            let choice = Command::baoctl("repair quorum", &self.cluster.reference);
+            return Err(Refusal::new(why).run("To see how to get your data back", choice));
+        }
         survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
         let Some(pod) = view.observed.pod(name) else {
             return Err(match held_back::reason(name, &view.observed) {
@@ -198,14 +205,6 @@ impl<'a> Draft<'a> {
             self.risk(
                 format!("{survivor} is not known to have the data of the original cluster"),
                 None,
-            );
-        }
-        // An unsealed server counts as empty only if it has the temporary cluster.
-        if view.condition(survivor) == Some(ProblemId::Empty) {
-            let why = format!("{survivor} holds only the temporary cluster of a cancelled restore");
-            self.risk(
-                why,
-                Some("Name another survivor, or restore a snapshot".to_owned()),
             );
         }
         let absent = absent_servers::voters(self.set, &view.inventory, view.list());

@@ -153,7 +153,7 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
     terminal.wait(90);
     for command in [
         "start prod",
-        "quorum prod --survivor prod-1 --lost prod-0,prod-2",
+        "quorum prod --survivor prod-1 --lost prod-0,prod-2 --accept-data-loss",
     ] {
         let command = words(&format!("baoctl repair {command} -n vault"));
         assert_eq!(terminal.baoctl(&command), Ok(()));
@@ -166,6 +166,24 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
         "{}",
         refused.error
     );
+}
+
+#[test]
+fn a_temporary_cluster_with_a_leader_is_not_healthy() {
+    let (mut terminal, _) = case::begin("new-release start:before:upload#1:dead-node-0");
+    let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
+    assert_eq!(terminal.baoctl(&skip), Ok(()));
+    assert!(terminal.world.lock().bring_back());
+    terminal.wait(90);
+    terminal.status();
+    assert_eq!(user::follow_advice(&mut terminal, false), Ok(()));
+    let transcript = transcript(&terminal);
+    for line in [
+        "problem: prod-0 holds the temporary cluster",
+        "next: No server has usable data",
+    ] {
+        assert!(transcript.contains(line), "{transcript}");
+    }
 }
 
 #[test]
