@@ -573,6 +573,12 @@
   wrong: |
     let steps = if unsaved().next().is_some() && !bugs::has(Bug::RestartsBeforeRetaining) {
 
+- file: src/decide/assessment/claims.rs
+  rule: |
+    if self.has_endangered_volume {
+  wrong: |
+    if self.has_endangered_volume && !bugs::has(Bug::RestartsBeforeRetaining) {
+
 - file: src/decide/safety/pod_deletion.rs
   rule: |
     Some(found) if found.terminating => Risk::Terminating,
