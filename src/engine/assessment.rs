@@ -13,7 +13,7 @@ use crate::{
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence, names::PodName, node::NodeView, observation::Observation,
+        assessment::Evidence, fact::Fact, names::PodName, node::NodeView, observation::Observation,
         repair::Repair, seal_service, workload::Pod,
     },
     ports::{BaoNodes, Clock, PortError, Workloads, within},
@@ -74,17 +74,17 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence
 }
 
-/// Finds the servers that came back with the temporary cluster of a restore.
+/// Asks each server that may have come back with the temporary cluster of a restore whether it has.
 pub(crate) async fn temporary_servers(
     observed: &Observation,
     repair: Option<&Repair>,
     clock: &impl Clock,
     key_shares: impl AsyncFn(&Pod) -> Result<u32, PortError>,
-) -> Vec<PodName> {
+) -> BTreeMap<PodName, Fact<bool>> {
     // During that restore, a server can report the temporary shares although it has the snapshot.
     let has_other = observed.nodes.values().any(NodeView::is_unsealed);
     if !has_other || repair.is_some_and(Repair::reinitializes) {
-        return Vec::new();
+        return BTreeMap::new();
     }
     // No token exists for a temporary cluster, so a cluster that has accepted one is not temporary.
     let has_accepted_token = observed.membership.known().is_some_and(|it| !it.assumed)
@@ -97,8 +97,9 @@ pub(crate) async fn temporary_servers(
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let lookups = pods.map(async |pod| {
         observed.node(&pod.pod.name).filter(may_be_temporary)?;
-        let shares = within(clock, SHARES_TIMEOUT, key_shares(pod)).await.ok()?;
-        (shares == Repair::TEMPORARY_SHARES).then(|| pod.pod.name.clone())
+        let shares = within(clock, SHARES_TIMEOUT, key_shares(pod)).await;
+        let is_temporary = shares.map(|it| it == Repair::TEMPORARY_SHARES);
+        Some((pod.pod.name.clone(), is_temporary.into()))
     });
     join_all(lookups).await.into_iter().flatten().collect()
 }

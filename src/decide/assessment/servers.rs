@@ -176,7 +176,7 @@ impl<'a> Context<'a> {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
-            (Some(_), Some(_)) if self.evidence.temporary.contains(name) => {
+            (Some(_), Some(_)) if self.evidence.temporary.get(name) == Some(&Fact::Known(true)) => {
                 Some(self.temporary(name))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),

@@ -97,6 +97,8 @@ pub(crate) struct View {
     pub(crate) inventory: Inventory,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,
+    /// Whether a server holds the temporary cluster of an earlier repair, unless that is ruled out.
+    pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
     /// The servers whose claim is gone, but whose volume is reserved for the next one.
     pub(crate) reserved: Vec<PodName>,
     /// Whether a server logs that a peer has another Raft TLS key. Read only during a restart.

@@ -229,6 +229,7 @@ impl Case {
             claims: BTreeMap::new(),
             inventory: self.inventory.clone(),
             shares: BTreeMap::new(),
+            temporary: BTreeMap::new(),
             reserved: Vec::new(),
             has_tls_mismatch: false,
             blank: Vec::new(),

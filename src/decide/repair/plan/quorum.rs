@@ -12,6 +12,7 @@ use crate::{
     model::{
         assessment::ProblemId,
         command::Command,
+        fact::Fact,
         names::PodName,
         repair::{Restart, Step},
         server_config::ServerConfig,
@@ -21,11 +22,11 @@ use crate::{
 
 impl<'a> Draft<'a> {
     /// The survivor's pod. Refuses if the cluster may have a leader, or if the survivor is
-    /// missing, is not unsealed, or has no data.
+    /// missing, is not unsealed, or may have no data.
     fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
         let view = self.view;
-        // An unsealed server counts as empty only if it has the temporary cluster.
-        if view.is_unsealed(name) && view.condition(name) == Some(ProblemId::Empty) {
+        let is_temporary = view.temporary.get(name);
+        if is_temporary == Some(&Fact::Known(true)) {
             let why = format!("{name} holds only the temporary cluster of a cancelled restore");
             let choice = Command::baoctl("repair quorum", &self.cluster.reference);
             return Err(Refusal::new(why).run("To see how to get your data back", choice));
@@ -42,6 +43,14 @@ impl<'a> Draft<'a> {
         if view.index(name).is_none() || !view.is_unsealed(name) {
             let why = format!("{name} is not unsealed, so baoctl cannot tell what data it has");
             return Err(self.status(why));
+        }
+        if let Some(Fact::Unknown(why)) = is_temporary {
+            let why = format!(
+                "{name} did not report its seal status, so baoctl cannot tell what data it has: \
+                 {why}"
+            );
+            let command = self.request.command(&self.cluster.reference);
+            return Err(Refusal::new(why).run("To try again", command));
         }
         Ok(pod)
     }

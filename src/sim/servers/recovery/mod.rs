@@ -32,6 +32,7 @@ pub(super) struct Recovery {
     history: Vec<Incident>,
     /// The last number that was used for a key, a marker, a restore or a client's write.
     serial: u32,
+    fails_seal_status: bool,
 }
 
 /// Work that a server finishes some time after the request that started it.
@@ -73,6 +74,11 @@ impl Servers {
         }
         self.say_members(leader, "initial configuration: index=1", now);
         self.store(leader, data, now);
+    }
+
+    /// Makes every request for `sys/seal-status` fail, or succeed again.
+    pub(crate) const fn fail_seal_status(&mut self, fails: bool) {
+        self.recovery.fails_seal_status = fails;
     }
 
     /// Moves the clock forward without simulating the time in between.

@@ -29,6 +29,9 @@ impl Servers {
         if !self.recovery.is_enabled || server.writer != Writer::None || server.wedged {
             return None;
         }
+        if self.recovery.fails_seal_status && asked.path == "sys/seal-status" {
+            return Some(Outcome::quick(self.refuse(node, 500, "internal error")));
+        }
         if asked.verb != Verb::Update {
             let is_idle = server.started > SimTime::START && !server.contact && !server.leads();
             return (asked.path == SNAPSHOT && is_idle)

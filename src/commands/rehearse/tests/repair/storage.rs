@@ -151,21 +151,24 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
     assert_eq!(terminal.baoctl(&skip), Ok(()));
     assert!(terminal.world.lock().bring_back());
     terminal.wait(90);
-    for command in [
-        "start prod",
-        "quorum prod --survivor prod-1 --lost prod-0,prod-2 --accept-data-loss",
-    ] {
-        let command = words(&format!("baoctl repair {command} -n vault"));
-        assert_eq!(terminal.baoctl(&command), Ok(()));
-        terminal.wait(45);
-    }
-    let refused = terminal.history.last().expect("a result");
-    assert_eq!(refused.code, Some(REFUSED[0]));
-    assert!(
-        refused.error.contains("temporary cluster"),
-        "{}",
-        refused.error
+    let start = words("baoctl repair start prod -n vault");
+    assert_eq!(terminal.baoctl(&start), Ok(()));
+    terminal.wait(45);
+
+    let mut command = words(
+        "baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2 \
+         --accept-data-loss",
     );
+    for (fails, reason) in [(true, "seal status"), (false, "temporary cluster")] {
+        terminal.world.lock().servers.fail_seal_status(fails);
+        assert_eq!(terminal.baoctl(&command), Ok(()));
+        let refused = terminal.history.last().expect("a result");
+        assert_eq!(refused.code, Some(REFUSED[0]), "{}", transcript(&terminal));
+        assert!(refused.error.contains(reason), "{}", refused.error);
+        command = user::commands(&refused.steps).remove(0);
+    }
+    assert_eq!(terminal.baoctl(&command), Ok(()));
+    assert_eq!(user::follow_advice(&mut terminal, false), Ok(()));
 }
 
 #[test]

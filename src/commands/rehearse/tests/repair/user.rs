@@ -68,7 +68,7 @@ pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Resu
 }
 
 /// The commands among `steps` that change the cluster, as a shell would parse them.
-fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
+pub(super) fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
     let is_optional = |it: &NextStep| {
         ["Only to return", "When you no longer"]
             .iter()
