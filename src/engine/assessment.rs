@@ -74,7 +74,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence
 }
 
-/// Asks each server that may have come back with the temporary cluster of a restore whether it has.
+/// Asks the servers that may hold the temporary cluster of a restore whether they have its key shares.
 pub(crate) async fn temporary_servers(
     observed: &Observation,
     repair: Option<&Repair>,
@@ -82,8 +82,7 @@ pub(crate) async fn temporary_servers(
     key_shares: impl AsyncFn(&Pod) -> Result<u32, PortError>,
 ) -> BTreeMap<PodName, Fact<bool>> {
     // During that restore, a server can report the temporary shares although it has the snapshot.
-    let has_other = observed.nodes.values().any(NodeView::is_unsealed);
-    if !has_other || repair.is_some_and(Repair::reinitializes) {
+    if repair.is_some_and(Repair::reinitializes) {
         return BTreeMap::new();
     }
     // No token exists for a temporary cluster, so a cluster that has accepted one is not temporary.

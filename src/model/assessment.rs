@@ -372,8 +372,8 @@ pub(crate) struct Evidence {
     /// Whether each server has the marker of an unfinished restore. A server that may lack it only
     /// because it is behind is omitted.
     pub(crate) markers: BTreeMap<PodName, bool>,
-    /// Whether a server holds the temporary cluster of a cancelled `restore --reinitialize`. The
-    /// servers for which other facts rule that out are omitted.
+    /// Whether a server reports the key shares of the temporary cluster of a cancelled
+    /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,

@@ -176,8 +176,10 @@ impl<'a> Context<'a> {
                 Some(self.exiting(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
-            (Some(_), Some(_)) if self.evidence.temporary.get(name) == Some(&Fact::Known(true)) => {
-                Some(self.temporary(name))
+            (Some(_), Some(health))
+                if self.evidence.temporary.get(name) == Some(&Fact::Known(true)) =>
+            {
+                Some(self.temporary(name, health))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
@@ -204,7 +206,19 @@ impl<'a> Context<'a> {
         }
     }
 
-    fn temporary(self, name: &PodName) -> Problem {
+    fn temporary(self, name: &PodName, health: &Health) -> Problem {
+        let way_out = |description: &str| {
+            let command =
+                Command::baoctl("repair quorum", &self.observed.cluster.known()?.reference);
+            Some(NextStep::run(description, command))
+        };
+        // A restored server reports the temporary shares until it is unsealed or restarts.
+        if !self.observed.nodes.values().any(NodeView::is_unsealed) {
+            return self.sealed(name, health).steps(way_out(
+                "If it rejects your keys, it holds the temporary cluster of a cancelled restore. \
+                 To see how to get your data back",
+            ));
+        }
         let message = format!(
             "{name} holds the temporary cluster of a cancelled restore, for which no keys exist"
         );
@@ -214,13 +228,13 @@ impl<'a> Context<'a> {
         );
         // While this server leads, no other problem shows a way out.
         let leads = leadership::followed(self.observed).as_ref() == Some(name);
-        let way_out = (self.observed.cluster.known().filter(|_| leads)).map(|it| {
-            let command = Command::baoctl("repair quorum", &it.reference);
-            NextStep::run("To see how to get your data back", command)
-        });
-        Problem::new(ProblemId::Empty, message)
+        let problem = Problem {
+            may_clear: false,
+            ..Problem::new(ProblemId::Empty, message)
+        };
+        problem
             .steps([keep])
-            .steps(way_out)
+            .steps(way_out("To see how to get your data back").filter(|_| leads))
     }
 
     pub(super) fn kubectl(self, words: &'static str) -> Command {

@@ -9,7 +9,9 @@ use crate::model::{
     next_step::NextStep,
     observation::Observation,
     record::RunRecord,
-    repair::{Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow},
+    repair::{
+        Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow, Volume,
+    },
     server_config::{SHAMIR, Server},
     store::{Store, StoreKind},
 };
@@ -326,8 +328,39 @@ pub(crate) fn remaining_problems(view: &View) -> Vec<NextStep> {
         .collect()
 }
 
-/// The steps that undo a restore with `--reinitialize`. `exec` starts a command in a pod.
-fn return_to_old_files(repair: &Repair, exec: impl Fn(&PodName) -> Command) -> Vec<NextStep> {
+/// The beginning of a command that runs in a pod.
+fn exec(cluster: &ClusterRef, pod: &PodName) -> Command {
+    Command::kubectl(&cluster.namespace, "exec")
+        .arg(pod)
+        .arg("--")
+}
+
+fn swap(cluster: &ClusterRef, volume: &Volume, directory: &str) -> Command {
+    let shell = exec(cluster, &volume.pod).words("sh -c").arg(SWAP);
+    shell.arg("sh").arg(&volume.path).arg(directory)
+}
+
+/// The steps that find and put back the data that a temporary cluster has replaced. The record with
+/// the name of that directory is gone.
+pub(super) fn return_from_temporary(cluster: &ClusterRef, volume: &Volume) -> [NextStep; 2] {
+    let pod = &volume.pod;
+    [
+        NextStep::run(
+            format!(
+                "If {pod} had data before the cancelled restore, it is in the first directory \
+                 baoctl-ID of this list"
+            ),
+            exec(cluster, pod).words("ls -lt").arg(&volume.path),
+        ),
+        NextStep::run(
+            format!("Only to return to that data, swap the files, and then delete pod {pod}"),
+            swap(cluster, volume, "baoctl-ID"),
+        ),
+    ]
+}
+
+/// The steps that undo a restore with `--reinitialize`.
+fn return_to_old_files(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     let mut steps = Vec::new();
     // A swap on only some servers would leave two clusters.
     let has_absent = repair.volumes.iter().any(|it| repair.is_absent(&it.pod));
@@ -340,15 +373,9 @@ fn return_to_old_files(repair: &Repair, exec: impl Fn(&PodName) -> Command) -> V
     }));
     for volume in repair.volumes.iter().filter(|_| can_return) {
         let pod = &volume.pod;
-        let swap = exec(pod)
-            .words("sh -c")
-            .arg(SWAP)
-            .arg("sh")
-            .arg(&volume.path)
-            .arg(repair.directory());
         steps.push(NextStep::run(
             format!("Only to return to the old data, swap the files of {pod}"),
-            swap,
+            swap(cluster, volume, &repair.directory()),
         ));
     }
     let old = repair.image.as_ref().filter(|_| {
@@ -375,11 +402,6 @@ pub(crate) fn after_success(
     run: Option<&RunRecord>,
     inventory: &Inventory,
 ) -> (String, Vec<NextStep>) {
-    let exec = |pod: &PodName| {
-        Command::kubectl(&cluster.namespace, "exec")
-            .arg(pod)
-            .arg("--")
-    };
     let kept = kept(repair);
     let mut steps = Vec::new();
     let message = match &repair.goal {
@@ -406,7 +428,7 @@ pub(crate) fn after_success(
             },
             _,
         ) => {
-            steps.extend(return_to_old_files(repair, exec));
+            steps.extend(return_to_old_files(repair, cluster));
         }
         (Goal::Restore { seal, .. }, Some(backup)) => {
             let goal = Goal::Restore {
@@ -436,7 +458,10 @@ pub(crate) fn after_success(
             "When you no longer need the old data of {}, remove it",
             it.pod
         );
-        NextStep::run(description, exec(&it.pod).words("rm -r").arg(&it.path))
+        NextStep::run(
+            description,
+            exec(cluster, &it.pod).words("rm -r").arg(&it.path),
+        )
     };
     steps.extend(
         kept.iter()

@@ -97,7 +97,7 @@ pub(crate) struct View {
     pub(crate) inventory: Inventory,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,
-    /// Whether a server holds the temporary cluster of an earlier repair, unless that is ruled out.
+    /// Whether a server reports the key shares of the temporary cluster of an earlier repair.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
     /// The servers whose claim is gone, but whose volume is reserved for the next one.
     pub(crate) reserved: Vec<PodName>,
@@ -207,6 +207,10 @@ impl View {
     fn is_sealed(&self, pod: &PodName) -> bool {
         self.health(pod)
             .is_some_and(|it| it.initialized && it.sealed)
+    }
+
+    fn has_temporary_shares(&self, pod: &PodName) -> bool {
+        self.temporary.get(pod) == Some(&Fact::Known(true))
     }
 
     fn condition(&self, pod: &PodName) -> Option<ProblemId> {

@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::{View, held_back, new_volume, uncompared};
+use super::{View, advice, checks, held_back, joined, new_volume, uncompared};
 use crate::{
     decide::{
         assessment::{is_lost, ways_to_keep},
@@ -78,7 +78,7 @@ pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refus
 /// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
 /// to the user.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
-    if let Err(refusal) = super::checks::uses_raft(view) {
+    if let Err(refusal) = checks::uses_raft(view) {
         return refusal;
     }
     if view.whole.original_id.is_none() && cluster_ids::groups(&view.observed).len() > 1 {
@@ -190,21 +190,23 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         matches!(
             view.condition(pod),
             Some(ProblemId::Empty | ProblemId::CorruptData | ProblemId::Blocked)
-        ) || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
+        ) || view.has_temporary_shares(pod)
+            || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
     };
     let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
         if !refusal.next_steps.is_empty() {
             return refusal;
         }
-        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
         // The members in a log can be outdated, so they rule out no claim here.
-        return match absent_servers::scale_back(&view.observed, &view.inventory, None) {
-            Some(scale) => (refusal.steps([scale])).run(
-                "Only if no other claim has your data, restore a snapshot",
-                restore,
-            ),
-            None => refusal.run("No server has usable data. To restore a snapshot", restore),
+        let scale = absent_servers::scale_back(&view.observed, &view.inventory, None);
+        let others: Vec<NextStep> = scale.into_iter().chain(set_aside(view, cluster)).collect();
+        let description = if others.is_empty() {
+            "No server has usable data. To restore a snapshot"
+        } else {
+            "Only if your data is not there, restore a snapshot"
         };
+        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
+        return refusal.steps(others).run(description, restore);
     };
     let is_away = |pod: PodName| {
         is_lost(&pod)
@@ -226,4 +228,37 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
             Command::baoctl("status", cluster),
         ),
     }
+}
+
+/// Points to the data that a cancelled repair may have left on the volumes. It can be newer than any
+/// snapshot.
+fn set_aside(view: &View, cluster: &ClusterRef) -> Vec<NextStep> {
+    let (mut steps, mut emptied) = (Vec::new(), Vec::new());
+    for pod in view.observed.possible_voters() {
+        let is_temporary = view.has_temporary_shares(&pod);
+        if is_temporary && view.is_sealed(&pod) {
+            steps.push(NextStep::note(format!(
+                "First try your unseal keys on {pod}, because it may have received the snapshot"
+            )));
+        }
+        let is_emptied = matches!(
+            view.condition(&pod),
+            Some(ProblemId::Empty | ProblemId::Blocked)
+        );
+        match checks::volume(&pod, view) {
+            Ok(volume) if is_temporary => {
+                steps.extend(advice::return_from_temporary(cluster, &volume))
+            }
+            _ if is_temporary || is_emptied => emptied.push(pod),
+            _ => {}
+        }
+    }
+    steps.extend((!emptied.is_empty()).then(|| {
+        NextStep::note(format!(
+            "If you have cancelled a repair, look for a directory baoctl-ID with your data in the \
+             Raft path of {}",
+            joined(&emptied)
+        ))
+    }));
+    steps
 }

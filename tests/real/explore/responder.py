@@ -22,7 +22,7 @@ _ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
 _PATIENCE_SECONDS = 45
 # A pod keeps serving for some seconds after the command that stops it.
 _EFFECT_SECONDS = 8
-_ONLY_READS = {"describe", "get", "logs", "unseal", "history", "wait"}
+_ONLY_READS = {"describe", "get", "logs", "ls", "unseal", "history", "wait"}
 
 
 @dataclass

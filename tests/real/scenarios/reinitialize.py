@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from functools import partial
 
+from fixture.chart import ChartCluster
+from fixture.key_holder import KeyHolder
 from fixture.outages import dead_node
 from fixture.transit import transit_seal
 from fixture.waiting import until
@@ -13,12 +15,13 @@ from stack.scenarios_run import Context
 from .base import Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry, installed
 from .drill_case import affected, diagnosed, remedies
-from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
+from .repair_case import ACCEPT, HALTED, Case, advice, reach, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
 
 VERSION = "2.6.2"
 _TEXT, _LATER = "in the snapshot", "written later"
+_TEMPORARY_SHARES = 199
 _FLAGS = ("--reinitialize", "--step-timeout", "2m")
 
 
@@ -42,6 +45,18 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
+def _cancel_without_node(case: Case, cluster: ChartCluster) -> None:
+    """Cancel the restore while the node of prod-0 is lost, and then start prod-0 on its volume again."""
+    cluster.cordon(True)
+    with ExitStack() as outage:
+        try:
+            outage.enter_context(dead_node(cluster, 0, is_volume_local=False))
+        finally:
+            cluster.cordon(False)
+        case.run("repair cancel", ACCEPT, "--skip-unreachable")
+    cluster.api.delete(cluster.shape.path("pods", "prod-0"), {"gracePeriodSeconds": 0})
+
+
 def temporary_returns(ctx: Context) -> Entry:
     """A cancellation skips the node of the temporary leader. It returns, and the empty servers join it."""
     case, cluster = self_joining(ctx, VERSION)
@@ -51,23 +66,50 @@ def temporary_returns(ctx: Context) -> Entry:
     run = case.run_until("Initialize prod-0", "restore", file, *_FLAGS)
     until(lambda: cluster.node(0).leads(), 90, "the temporary cluster has a leader", every=0.02)
     case.kill(run)
-    cluster.cordon(True)
-    with ExitStack() as outage:
-        try:
-            outage.enter_context(dead_node(cluster, 0, is_volume_local=False))
-        finally:
-            cluster.cordon(False)
-        case.run("repair cancel", ACCEPT, "--skip-unreachable")
-    cluster.api.delete(cluster.shape.path("pods", "prod-0"), {"gracePeriodSeconds": 0})
+    _cancel_without_node(case, cluster)
     until(lambda: [node.ready for node in cluster.nodes()] == [True] * 3, 120, "all servers join the temporary cluster")
 
     status = diagnosed(case, "empty")
     check(affected(status, "empty") == ["prod-0", "prod-1", "prod-2"], f"not every server is empty: {status}")
     case.refused("repair quorum", "--survivor", "prod-1", "--lost", "prod-0,prod-2", ACCEPT, saying="temporary cluster")
     choice = case.start(*remedies(status)[0]["command"]["args"]).finish(expect=3).result
-    restore = remedies(choice)[0]["command"]["args"]
+    restore = remedies(choice)[-1]["command"]["args"]
     case.start(*(file if word == "FILE" else word for word in restore), "--yes").finish()
     case.check_whole(_TEXT)
+    diagnosed(case)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def temporary_over_data(ctx: Context, is_shamir: bool) -> Entry:
+    """The only server returns with the temporary cluster. The printed commands bring back its newest data."""
+    case, cluster = self_joining(ctx, VERSION, replicas=1, retry_join=(), budget=False, shamir=is_shamir)
+
+    def key_shares() -> int:
+        return int(cluster.node(0).ask("GET", "sys/seal-status").body["n"])
+
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    case.write("after the snapshot")
+    run = case.run_until("Initialize prod-0", "restore", file, *_FLAGS)
+    reach(run, "wrote: Initialize")
+    case.kill(run)
+    _cancel_without_node(case, cluster)
+    until(lambda: key_shares() == _TEMPORARY_SHARES, 120, "prod-0 returns with the temporary cluster")
+    if not is_shamir:
+        until(lambda: cluster.node(0).leads(), 60, "the temporary cluster has a leader")
+        restart = case.run("upgrade rolling", "--restart", "--no-token", "--allow-downtime", expect=3)
+        check("temporary cluster" in str(restart), f"the upgrade names another cause: {restart}")
+
+    status = diagnosed(case, *(("no-leader", "sealed") if is_shamir else ("empty",)))
+    choice = case.start(*remedies(status)[0]["command"]["args"]).finish(expect=3).result
+    listing, swap, _ = (step["command"]["args"] for step in remedies(choice))
+    directory = next(word for word in ctx.stack.kubectl(*listing).stdout.split() if word.startswith("baoctl-"))
+    ctx.stack.kubectl(*(directory if word == "baoctl-ID" else word for word in swap))
+    cluster.delete_pod(0)
+    until(lambda: key_shares() != _TEMPORARY_SHARES, 120, "prod-0 starts on its old files")
+    with KeyHolder(cluster) if is_shamir else nullcontext():
+        cluster.wait()
+    case.check_whole("after the snapshot")
     diagnosed(case)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
@@ -149,6 +191,18 @@ SCENARIOS = [
         partial(new_release, is_killed=True),
     ),
     Scenario("reinitialize-temporary", GROUP, "a lost node returns with the temporary cluster", temporary_returns),
+    Scenario(
+        "reinitialize-temporary-over-data",
+        GROUP,
+        "the same, for the only server, whose data was set aside",
+        partial(temporary_over_data, is_shamir=False),
+    ),
+    Scenario(
+        "reinitialize-temporary-shamir",
+        GROUP,
+        "the same, with a Shamir seal",
+        partial(temporary_over_data, is_shamir=True),
+    ),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),
     Scenario("reinitialize-other-seal", GROUP, "the snapshot has another type of seal", other_seal),

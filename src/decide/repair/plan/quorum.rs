@@ -25,8 +25,7 @@ impl<'a> Draft<'a> {
     /// missing, is not unsealed, or may have no data.
     fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
         let view = self.view;
-        let is_temporary = view.temporary.get(name);
-        if is_temporary == Some(&Fact::Known(true)) {
+        if view.is_unsealed(name) && view.has_temporary_shares(name) {
             let why = format!("{name} holds only the temporary cluster of a cancelled restore");
             let choice = Command::baoctl("repair quorum", &self.cluster.reference);
             return Err(Refusal::new(why).run("To see how to get your data back", choice));
@@ -44,7 +43,7 @@ impl<'a> Draft<'a> {
             let why = format!("{name} is not unsealed, so baoctl cannot tell what data it has");
             return Err(self.status(why));
         }
-        if let Some(Fact::Unknown(why)) = is_temporary {
+        if let Some(Fact::Unknown(why)) = view.temporary.get(name) {
             let why = format!(
                 "{name} did not report its seal status, so baoctl cannot tell what data it has: \
                  {why}"

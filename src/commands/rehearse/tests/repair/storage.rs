@@ -183,7 +183,7 @@ fn a_temporary_cluster_with_a_leader_is_not_healthy() {
     let transcript = transcript(&terminal);
     for line in [
         "problem: prod-0 holds the temporary cluster",
-        "next: No server has usable data",
+        "next: Only if your data is not there, restore",
     ] {
         assert!(transcript.contains(line), "{transcript}");
     }

@@ -91,7 +91,7 @@ pub(super) fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
     let changes = |it: &Vec<String>| match it[0].as_str() {
         "baoctl" => matches!(it[1].as_str(), "repair" | "restore" | "upgrade") && !has(it, "POD"),
         // The simulated key holders unseal servers without being asked.
-        "kubectl" | "helm" => !["get", "describe", "logs", "history", "unseal", "wait"]
+        "kubectl" | "helm" => !["get", "describe", "logs", "history", "ls", "unseal", "wait"]
             .iter()
             .any(|verb| has(it, verb)),
         _ => false,
