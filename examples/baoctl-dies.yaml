@@ -1,5 +1,5 @@
 # baoctl is killed four times: before a write, after a write whose response is lost,
-# while a pod is replaced, and during the leadership transfer. It is run again each
+# while a pod is replaced, and after the leadership transfer. It is run again each
 # time.
 #
 # Progress is stored on the OpenBaoCluster and in the cluster. Each new process reads
@@ -18,6 +18,6 @@ faults:
     what: { crash: { side: noReply } }
   - when: { event: podReplaced, pod: prod-0, after: 2s }
     what: { crash: {} }
-  - when: { event: leaderLost }
+  - when: { event: leaderChanged }
     what: { crash: { side: after } }
 expect: { exit: 0 }
