@@ -247,7 +247,7 @@ fn set_aside(view: &View, cluster: &ClusterRef) -> Vec<NextStep> {
         );
         match checks::volume(&pod, view) {
             Ok(volume) if is_temporary => {
-                steps.extend(advice::return_from_temporary(cluster, &volume))
+                steps.extend(advice::return_from_temporary(cluster, &volume));
             }
             _ if is_temporary || is_emptied => emptied.push(pod),
             _ => {}
