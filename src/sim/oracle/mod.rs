@@ -207,10 +207,14 @@ impl Oracle {
             self.otherwise_declared.get_or_insert(now);
         }
         self.released.retain(|pod, uid| {
-            !view
-                .pods
-                .iter()
-                .any(|seen| seen.name == *pod && seen.uid != *uid && seen.ready)
+            !view.pods.iter().filter(|it| it.name == *pod).any(|seen| {
+                if seen.uid == *uid {
+                    // Like a raised partition, `OnDelete` cancels a replacement that has not begun.
+                    view.set.on_delete && !seen.terminating
+                } else {
+                    seen.ready
+                }
+            })
         });
     }
 
