@@ -6,6 +6,7 @@ use crate::{
         assessment::{Assessment, Problem, ProblemId},
         inventory::Inventory,
         log_cause::LogCause,
+        names::PodName,
         next_step::NextStep,
         observation::Observation,
         server_config::Server,
@@ -66,6 +67,10 @@ pub(super) fn add_migration(
     let migrate = storage_advice::migrate(observed)
         .filter(|_| !is_scaled_down)
         .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
+    let is_initialized = |pod: &PodName| {
+        let health = observed.node(pod).and_then(|it| it.health.known());
+        health.is_some_and(|it| it.initialized)
+    };
     let mut first = None;
     for problem in &mut assessment.problems {
         if problem.is_locked() {
@@ -85,6 +90,8 @@ pub(super) fn add_migration(
             ProblemId::StartFailing if problem.cause() != Some(LogCause::MissingDirectory) => {
                 continue;
             }
+            // Only a restore into Raft storage leaves a temporary cluster.
+            ProblemId::Empty if problem.pods.iter().any(is_initialized) => continue,
             ProblemId::StartFailing | ProblemId::Empty | ProblemId::Blocked => {
                 "If the server used file or pebbledb storage, that data can be intact on its \
                  volume. To find it, and move it to Raft"
