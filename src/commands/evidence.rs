@@ -69,6 +69,7 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
             shares,
         ))
         .await,
+        differing: kube.differing(),
         has_read_only_data: (session.kubernetes.kube.server_details().iter())
             .any(|it| it.next.has_read_only_data),
         repair,

@@ -269,8 +269,8 @@ problems! {
         "Raft lists a server at a loopback address, which no other server can reach.",
         "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
     DataDiffers "data-differs" Error false,
-        "A server's data differs from the leader's, for example after a failed restore.",
-        "Cancel the restore, then [replace the member](../guides/repair.md#replace-a-member).";
+        "A server's data differs from the leader's, for example after a failed or cancelled restore.",
+        "Cancel the restore if it is unfinished, then [replace the member](../guides/repair.md#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod. If a newer version has led, return to that version.";
@@ -375,6 +375,8 @@ pub(crate) struct Evidence {
     /// Whether a server reports the key shares of the temporary cluster of a cancelled
     /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
+    /// The servers that a cancellation has left with the snapshot of its restore.
+    pub(crate) differing: Vec<PodName>,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,
     pub(crate) inventory: Inventory,

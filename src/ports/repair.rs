@@ -95,6 +95,10 @@ pub(crate) trait RepairKube {
     /// Returns the configuration details from the most recent read of the servers.
     fn details(&self) -> Vec<ServerDetails>;
 
+    /// Returns the servers that a cancellation has left with other data than the rest, as of the
+    /// most recent observation.
+    fn differing(&self) -> Vec<PodName>;
+
     /// Whether the operator's configuration has `initialize` stanzas, with which an empty first pod
     /// would initialize a new cluster.
     async fn has_self_init(&self) -> Result<bool, PortError>;

@@ -136,6 +136,25 @@ impl<'a> Context<'a> {
         })
     }
 
+    fn undiscarded(self, name: &PodName, health: &Health) -> Problem {
+        let message = format!(
+            "{name} may have the snapshot of a cancelled restore, and lack data that the others \
+             have"
+        );
+        let description = if health.standby || health.sealed {
+            "Once the other voters are healthy and have a leader, replace its data with the \
+             leader's"
+        } else {
+            "It leads, so first run `bao operator step-down`. Then replace its data with the new \
+             leader's"
+        };
+        let repair = self.observed.cluster.known().map(|it| {
+            let command = Goal::Member { pod: name.clone() }.command(&it.reference, "");
+            NextStep::run(description, command)
+        });
+        Problem::new(ProblemId::DataDiffers, message).steps(repair)
+    }
+
     fn unwritable(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
         let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
@@ -180,6 +199,12 @@ impl<'a> Context<'a> {
                 if self.evidence.temporary.get(name) == Some(&Fact::Known(true)) =>
             {
                 Some(self.temporary(name, health))
+            }
+            // An unfinished repair may be replacing this server's data, and must see it as healthy then.
+            (Some(_), Some(health))
+                if self.evidence.differing.contains(name) && self.evidence.repair.is_none() =>
+            {
+                Some(self.undiscarded(name, health))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self

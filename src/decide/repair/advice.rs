@@ -20,6 +20,10 @@ use crate::model::{
 /// ones back from `$1/$2`.
 const SWAP: &str = r#"cd "$1" && ls "$2/vault.db" && mkdir "$2-replaced" && mv vault.db raft $(ls node-id 2>/dev/null) "$2-replaced" && mv "$2"/* ."#;
 
+/// A shell script that lists the databases that repairs have set aside in `$1`, the newest first. It
+/// omits the directories with a suffix, which hold temporary clusters.
+const LIST: &str = r#"cd "$1" && ls -t baoctl-????????/vault.db"#;
+
 pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     let finish = format!("To finish the {}", repair.goal.noun());
     let cancel = NextStep::run("To cancel it", Goal::Cancel.command(cluster, ""));
@@ -237,7 +241,9 @@ pub(crate) fn after_cancellation(
             let description = format!(
                 "If {survivor} does not lead once it is unsealed, recover the quorum again"
             );
-            steps.push(NextStep::run(description, goal.command(cluster, "")));
+            // The blocked servers can no longer be compared with the survivor.
+            let command = goal.command(cluster, "").arg("--accept-data-loss");
+            steps.push(NextStep::run(description, command));
             left_out.clear();
         }
         (
@@ -260,6 +266,15 @@ pub(crate) fn after_cancellation(
             ));
         }
         _ => {}
+    }
+    for pod in repair.differing() {
+        steps.push(NextStep::note(format!(
+            "{pod} may return with the snapshot instead of the old data, so its data must be \
+             replaced"
+        )));
+        if !left_out.contains(&pod) {
+            left_out.push(pod);
+        }
     }
     for pod in left_out {
         // The leader may no longer list the server, whose data is already set aside.
@@ -350,7 +365,11 @@ pub(super) fn return_from_temporary(cluster: &ClusterRef, volume: &Volume) -> [N
                 "If {pod} had data before the cancelled restore, it is in the first directory \
                  baoctl-ID of this list"
             ),
-            exec(cluster, pod).words("ls -lt").arg(&volume.path),
+            exec(cluster, pod)
+                .words("sh -c")
+                .arg(LIST)
+                .arg("ls")
+                .arg(&volume.path),
         ),
         NextStep::run(
             format!("Only to return to that data, swap the files, and then delete pod {pod}"),

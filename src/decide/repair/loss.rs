@@ -238,6 +238,11 @@ pub(super) fn by_choosing(
 pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
     let pods = uncompared::pods(view);
     let mut all = Vec::new();
+    if survivor::differs(survivor, view) {
+        all.push(Loss::new(format!(
+            "{survivor} may have the snapshot of a cancelled restore instead of the cluster's data"
+        )));
+    }
     if !pods.is_empty() {
         let loss = Loss::new(format!(
             "the data of {} may be intact, and newer than that of {survivor}",

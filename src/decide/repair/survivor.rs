@@ -130,6 +130,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             .zip(version)
             .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
         (
+            !differs(pod, view),
             (view.index(pod), view.last_index(pod)),
             newer.is_none(),
             std::cmp::Reverse(version),
@@ -149,6 +150,12 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
              with --lost",
         );
     }
+    suggest(survivor, view, cluster)
+}
+
+/// Suggests a recovery from `survivor`, after the steps that could make it unnecessary.
+fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
+    let voters: Vec<PodName> = view.observed.possible_voters().collect();
     let description = format!(
         "{survivor} has the highest index. To continue with its data, and set that of the others \
          aside"
@@ -157,8 +164,11 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         .iter()
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
+    let needs_consent = uncompared::exist(view) || voters.iter().any(|it| differs(it, view));
+    let consent = needs_consent.then_some("--accept-data-loss");
     let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
-    let consent = uncompared::exist(view).then_some("--accept-data-loss");
+    let is_blocked = |pod: &&PodName| view.condition(pod) == Some(ProblemId::Blocked);
+    let blocked: Vec<PodName> = lost.iter().filter(is_blocked).cloned().collect();
     let command = Goal::Quorum {
         survivor,
         lost: lost.clone(),
@@ -175,11 +185,18 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(view.remedies())
         .steps(Vec::from_iter(start))
+        .steps(Vec::from_iter(left_by_cancellation(&blocked, cluster)))
         .hint(
             "Recover only if the other voters cannot return. A former leader can have the highest \
              index and still lack writes",
         )
         .steps([recovery])
+}
+
+/// Whether a server may have the snapshot of a cancelled restore. Its index says nothing about the
+/// cluster's data then.
+pub(super) fn differs(pod: &PodName, view: &View) -> bool {
+    view.condition(pod) == Some(ProblemId::DataDiffers)
 }
 
 /// Suggests a restore only if every volume is known to lack usable data.
@@ -253,12 +270,17 @@ fn set_aside(view: &View, cluster: &ClusterRef) -> Vec<NextStep> {
             _ => {}
         }
     }
-    steps.extend((!emptied.is_empty()).then(|| {
-        NextStep::note(format!(
-            "If you have cancelled a repair, look for a directory baoctl-ID with your data in the \
-             Raft path of {}",
-            joined(&emptied)
-        ))
-    }));
+    steps.extend(left_by_cancellation(&emptied, cluster));
     steps
+}
+
+fn left_by_cancellation(pods: &[PodName], cluster: &ClusterRef) -> Option<NextStep> {
+    (!pods.is_empty()).then(|| {
+        NextStep::note(format!(
+            "If you have cancelled a repair, your newest data can be in its backup, by default \
+             {}-before-ID.snap, or in a directory baoctl-ID in the Raft path of {}",
+            cluster.name,
+            joined(pods)
+        ))
+    })
 }

@@ -43,10 +43,8 @@ pub(super) fn pods(view: &View) -> Vec<PodName> {
         return Vec::new();
     };
     let may_have_data = |pod: &PodName| {
-        let is_ruled_out = matches!(
-            view.condition(pod),
-            Some(ProblemId::CorruptData | ProblemId::Blocked)
-        );
+        // A blocked server counts, because the files that were set aside can be the newest.
+        let is_ruled_out = view.condition(pod) == Some(ProblemId::CorruptData);
         // A server that may still be running is a loss of its own.
         let may_run = view.responds(pod) || view.is_unreached(pod) && view.lost_node(pod).is_none();
         !is_ruled_out && !may_run && view.inventory.may_have_volume(pod)

@@ -82,6 +82,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
+        evidence.differing = self.kube.differing();
         let shares = async |pod: &Pod| self.nodes.key_shares(pod).await;
         evidence.temporary = Box::pin(temporary_servers(&all, repair, self.clock, shares)).await;
         let whole = assess(&all, &evidence);

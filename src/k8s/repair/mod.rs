@@ -169,6 +169,10 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         self.server_details()
     }
 
+    fn differing(&self) -> Vec<PodName> {
+        self.differing_servers()
+    }
+
     async fn has_self_init(&self) -> Result<bool, PortError> {
         let map = self.self_init().await?;
         Ok(map.is_some_and(|map| text(&map, CONFIG).is_some()))

@@ -1,6 +1,8 @@
 //! Stores the record of a repair in the annotation that normally holds an upgrade's record. Every
 //! baoctl release checks that annotation, and so refuses to upgrade during the repair.
 
+use std::collections::BTreeSet;
+
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -8,16 +10,47 @@ use serde_json::json;
 use crate::{
     k8s::{
         adapter::Kube,
+        chart::run_store::Notes,
         client::{errors::clean, wire},
         layout::RunStore,
         run_record::{self, RunWrite},
     },
-    model::{fact::Fact, record::RunRecord, repair::Repair},
+    model::{
+        fact::Fact,
+        names::{PodName, is_name},
+        record::RunRecord,
+        repair::Repair,
+    },
     ports::{
         Clock, PortError, WriteMode,
         repair::{RecordWrite, Recorded},
     },
 };
+
+/// The annotation beside the record that lists [`Repair::differing`], separated by commas. It outlasts
+/// the record, until a later repair has replaced the data of those servers.
+const DIFFERING: &str = "baoctl.openbao.org/differing-servers";
+
+fn differing(notes: &Notes) -> impl Iterator<Item = PodName> {
+    let names = notes
+        .get(DIFFERING)
+        .into_iter()
+        .flat_map(|it| it.split(','));
+    names
+        .filter(|it| is_name(it))
+        .map(|it| PodName(it.to_owned()))
+}
+
+/// Returns the text of [`DIFFERING`] after `write`, or `None` to remove the annotation.
+fn differing_after(notes: &Notes, write: RecordWrite<'_>) -> Option<String> {
+    let mut pods: BTreeSet<PodName> = differing(notes).collect();
+    if let RecordWrite::Store(repair) = write {
+        pods.retain(|it| !repair.has_aligned(it));
+        pods.extend(repair.differing().iter().cloned());
+    }
+    let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+    (!names.is_empty()).then(|| names.join(","))
+}
 
 /// The content of the run annotation: a repair, an upgrade's record, both or neither.
 #[derive(Serialize, Deserialize)]
@@ -85,6 +118,24 @@ impl Envelope {
 }
 
 impl<C: Clock + 'static> Kube<C> {
+    /// Returns the servers in [`DIFFERING`], as of the last observation of the cluster.
+    pub(super) fn differing_servers(&self) -> Vec<PodName> {
+        match self.layout().store {
+            RunStore::Resource => {
+                let read = self.read.borrow();
+                read.iter()
+                    .flat_map(|(it, _)| differing(it.annotations()))
+                    .collect()
+            }
+            RunStore::Lease => self
+                .notes
+                .borrow()
+                .iter()
+                .flat_map(|it| differing(it))
+                .collect(),
+        }
+    }
+
     pub(super) async fn read_recorded(&self) -> Result<Recorded, PortError> {
         let annotations = match self.layout().store {
             RunStore::Resource => Some(self.read_object().await?.annotations().clone()),
@@ -117,6 +168,10 @@ impl<C: Clock + 'static> Kube<C> {
                 Some(text) => notes.insert(key.to_owned(), text),
                 None => notes.remove(key),
             };
+            match differing_after(notes, write) {
+                Some(text) => notes.insert(DIFFERING.to_owned(), text),
+                None => notes.remove(DIFFERING),
+            };
             lease.metadata.managed_fields = None;
             let stored =
                 wire::replace(&self.own, &what, &self.lease_path(), &json!(lease), mode).await?;
@@ -136,7 +191,11 @@ impl<C: Clock + 'static> Kube<C> {
             RecordWrite::Store(_) => Some(true),
             _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
         };
-        let (annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
+        let (mut annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
+        let pods = differing_after(object.annotations(), write);
+        if pods.as_ref() != object.annotations().get(DIFFERING) {
+            annotations[DIFFERING] = json!(pods);
+        }
         self.patch_main(&cluster, Some(annotations), Some(spec), mode)
             .await
     }

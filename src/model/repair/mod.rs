@@ -265,6 +265,9 @@ pub(crate) struct Repair {
     /// The servers whose restart after a restore was skipped. They can still have the old policies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stale: Vec<PodName>,
+    /// The servers whose new files a cancellation could not set aside.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) undiscarded: Vec<PodName>,
     /// Every recorded migration has this. A plan lacks it until the volume has been scanned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) migration: Option<Migration>,
@@ -362,11 +365,35 @@ impl Repair {
     #[must_use]
     pub(crate) fn skipped(&self) -> Self {
         let mut next = self.clone();
-        if let Step::Reload { pod, .. } = next.steps.remove(self.done) {
-            next.stale.push(pod);
+        match next.steps.remove(self.done) {
+            Step::Reload { pod, .. } => next.stale.push(pod),
+            Step::Discard { pod } if self.goal == Goal::Cancel => next.undiscarded.push(pod),
+            _ => {}
         }
         next.replacing = None;
         next
+    }
+
+    /// The servers that may have the snapshot of a cancelled restore, although others have the old
+    /// data back. Both have the same cluster ID, so Raft accepts such a server, and no response
+    /// shows the difference.
+    pub(crate) fn differing(&self) -> &[PodName] {
+        let has_old_data = |step: &Step| matches!(step, Step::PutBack { pod } if self.volume(pod).is_some_and(|it| it.has_data));
+        if self.marker.is_some() && self.completed().any(has_old_data) {
+            &self.undiscarded
+        } else {
+            &[]
+        }
+    }
+
+    /// Whether the repair is complete, and has given this server the same data as the others.
+    pub(crate) fn has_aligned(&self, server: &PodName) -> bool {
+        self.step().is_none()
+            && match &self.goal {
+                Goal::Member { pod } => pod == server,
+                Goal::Restore { .. } | Goal::Quorum { .. } => true,
+                Goal::Start | Goal::Migrate | Goal::Use { .. } | Goal::Cancel => false,
+            }
     }
 
     /// Returns a copy of the record that includes a new snapshot of the current data.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import ExitStack, nullcontext
 from functools import partial
+from typing import Any
 
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
@@ -15,7 +16,7 @@ from stack.scenarios_run import Context
 from .base import Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry, installed
 from .drill_case import affected, diagnosed, remedies
-from .repair_case import ACCEPT, HALTED, Case, advice, reach, self_joining
+from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
 
@@ -45,16 +46,31 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def _cancel_without_node(case: Case, cluster: ChartCluster) -> None:
-    """Cancel the restore while the node of prod-0 is lost, and then start prod-0 on its volume again."""
+def _cancel_without_node(case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,)) -> None:
+    """Cancel the restore while the nodes of these servers are lost, and then start them on their volumes again."""
     cluster.cordon(True)
     with ExitStack() as outage:
         try:
-            outage.enter_context(dead_node(cluster, 0, is_volume_local=False))
+            for ordinal in ordinals:
+                outage.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
         finally:
             cluster.cordon(False)
         case.run("repair cancel", ACCEPT, "--skip-unreachable")
-    cluster.api.delete(cluster.shape.path("pods", "prod-0"), {"gracePeriodSeconds": 0})
+    for ordinal in ordinals:
+        cluster.api.delete(cluster.shape.path("pods", f"prod-{ordinal}"), {"gracePeriodSeconds": 0})
+
+
+def _key_shares(cluster: ChartCluster) -> int:
+    return int(cluster.node(0).ask("GET", "sys/seal-status").body["n"])
+
+
+def _swap_files(cluster: ChartCluster, choice: dict[str, Any]) -> None:
+    """Follow the printed steps that return prod-0 from a temporary cluster to its old files."""
+    listing, swap, _ = (step["command"]["args"] for step in remedies(choice))
+    directory = cluster.stack.kubectl(*listing).stdout.split("/")[0]
+    cluster.stack.kubectl(*(directory if word == "baoctl-ID" else word for word in swap))
+    cluster.delete_pod(0)
+    until(lambda: _key_shares(cluster) != _TEMPORARY_SHARES, 120, "prod-0 starts on its old files")
 
 
 def temporary_returns(ctx: Context) -> Entry:
@@ -83,34 +99,69 @@ def temporary_returns(ctx: Context) -> Entry:
 def temporary_over_data(ctx: Context, is_shamir: bool) -> Entry:
     """The only server returns with the temporary cluster. The printed commands bring back its newest data."""
     case, cluster = self_joining(ctx, VERSION, replicas=1, retry_join=(), budget=False, shamir=is_shamir)
-
-    def key_shares() -> int:
-        return int(cluster.node(0).ask("GET", "sys/seal-status").body["n"])
-
     case.store(_TEXT)
     file = case.save("before.snap")
     case.write("after the snapshot")
-    run = case.run_until("Initialize prod-0", "restore", file, *_FLAGS)
-    reach(run, "wrote: Initialize")
-    case.kill(run)
+    # The second attempt sets the first temporary cluster aside, beside the old data.
+    for _ in range(1 if is_shamir else 2):
+        case.kill(case.run_until("wrote: Initialize", "restore", file, *_FLAGS))
     _cancel_without_node(case, cluster)
-    until(lambda: key_shares() == _TEMPORARY_SHARES, 120, "prod-0 returns with the temporary cluster")
+    until(lambda: _key_shares(cluster) == _TEMPORARY_SHARES, 120, "prod-0 returns with the temporary cluster")
     if not is_shamir:
         until(lambda: cluster.node(0).leads(), 60, "the temporary cluster has a leader")
         restart = case.run("upgrade rolling", "--restart", "--no-token", "--allow-downtime", expect=3)
         check("temporary cluster" in str(restart), f"the upgrade names another cause: {restart}")
 
     status = diagnosed(case, *(("no-leader", "sealed") if is_shamir else ("empty",)))
-    choice = case.start(*remedies(status)[0]["command"]["args"]).finish(expect=3).result
-    listing, swap, _ = (step["command"]["args"] for step in remedies(choice))
-    directory = next(word for word in ctx.stack.kubectl(*listing).stdout.split() if word.startswith("baoctl-"))
-    ctx.stack.kubectl(*(directory if word == "baoctl-ID" else word for word in swap))
-    cluster.delete_pod(0)
-    until(lambda: key_shares() != _TEMPORARY_SHARES, 120, "prod-0 starts on its old files")
+    check("migrate" not in str(status), f"status suggests a migration: {status}")
+    _swap_files(cluster, case.start(*remedies(status)[0]["command"]["args"]).finish(expect=3).result)
     with KeyHolder(cluster) if is_shamir else nullcontext():
         cluster.wait()
     case.check_whole("after the snapshot")
     diagnosed(case)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def snapshot_returns(ctx: Context, has_node_ids: bool) -> Entry:
+    """A skipped server returns with the snapshot, and follows a leader that has the old data."""
+    case, cluster = self_joining(ctx, VERSION, set_node_id=has_node_ids)
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    case.write(_LATER)
+    case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
+    _cancel_without_node(case, cluster)
+
+    status = diagnosed(case, "data-differs")
+    case.start("status", *case.on, *case.flags, "--check").finish(expect=HALTED)
+    restart = case.run("upgrade rolling", "--restart", "--no-token", expect=3)
+    check("cancelled restore" in str(restart), f"the upgrade names another cause: {restart}")
+    case.start(*remedies(status)[0]["command"]["args"], "--yes").finish()
+    diagnosed(case)
+    cluster.place_leader(0)
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def blocked_return(ctx: Context) -> Entry:
+    """All servers are skipped. Giving up the files of the blocked ones needs consent."""
+    case, cluster = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    case.write(_LATER)
+    case.kill(case.run_until("wrote: Initialize", "restore", file, *_FLAGS))
+    (backup,) = ctx.workdir.glob("prod-before-*.snap")
+    _cancel_without_node(case, cluster, (0, 1, 2))
+    until(lambda: _key_shares(cluster) == _TEMPORARY_SHARES, 120, "prod-0 returns with the temporary cluster")
+    diagnosed(case, "blocked", "empty", tolerated=("no-leader",))
+    _swap_files(cluster, case.run("repair quorum", expect=3))
+    diagnosed(case, "blocked", "no-leader")
+
+    case.refused("repair quorum", "--survivor", "prod-0", "--lost", "prod-1,prod-2", saying="may be intact")
+    choice = case.run("repair quorum", expect=2)
+    check("prod-before-ID.snap" in str(choice), f"the backup is not mentioned: {choice}")
+    case.start(*remedies(choice)[-1]["command"]["args"], "--yes").finish()
+    case.run("restore", backup)
+    case.check_whole(_LATER)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
@@ -203,6 +254,19 @@ SCENARIOS = [
         "the same, with a Shamir seal",
         partial(temporary_over_data, is_shamir=True),
     ),
+    Scenario(
+        "reinitialize-snapshot-returns",
+        GROUP,
+        "a lost node returns with the snapshot of a cancelled restore",
+        partial(snapshot_returns, has_node_ids=True),
+    ),
+    Scenario(
+        "reinitialize-snapshot-random-id",
+        GROUP,
+        "the same, with random node IDs",
+        partial(snapshot_returns, has_node_ids=False),
+    ),
+    Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),
     Scenario("reinitialize-other-seal", GROUP, "the snapshot has another type of seal", other_seal),

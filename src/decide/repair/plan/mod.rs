@@ -173,6 +173,7 @@ pub(crate) fn propose(
         backup: None,
         later_backups: Vec::new(),
         stale: Vec::new(),
+        undiscarded: Vec::new(),
         migration: draft.migration,
     };
     let checked = [

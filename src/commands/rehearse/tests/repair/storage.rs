@@ -172,6 +172,37 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
 }
 
 #[test]
+fn a_server_that_returns_with_the_snapshot_is_reported_until_its_data_is_replaced() {
+    for setup in ["reinitialize", "reinitialize-operator"] {
+        let (mut terminal, _) =
+            case::begin(&format!("{setup} start:before:delete-prod-0#2:dead-node-0"));
+        let skip =
+            words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
+        assert_eq!(terminal.baoctl(&skip), Ok(()));
+        terminal.wait(45);
+        assert!(terminal.world.lock().bring_back());
+        terminal.wait(90);
+
+        let repair = words("baoctl repair member prod -n vault prod-0");
+        let printed = user::commands(&terminal.status());
+        let so_far = transcript(&terminal);
+        assert!(
+            so_far.contains("problem: prod-0 may have the snapshot"),
+            "{so_far}"
+        );
+        assert_eq!(printed, std::slice::from_ref(&repair), "{so_far}");
+        assert_eq!(terminal.baoctl(&repair), Ok(()));
+        terminal.wait(45);
+        assert!(
+            user::commands(&terminal.status()).is_empty(),
+            "{}",
+            transcript(&terminal)
+        );
+        assert_eq!(terminal.check_data(), Ok(()));
+    }
+}
+
+#[test]
 fn a_temporary_cluster_with_a_leader_is_not_healthy() {
     let (mut terminal, _) = case::begin("new-release start:before:upload#1:dead-node-0");
     let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
