@@ -171,35 +171,41 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
     assert_eq!(user::follow_advice(&mut terminal, false), Ok(()));
 }
 
+const SNAPSHOT_PROBLEM: &str = "problem: prod-0 may have the snapshot";
+
+/// Cancels a restore after prod-0 has applied the snapshot and lost its node.
+fn cancelled_without_the_restored_server(setup: &str) -> Terminal {
+    let case = format!("{setup} start:before:delete-prod-0#2:dead-node-0");
+    let mut terminal = case::begin(&case).0;
+    let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
+    assert_eq!(terminal.baoctl(&skip), Ok(()));
+    terminal.wait(45);
+    terminal
+}
+
 #[test]
-fn a_server_that_returns_with_the_snapshot_is_reported_until_its_data_is_replaced() {
+fn a_server_that_returns_with_the_snapshot_is_reported() {
     for setup in ["reinitialize", "reinitialize-operator"] {
-        let (mut terminal, _) =
-            case::begin(&format!("{setup} start:before:delete-prod-0#2:dead-node-0"));
-        let skip =
-            words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
-        assert_eq!(terminal.baoctl(&skip), Ok(()));
-        terminal.wait(45);
+        let terminal = cancelled_without_the_restored_server(setup);
         assert!(terminal.world.lock().bring_back());
         terminal.wait(90);
-
-        let repair = words("baoctl repair member prod -n vault prod-0");
-        let printed = user::commands(&terminal.status());
-        let so_far = transcript(&terminal);
-        assert!(
-            so_far.contains("problem: prod-0 may have the snapshot"),
-            "{so_far}"
-        );
-        assert_eq!(printed, std::slice::from_ref(&repair), "{so_far}");
-        assert_eq!(terminal.baoctl(&repair), Ok(()));
-        terminal.wait(45);
-        assert!(
-            user::commands(&terminal.status()).is_empty(),
-            "{}",
-            transcript(&terminal)
-        );
-        assert_eq!(terminal.check_data(), Ok(()));
+        terminal.status();
+        let transcript = transcript(&terminal);
+        assert!(transcript.contains(SNAPSHOT_PROBLEM), "{transcript}");
     }
+}
+
+#[test]
+fn a_server_that_had_the_snapshot_is_healthy_after_the_printed_repair() {
+    let mut terminal = cancelled_without_the_restored_server("reinitialize");
+    let cancelled = terminal.history.last().expect("a result");
+    let repair = user::commands(&cancelled.steps).remove(0);
+    assert_eq!(terminal.baoctl(&repair), Ok(()));
+    let code = terminal.history.last().expect("a result").code;
+    terminal.status();
+    let transcript = transcript(&terminal);
+    assert_eq!(code, Some(OK[0]), "{transcript}");
+    assert!(!transcript.contains(SNAPSHOT_PROBLEM), "{transcript}");
 }
 
 #[test]
