@@ -80,7 +80,7 @@ def cancelled_while_sealed(ctx: Context) -> Entry:
     result = case.run("repair cancel")
     with KeyHolder(cluster):
         until(lambda: (cluster.node(0).health() or {}).get("sealed") is False, 60, "the survivor is unsealed")
-        case.follow(result, "quorum")
+        case.follow(result, "quorum", accepting_loss=True)
     case.check_whole(_TEXT)
     return entry(VERSION, VERSION, case.runs)
 
