@@ -50,6 +50,8 @@ impl Servers {
                 log: log.clone(),
                 #[cfg(test)]
                 condition: super::recovery::Condition::Intact,
+                #[cfg(test)]
+                diverged: None,
             });
             let volume = self.volumes.len() - 1;
             let mut node = Node::new(&server.pod, &server.uid, server.release, volume);

@@ -208,6 +208,7 @@ impl Servers {
         for node in 0..self.nodes.len() {
             #[cfg(test)]
             if self.recovery.is_enabled && self.nodes[node].takes_part() {
+                self.follow_other_history(node, at);
                 self.notice_data(node, at);
             }
             if self.nodes[node].phase != Phase::Unsealed || !self.nodes[node].takes_part() {

@@ -31,6 +31,8 @@ pub(super) struct Volume {
     pub(super) committed: u64,
     #[cfg(test)]
     pub(super) condition: super::recovery::Condition,
+    #[cfg(test)]
+    pub(super) diverged: Option<super::recovery::Diverged>,
 }
 
 impl Volume {

@@ -41,6 +41,14 @@ pub(in crate::sim::servers) struct Loaded {
     pub(super) upload: Option<Data>,
 }
 
+/// The database of a server that follows the log of another history (O51).
+#[derive(Debug, Clone)]
+pub(in crate::sim::servers) struct Diverged {
+    data: Data,
+    /// The restore that the log descends from. The next one replaces the database.
+    restore: u32,
+}
+
 impl Volume {
     pub(in crate::sim::servers) fn applied_data(&self) -> Option<&Data> {
         self.data_up_to(self.committed)
@@ -52,10 +60,13 @@ impl Volume {
     }
 
     fn data_up_to(&self, index: u64) -> Option<&Data> {
-        self.log.newest(index).find_map(|(_, entry)| match entry {
+        let logged = self.log.newest(index).find_map(|(_, entry)| match entry {
             Entry::Data(data) => Some(&**data),
             _ => None,
-        })
+        })?;
+        let diverged = self.diverged.as_ref();
+        let diverged = diverged.filter(|it| it.restore == logged.restore);
+        Some(diverged.map_or(logged, |it| &it.data))
     }
 }
 
@@ -93,6 +104,35 @@ impl Servers {
         }
         self.note_unsealed(node);
         true
+    }
+
+    /// Makes a server that was restored separately follow a leader that lists it and has the same Raft
+    /// TLS key. It keeps its database (O51).
+    pub(in crate::sim::servers) fn follow_other_history(&mut self, node: usize, at: SimTime) {
+        let (server, volume) = (&self.nodes[node], self.volume(node));
+        let leader = (0..self.nodes.len()).find(|&it| {
+            let list = self.volume(it).log.configuration();
+            self.nodes[it].leads()
+                && self.volume(it).cluster != volume.cluster
+                && self.nodes[it].loaded.tls_key == server.loaded.tls_key
+                && self.linked_pods(it, node)
+                && list.is_some_and(|list| list.voter(&server.pod).is_some())
+        });
+        let Some((leader, data)) = leader.zip(volume.applied_data().cloned()) else {
+            return;
+        };
+        let theirs = self.volume(leader).clone();
+        if self.nodes[node].role == Role::Leader {
+            self.lose(node, at);
+        }
+        self.nodes[node].reachable = true;
+        let volume = self.volume_mut(node);
+        volume.diverged = theirs.applied_data().map(|it| Diverged {
+            data,
+            restore: it.restore,
+        });
+        (volume.cluster, volume.term) = (theirs.cluster, theirs.term);
+        (volume.log, volume.committed) = (theirs.log, theirs.committed);
     }
 
     /// Reacts to restored data. An active server reloads its mounts, and any server seals itself

@@ -11,7 +11,10 @@ mod restore;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 pub(crate) use self::{data::Data, files::Files, inspection::Incident};
-pub(super) use self::{data::Loaded, files::Condition};
+pub(super) use self::{
+    data::{Diverged, Loaded},
+    files::Condition,
+};
 use super::{Event, Servers, log::Entry};
 use crate::sim::sim_time::SimTime;
 
