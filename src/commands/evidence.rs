@@ -43,7 +43,7 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     observed: &Observation,
     servers: Vec<Server>,
 ) -> Evidence {
-    let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
+    let evidence = Box::pin(of_servers(session, observed)).await;
     let repair = Box::pin(unfinished_repair(session, observed)).await;
     let shares = async |pod: &Pod| session.nodes.read_key_shares(pod).await;
     let inventory = Box::pin(inventory(session, observed)).await;
@@ -69,13 +69,21 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
             shares,
         ))
         .await,
-        differing: kube.differing(),
         has_read_only_data: (session.kubernetes.kube.server_details().iter())
             .any(|it| it.next.has_read_only_data),
         repair,
         servers,
         ..evidence
     }
+}
+
+/// The part of the evidence that shows the problems of single servers.
+pub(super) async fn of_servers<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Evidence {
+    let differing = session.kubernetes.kube.differing();
+    engine::gather_evidence(session.ports(), observed, differing).await
 }
 
 /// Reads the history of the pod template, if that can show which newer version has led.

@@ -27,6 +27,7 @@ const SHARES_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
+    differing: Vec<PodName>,
 ) -> Evidence {
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
@@ -53,6 +54,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         applied_later: indexes.into_iter().flatten().collect(),
         leader_later: Box::pin(leader_later(ports, observed)).await,
         ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
+        differing,
         ..Evidence::default()
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.
@@ -61,8 +63,11 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let is_split = cluster_ids::groups(observed).len() > 1;
     let unconfirmed =
         leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
-    let lists =
-        pods().filter(|pod| is_split || unconfirmed == Some(pod) || !has_leader && serves(pod));
+    let lists = pods().filter(|pod| {
+        is_split
+            || unconfirmed == Some(pod)
+            || serves(pod) && (!has_leader || evidence.differing.contains(&pod.pod.name))
+    });
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));

@@ -53,6 +53,13 @@ impl Assessment {
         problems.any(|it| matches!(it.logged, Some((LogCause::BrokenVolume, _))))
     }
 
+    /// The servers of another cluster that has the original one's ID. The clients' tokens are valid
+    /// there, so it may have acknowledged writes.
+    pub(crate) fn rivals(&self) -> impl Iterator<Item = &PodName> {
+        let is_rival = |it: &&Server| it.role == Role::Foreign && it.cluster_id == self.original_id;
+        self.servers.iter().filter(is_rival).map(|it| &it.pod)
+    }
+
     /// Whether data or availability is at risk.
     pub(crate) fn is_at_risk(&self) -> bool {
         let is_critical = |problem: &Problem| problem.severity == Severity::Critical;
@@ -227,7 +234,7 @@ problems! {
         "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
         "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     SeveralClusters "several-clusters" Critical false,
-        "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
+        "The servers form separate clusters, usually because a server lost its volume and was initialized again.",
         "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](../guides/repair.md#replace-a-member) the other servers.";
     SealStalled "seal-stalled" Critical true,
         "The elected leader has not finished its setup, which calls the external service of the seal.",
@@ -346,8 +353,8 @@ pub(crate) struct Evidence {
     pub(crate) warnings: BTreeMap<PodName, Vec<Warning>>,
     /// The history of the voters' pod template. It is read only if a newer version has led.
     pub(crate) revisions: Vec<TemplateRevision>,
-    /// The log lines that list Raft members, if the servers belong to several clusters or no
-    /// majority of the pods confirms a leader.
+    /// The log lines that list Raft members, if the servers belong to several clusters, no majority
+    /// of the pods confirms a leader, or the server is among the `differing` ones.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     /// Whether each server handled a read itself. A standby that redirects the read to the leader
     /// may have failed its setup.

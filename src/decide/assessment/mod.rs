@@ -18,7 +18,7 @@ mod too_old;
 mod unexplained;
 
 pub(crate) use self::{
-    clusters::{ways_to_keep, without},
+    clusters::{rivals, ways_to_keep, without},
     no_leader::is_lost,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},

@@ -136,16 +136,16 @@ impl<'a> Context<'a> {
         })
     }
 
-    fn undiscarded(self, name: &PodName, health: &Health) -> Problem {
+    fn undiscarded(self, name: &PodName) -> Problem {
         let message = format!(
             "{name} may have the snapshot of a cancelled restore, and lack data that the others \
              have"
         );
-        let description = if health.standby || health.sealed {
-            "Once the other voters are healthy and have a leader, replace its data with the \
+        let description = if leadership::followed(self.observed).as_ref() == Some(name) {
+            "It leads, so first run `bao operator step-down`. Then replace its data with the new \
              leader's"
         } else {
-            "It leads, so first run `bao operator step-down`. Then replace its data with the new \
+            "Once the other voters are healthy and have a leader, replace its data with the \
              leader's"
         };
         let repair = self.observed.cluster.known().map(|it| {
@@ -201,10 +201,10 @@ impl<'a> Context<'a> {
                 Some(self.temporary(name, health))
             }
             // An unfinished repair may be replacing this server's data, and must see it as healthy then.
-            (Some(_), Some(health))
+            (Some(_), Some(_))
                 if self.evidence.differing.contains(name) && self.evidence.repair.is_none() =>
             {
-                Some(self.undiscarded(name, health))
+                Some(self.undiscarded(name))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self

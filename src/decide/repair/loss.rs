@@ -130,7 +130,7 @@ fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
     }
 }
 
-fn may_have_served(pod: &PodName) -> Loss {
+pub(super) fn may_have_served(pod: &PodName) -> Loss {
     Loss::new(format!(
         "{pod} may have served the snapshot, and what clients wrote to it since would be lost"
     ))
@@ -237,7 +237,7 @@ pub(super) fn by_choosing(
 /// stays down receives no further writes.
 pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
     let pods = uncompared::pods(view);
-    let mut all = Vec::new();
+    let mut all: Vec<Loss> = view.whole.rivals().map(may_have_served).collect();
     if survivor::differs(survivor, view) {
         all.push(Loss::new(format!(
             "{survivor} may have the snapshot of a cancelled restore instead of the cluster's data"

@@ -156,15 +156,32 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
 /// Suggests a recovery from `survivor`, after the steps that could make it unnecessary.
 fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
-    let description = format!(
-        "{survivor} has the highest index. To continue with its data, and set that of the others \
-         aside"
-    );
+    let has_snapshot =
+        |pod: &PodName| differs(pod, view) || view.whole.rivals().any(|it| it == pod);
+    let is_mixed = voters.iter().any(has_snapshot);
+    let why = if has_snapshot(&survivor) {
+        "may have only the snapshot of a cancelled restore"
+    } else if is_mixed {
+        "has the highest index among the servers with the old data"
+    } else {
+        "has the highest index"
+    };
+    let description =
+        format!("{survivor} {why}. To continue with its data, and set that of the others aside");
+    let awaits_keys = |pod: &&PodName| {
+        view.condition(pod) == Some(ProblemId::Sealed) && !view.has_temporary_shares(pod)
+    };
+    let sealed = joined(voters.iter().filter(awaits_keys));
+    let unseal = (!sealed.is_empty()).then(|| {
+        NextStep::note(format!(
+            "First unseal {sealed}, which can bring the quorum back"
+        ))
+    });
     let start = voters
         .iter()
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
-    let needs_consent = uncompared::exist(view) || voters.iter().any(|it| differs(it, view));
+    let needs_consent = uncompared::exist(view) || is_mixed;
     let consent = needs_consent.then_some("--accept-data-loss");
     let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
     let is_blocked = |pod: &&PodName| view.condition(pod) == Some(ProblemId::Blocked);
@@ -185,6 +202,7 @@ fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(view.remedies())
         .steps(Vec::from_iter(start))
+        .steps(Vec::from_iter(unseal))
         .steps(Vec::from_iter(left_by_cancellation(&blocked, cluster)))
         .hint(
             "Recover only if the other voters cannot return. A former leader can have the highest \

@@ -5,7 +5,7 @@ use futures::future::join_all;
 use super::Repairer;
 use crate::{
     decide::{
-        assessment::{assess, without},
+        assessment::{assess, rivals, without},
         facts::{cluster_ids, leadership, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
@@ -78,11 +78,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         resolve_mirrors(&mut all);
         let (mut evidence, inventory) = futures::join!(
-            Box::pin(gather_evidence(ports, &all)),
+            Box::pin(gather_evidence(ports, &all, self.kube.differing())),
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
-        evidence.differing = self.kube.differing();
         let shares = async |pod: &Pod| self.nodes.key_shares(pod).await;
         evidence.temporary = Box::pin(temporary_servers(&all, repair, self.clock, shares)).await;
         let whole = assess(&all, &evidence);
@@ -92,7 +91,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         let groups = cluster_ids::groups(&all).into_iter();
         let others = groups.filter(|(other, _)| id.as_deref().is_some_and(|id| id != *other));
-        let foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
+        let mut foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
+        let rivals = rivals(&all, &evidence);
+        let keeps_rival = matches!(
+            &self.settings.request.goal,
+            Goal::Quorum { survivor, .. } if rivals.contains(survivor)
+        );
+        if id.is_some() && !keeps_rival {
+            foreign.extend(rivals);
+        }
         let mut observed = without(&all, &foreign);
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());

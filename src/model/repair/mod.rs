@@ -386,6 +386,16 @@ impl Repair {
         }
     }
 
+    /// Whether the repair keeps the data of other servers, and has not given it to this one yet.
+    pub(crate) fn has_yet_to_replace(&self, server: &PodName) -> bool {
+        let joins = |step: &Step| matches!(step, Step::Join { pod, .. } if pod == server);
+        match &self.goal {
+            Goal::Quorum { survivor, .. } if survivor == server => false,
+            Goal::Member { .. } | Goal::Quorum { .. } => !self.reached().any(joins),
+            _ => false,
+        }
+    }
+
     /// Whether the repair is complete, and has given this server the same data as the others.
     pub(crate) fn has_aligned(&self, server: &PodName) -> bool {
         self.step().is_none()

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import ExitStack, nullcontext
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -15,7 +17,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry, installed
-from .drill_case import affected, diagnosed, remedies
+from .drill_case import Incident, affected, diagnosed, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
@@ -23,6 +25,7 @@ from .restore_in_place import foreign_snapshot
 VERSION = "2.6.2"
 _TEXT, _LATER = "in the snapshot", "written later"
 _TEMPORARY_SHARES = 199
+_DIFFERING = "baoctl.openbao.org/differing-servers"
 _FLAGS = ("--reinitialize", "--step-timeout", "2m")
 
 
@@ -46,7 +49,9 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def _cancel_without_node(case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,)) -> None:
+def _cancel_without_node(
+    case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,), before_return: Callable[[], None] | None = None
+) -> None:
     """Cancel the restore while the nodes of these servers are lost, and then start them on their volumes again."""
     cluster.cordon(True)
     with ExitStack() as outage:
@@ -56,6 +61,8 @@ def _cancel_without_node(case: Case, cluster: ChartCluster, ordinals: tuple[int,
         finally:
             cluster.cordon(False)
         case.run("repair cancel", ACCEPT, "--skip-unreachable")
+        if before_return:
+            before_return()
     for ordinal in ordinals:
         cluster.api.delete(cluster.shape.path("pods", f"prod-{ordinal}"), {"gracePeriodSeconds": 0})
 
@@ -122,23 +129,80 @@ def temporary_over_data(ctx: Context, is_shamir: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def snapshot_returns(ctx: Context, has_node_ids: bool) -> Entry:
-    """A skipped server returns with the snapshot, and follows a leader that has the old data."""
+def _restored_on_first_server(ctx: Context, has_node_ids: bool = True) -> tuple[Case, ChartCluster]:
+    """Kill a restore once prod-0 has applied a snapshot that lacks the last write."""
     case, cluster = self_joining(ctx, VERSION, set_node_id=has_node_ids)
     case.store(_TEXT)
     file = case.save("before.snap")
     case.write(_LATER)
     case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
+    return case, cluster
+
+
+def snapshot_returns(ctx: Context, has_node_ids: bool) -> Entry:
+    """A skipped server returns with the snapshot, and follows a leader that has the old data."""
+    case, cluster = _restored_on_first_server(ctx, has_node_ids)
     _cancel_without_node(case, cluster)
 
-    status = diagnosed(case, "data-differs")
+    diagnosed(case, "data-differs")
     case.start("status", *case.on, *case.flags, "--check").finish(expect=HALTED)
     restart = case.run("upgrade rolling", "--restart", "--no-token", expect=3)
     check("cancelled restore" in str(restart), f"the upgrade names another cause: {restart}")
-    case.start(*remedies(status)[0]["command"]["args"], "--yes").finish()
+    cluster.helm_upgrade(log_format="json")
+    case.start(*remedies(diagnosed(case, "data-differs"))[0]["command"]["args"], "--yes").finish()
     diagnosed(case)
     cluster.place_leader(0)
     case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def _corrupt(case: Case, *ordinals: int) -> None:
+    """Damage servers that were blocked before. New pods show that at once, without the restart backoff."""
+    case.corrupt(*ordinals)
+    for ordinal in ordinals:
+        case.cluster.delete_pod(ordinal)
+
+
+def snapshot_leads(ctx: Context, has_quorum: bool) -> Entry:
+    """The skipped server leads alone, because Raft no longer lists it or the other servers have no leader."""
+    case, cluster = _restored_on_first_server(ctx)
+
+    def isolate() -> None:
+        if has_quorum:
+            cluster.admin("POST", "sys/storage/raft/remove-peer", {"server_id": "prod-0"}, seconds=90)
+        else:
+            _corrupt(case, 2)
+
+    _cancel_without_node(case, cluster, before_return=isolate)
+    status = diagnosed(case, "several-clusters", *(() if has_quorum else ("no-leader", "corrupt-data")))
+    check(affected(status, "several-clusters") == ["prod-0"], f"status blames other servers: {status}")
+    restart = case.run("upgrade rolling", "--restart", "--no-token", expect=3)
+    check("different clusters" in str(restart), f"the upgrade names another cause: {restart}")
+    repair = (
+        ("repair member", "prod-0") if has_quorum else ("repair quorum", "--survivor=prod-1", "--lost=prod-0,prod-2")
+    )
+    case.refused(*repair, saying="may have served the snapshot")
+    Incident(case, limit=2).resolve(status)
+    case.check_whole(_LATER)
+
+    cluster.helm_upgrade(replicas=4)
+    cluster.shape = replace(cluster.shape, replicas=4)
+    cluster.wait()
+    diagnosed(case)
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def snapshot_kept(ctx: Context) -> Entry:
+    """The old data is lost after the cancellation, so the user keeps the snapshot as the guide describes."""
+    case, cluster = _restored_on_first_server(ctx)
+    _cancel_without_node(case, cluster, before_return=lambda: _corrupt(case, 1, 2))
+    diagnosed(case, "data-differs", "corrupt-data", tolerated=("no-leader",))
+    ctx.stack.kubectl("annotate", "lease", "baoctl-prod", "-n", cluster.namespace, f"{_DIFFERING}-")
+    for pod in ("prod-1", "prod-2"):
+        case.run("repair member", pod, ACCEPT)
+    diagnosed(case)
+    case.check_whole(_TEXT)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
@@ -266,6 +330,19 @@ SCENARIOS = [
         "the same, with random node IDs",
         partial(snapshot_returns, has_node_ids=False),
     ),
+    Scenario(
+        "reinitialize-snapshot-removed",
+        GROUP,
+        "it leads beside the original cluster, which has removed it",
+        partial(snapshot_leads, has_quorum=True),
+    ),
+    Scenario(
+        "reinitialize-snapshot-alone",
+        GROUP,
+        "it leads beside a server with the old data, which has no quorum",
+        partial(snapshot_leads, has_quorum=False),
+    ),
+    Scenario("reinitialize-snapshot-kept", GROUP, "only that server is left, and keeps the snapshot", snapshot_kept),
     Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),

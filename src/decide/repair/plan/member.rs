@@ -5,7 +5,7 @@ use crate::{
     decide::{
         assessment::{has_data_of, ways_to_keep},
         facts::{cluster_ids, leadership},
-        repair::{Removal, View, checks, new_volume},
+        repair::{Removal, View, checks, loss, new_volume},
         run_choice::Refusal,
     },
     model::{
@@ -33,7 +33,9 @@ impl Draft<'_> {
         }
         self.check_nodes_off(false);
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
-        if view.foreign.contains(pod) {
+        if view.whole.rivals().any(|it| it == pod) {
+            self.risk(loss::may_have_served(pod).why, None);
+        } else if view.foreign.contains(pod) {
             self.warnings.push(format!(
                 "{pod} belongs to another cluster. What clients wrote to it is set aside, and not \
                  merged"
