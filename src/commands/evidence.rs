@@ -82,8 +82,8 @@ pub(super) async fn of_servers<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> Evidence {
-    let differing = session.kubernetes.kube.differing();
-    engine::gather_evidence(session.ports(), observed, differing).await
+    let trusted = session.kubernetes.kube.trusted();
+    engine::gather_evidence(session.ports(), observed, &trusted).await
 }
 
 /// Reads the history of the pod template, if that can show which newer version has led.

@@ -13,8 +13,14 @@ use crate::{
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence, fact::Fact, names::PodName, node::NodeView, observation::Observation,
-        repair::Repair, seal_service, workload::Pod,
+        assessment::Evidence,
+        fact::Fact,
+        names::PodName,
+        node::NodeView,
+        observation::Observation,
+        repair::{Repair, Trusted},
+        seal_service,
+        workload::Pod,
     },
     ports::{BaoNodes, Clock, PortError, Workloads, within},
 };
@@ -27,7 +33,7 @@ const SHARES_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
-    differing: Vec<PodName>,
+    trusted: &Trusted,
 ) -> Evidence {
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
@@ -54,7 +60,10 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         applied_later: indexes.into_iter().flatten().collect(),
         leader_later: Box::pin(leader_later(ports, observed)).await,
         ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
-        differing,
+        differing: pods()
+            .map(name)
+            .filter(|it| !trusted.contains(it))
+            .collect(),
         ..Evidence::default()
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.

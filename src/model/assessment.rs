@@ -35,6 +35,10 @@ pub(crate) struct Assessment {
     /// Whether a server would lose its volume if its pod stopped, because its claim is being deleted.
     #[serde(skip)]
     pub(crate) has_endangered_volume: bool,
+    /// The servers that may have the snapshot of a cancelled restore. Clients may have written to
+    /// them, so giving up their data needs consent.
+    #[serde(skip)]
+    pub(crate) differing: Vec<PodName>,
 }
 
 /// The logs show that a newer version has led.
@@ -53,11 +57,8 @@ impl Assessment {
         problems.any(|it| matches!(it.logged, Some((LogCause::BrokenVolume, _))))
     }
 
-    /// The servers of another cluster that has the original one's ID. The clients' tokens are valid
-    /// there, so it may have acknowledged writes.
-    pub(crate) fn rivals(&self) -> impl Iterator<Item = &PodName> {
-        let is_rival = |it: &&Server| it.role == Role::Foreign && it.cluster_id == self.original_id;
-        self.servers.iter().filter(is_rival).map(|it| &it.pod)
+    pub(crate) fn may_have_snapshot(&self, pod: &PodName) -> bool {
+        self.differing.contains(pod)
     }
 
     /// Whether data or availability is at risk.
@@ -382,13 +383,21 @@ pub(crate) struct Evidence {
     /// Whether a server reports the key shares of the temporary cluster of a cancelled
     /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
-    /// The servers that a cancellation has left with the snapshot of its restore.
+    /// The servers that are not trusted since a cancelled restore.
     pub(crate) differing: Vec<PodName>,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,
     pub(crate) inventory: Inventory,
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,
+}
+
+impl Evidence {
+    /// Whether a server is not trusted, and no unfinished repair has begun to change that.
+    pub(crate) fn doubts(&self, pod: &PodName) -> bool {
+        self.differing.contains(pod)
+            && (self.repair.as_ref()).is_none_or(|it| it.has_yet_to_replace(pod))
+    }
 }
 
 #[cfg(test)]

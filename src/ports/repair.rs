@@ -14,7 +14,7 @@ use crate::model::{
     inventory::{PersistentVolume, Supply},
     names::{PodName, PodRef},
     record::RunRecord,
-    repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
+    repair::{Claim, FileOperation, Marker, Repair, SealKey, Trusted, Volume},
     server_details::ServerDetails,
     template_revision::TemplateRevision,
     workload::{Pod, Workload},
@@ -95,9 +95,9 @@ pub(crate) trait RepairKube {
     /// Returns the configuration details from the most recent read of the servers.
     fn details(&self) -> Vec<ServerDetails>;
 
-    /// Returns the servers that a cancellation has left with other data than the rest, as of the
-    /// most recent observation.
-    fn differing(&self) -> Vec<PodName>;
+    /// Returns the servers that are known to have the cluster's data, as of the most recent
+    /// observation.
+    fn trusted(&self) -> Trusted;
 
     /// Whether the operator's configuration has `initialize` stanzas, with which an empty first pod
     /// would initialize a new cluster.

@@ -86,9 +86,8 @@ fn split_by_members(observed: &Observation, evidence: &Evidence) -> Option<Split
     let foreign = Some(rivals(observed, evidence)).filter(|it| !it.is_empty())?;
     let mut own = without(observed, &foreign);
     own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
-    let members = cluster_ids::groups(&own).into_values().flatten().cloned();
     Some(Split {
-        members: members.collect(),
+        members: initialized(&own).collect(),
         evidence: vec![format!(
             "a cancelled restore left its snapshot on {}, whose leader does not list the other \
              servers",
@@ -100,15 +99,20 @@ fn split_by_members(observed: &Observation, evidence: &Evidence) -> Option<Split
     })
 }
 
+/// The servers that report data, whether they are sealed or not.
+fn initialized(observed: &Observation) -> impl Iterator<Item = PodName> {
+    let nodes = observed.nodes.iter();
+    nodes
+        .filter(|(_, it)| it.health.known().is_some_and(|it| it.initialized))
+        .map(|(pod, _)| pod.clone())
+}
+
 /// The servers that run the snapshot of a cancelled restore as a separate cluster. It has the ID of
 /// the original one, so only its Raft configuration shows that.
 pub(crate) fn rivals(observed: &Observation, evidence: &Evidence) -> Vec<PodName> {
     let find = || {
-        let has_snapshot = |pod: &&PodName| {
-            evidence.differing.contains(pod)
-                && (evidence.repair.as_ref()).is_none_or(|it| it.has_yet_to_replace(pod))
-        };
-        let leader = (leadership::claimants(observed).map(|it| &it.pod.name)).find(has_snapshot)?;
+        let mut leaders = leadership::claimants(observed).map(|it| &it.pod.name);
+        let leader = leaders.find(|it| evidence.doubts(it))?;
         let voters: Vec<PodName> = observed.possible_voters().collect();
         let reported = observed.membership.known().filter(|it| !it.assumed);
         let list = reported.cloned().or_else(|| {
@@ -118,12 +122,12 @@ pub(crate) fn rivals(observed: &Observation, evidence: &Evidence) -> Vec<PodName
         let is_member = |pod: &PodName| pod == leader || list.peer(pod).is_some();
         // A member that matches no pod by name could be any of the other servers.
         let is_matched = list.peers.len() == 1 || list.peers.iter().all(|it| it.pod.is_some());
-        let groups = Some(cluster_ids::groups(observed)).filter(|it| it.len() == 1)?;
         let (members, others): (Vec<PodName>, Vec<PodName>) =
-            groups.into_values().flatten().cloned().partition(is_member);
+            initialized(observed).partition(is_member);
         let has_old_data =
             |pod: &PodName| voters.contains(pod) && !evidence.differing.contains(pod);
-        (is_matched && others.iter().any(has_old_data)).then_some(members)
+        (is_matched && cluster_ids::groups(observed).len() == 1 && others.iter().any(has_old_data))
+            .then_some(members)
     };
     find().unwrap_or_default()
 }

@@ -155,7 +155,6 @@ fn replacement(
     let needs_volume = matches!(id, NodeLost | VolumeFull | VolumeUnavailable);
     // Such a server will never report an index that baoctl could compare.
     let cannot_compare = needs_volume || id == CorruptData;
-    let is_rival = whole.rivals().any(|it| it == pod);
     let description = if is_compared {
         description
     } else {
@@ -170,7 +169,9 @@ fn replacement(
                 .command(cluster, "")
                 .optional("--node-off", node)
                 .args((needs_volume && id != NodeLost).then_some("--new-volume"))
-                .args((!is_compared || is_rival).then_some("--accept-data-loss"));
+                .args(
+                    (!is_compared || whole.may_have_snapshot(pod)).then_some("--accept-data-loss"),
+                );
             Some(NextStep::run(description, command))
         }
         None if needs_volume

@@ -141,16 +141,18 @@ impl<'a> Context<'a> {
             "{name} may have the snapshot of a cancelled restore, and lack data that the others \
              have"
         );
-        let description = if leadership::followed(self.observed).as_ref() == Some(name) {
-            "It leads, so first run `bao operator step-down`. Then replace its data with the new \
-             leader's"
-        } else {
-            "Once the other voters are healthy and have a leader, replace its data with the \
-             leader's"
+        let followed = leadership::followed(self.observed);
+        let first = match followed.filter(|it| self.evidence.differing.contains(it)) {
+            Some(leader) => format!("Run `bao operator step-down` until {leader} no longer leads"),
+            None => "Wait until the other voters are healthy and have a leader".to_owned(),
         };
+        let description = format!(
+            "{first}. Save any data that clients wrote only to {name}, then replace its data with \
+             the leader's"
+        );
         let repair = self.observed.cluster.known().map(|it| {
             let command = Goal::Member { pod: name.clone() }.command(&it.reference, "");
-            NextStep::run(description, command)
+            NextStep::run(description, command.arg("--accept-data-loss"))
         });
         Problem::new(ProblemId::DataDiffers, message).steps(repair)
     }

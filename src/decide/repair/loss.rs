@@ -237,8 +237,9 @@ pub(super) fn by_choosing(
 /// stays down receives no further writes.
 pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
     let pods = uncompared::pods(view);
-    let mut all: Vec<Loss> = view.whole.rivals().map(may_have_served).collect();
-    if survivor::differs(survivor, view) {
+    let given_up = view.whole.differing.iter().filter(|it| *it != survivor);
+    let mut all: Vec<Loss> = given_up.map(may_have_served).collect();
+    if view.whole.may_have_snapshot(survivor) {
         all.push(Loss::new(format!(
             "{survivor} may have the snapshot of a cancelled restore instead of the cluster's data"
         )));

@@ -135,6 +135,18 @@ impl View {
         leadership::sole_claimant(&self.observed)
     }
 
+    /// Checks that the leader would not give the snapshot of a cancelled restore to a new member.
+    fn check_leader_data(&self) -> Result<(), String> {
+        let leader = self.leader().map(|it| &it.pod.name);
+        match leader.filter(|it| self.whole.may_have_snapshot(it)) {
+            Some(leader) => Err(format!(
+                "the leader {leader} may have the snapshot of a cancelled restore; to move the \
+                 leadership, run `bao operator step-down`"
+            )),
+            None => Ok(()),
+        }
+    }
+
     fn health(&self, pod: &PodName) -> Option<&Health> {
         self.observed.node(pod)?.health.known()
     }

@@ -104,7 +104,10 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             damaged.push(PodName("POD".to_owned()));
         }
         return damaged.into_iter().fold(refusal, |refusal, pod| {
-            let command = Goal::Member { pod: pod.clone() }.command(cluster, "");
+            let consent = (view.whole.may_have_snapshot(&pod)).then_some("--accept-data-loss");
+            let command = Goal::Member { pod: pod.clone() }
+                .command(cluster, "")
+                .args(consent);
             let step = new_volume::with_nodes_off(command.clone(), &[pod], view);
             refusal
                 .steps([step
@@ -130,7 +133,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             .zip(version)
             .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
         (
-            !differs(pod, view),
+            // The index of such a server says nothing about the cluster's data.
+            !view.whole.may_have_snapshot(pod),
             (view.index(pod), view.last_index(pod)),
             newer.is_none(),
             std::cmp::Reverse(version),
@@ -156,10 +160,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
 /// Suggests a recovery from `survivor`, after the steps that could make it unnecessary.
 fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
-    let has_snapshot =
-        |pod: &PodName| differs(pod, view) || view.whole.rivals().any(|it| it == pod);
-    let is_mixed = voters.iter().any(has_snapshot);
-    let why = if has_snapshot(&survivor) {
+    let is_mixed = !view.whole.differing.is_empty();
+    let why = if view.whole.may_have_snapshot(&survivor) {
         "may have only the snapshot of a cancelled restore"
     } else if is_mixed {
         "has the highest index among the servers with the old data"
@@ -211,12 +213,6 @@ fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
         .steps([recovery])
 }
 
-/// Whether a server may have the snapshot of a cancelled restore. Its index says nothing about the
-/// cluster's data then.
-pub(super) fn differs(pod: &PodName, view: &View) -> bool {
-    view.condition(pod) == Some(ProblemId::DataDiffers)
-}
-
 /// Suggests a restore only if every volume is known to lack usable data.
 fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
     let refusal = Refusal::new("no server is unsealed and has data, so none can be the survivor")
@@ -228,7 +224,8 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         ) || view.has_temporary_shares(pod)
             || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
     };
-    let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
+    let intact = view.observed.possible_voters().filter(|pod| !is_lost(pod));
+    let Some(pod) = intact.min_by_key(|it| view.whole.may_have_snapshot(it)) else {
         if !refusal.next_steps.is_empty() {
             return refusal;
         }

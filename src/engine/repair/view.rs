@@ -12,6 +12,7 @@ use crate::{
     },
     engine::{Kube, gather_evidence, gather_inventory, observe, temporary_servers},
     model::{
+        assessment::Evidence,
         fact::Fact,
         inventory::{Binding, Inventory},
         names::PodName,
@@ -77,8 +78,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             cluster.run = self.run.borrow().clone();
         }
         resolve_mirrors(&mut all);
+        let trusted = self.kube.trusted();
         let (mut evidence, inventory) = futures::join!(
-            Box::pin(gather_evidence(ports, &all, self.kube.differing())),
+            Box::pin(gather_evidence(ports, &all, &trusted)),
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
@@ -89,17 +91,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Some(repair) => repair.cluster_id.clone(),
             None => kept_cluster(self.settings.request, &all, &whole),
         };
-        let groups = cluster_ids::groups(&all).into_iter();
-        let others = groups.filter(|(other, _)| id.as_deref().is_some_and(|id| id != *other));
-        let mut foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
-        let rivals = rivals(&all, &evidence);
-        let keeps_rival = matches!(
-            &self.settings.request.goal,
-            Goal::Quorum { survivor, .. } if rivals.contains(survivor)
-        );
-        if id.is_some() && !keeps_rival {
-            foreign.extend(rivals);
-        }
+        let foreign = (id.as_deref()).map_or_else(Vec::new, |id| self.foreign(id, &all, &evidence));
+        // A server with the snapshot still votes, which is what the second assessment must show.
+        evidence.differing.clear();
         let mut observed = without(&all, &foreign);
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
@@ -168,6 +162,23 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         view.mounts = Box::pin(self.mounts(repair, &view)).await;
         (view, id)
+    }
+
+    /// The servers that belong to other clusters than the one to keep, which has this `id`.
+    fn foreign(&self, id: &str, all: &Observation, evidence: &Evidence) -> Vec<PodName> {
+        let groups = cluster_ids::groups(all).into_iter();
+        let others = groups.filter(|(other, _)| id != *other);
+        let mut rivals = rivals(all, evidence);
+        if let Goal::Quorum { survivor, .. } = &self.settings.request.goal
+            && rivals.contains(survivor)
+        {
+            rivals.clear();
+        }
+        others
+            .flat_map(|(_, pods)| pods)
+            .cloned()
+            .chain(rivals)
+            .collect()
     }
 
     async fn revisions(

@@ -33,7 +33,7 @@ use crate::{
     model::{
         inventory::{PersistentVolume, Supply},
         names::{PodName, PodRef, Pool},
-        repair::{Claim, FileOperation, Repair, Volume},
+        repair::{Claim, FileOperation, Repair, Trusted, Volume},
         server_details::ServerDetails,
         template_revision::TemplateRevision,
         workload::Workload,
@@ -169,8 +169,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         self.server_details()
     }
 
-    fn differing(&self) -> Vec<PodName> {
-        self.differing_servers()
+    fn trusted(&self) -> Trusted {
+        self.trusted_servers()
     }
 
     async fn has_self_init(&self) -> Result<bool, PortError> {

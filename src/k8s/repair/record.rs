@@ -1,8 +1,6 @@
 //! Stores the record of a repair in the annotation that normally holds an upgrade's record. Every
 //! baoctl release checks that annotation, and so refuses to upgrade during the repair.
 
-use std::collections::BTreeSet;
-
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -19,7 +17,7 @@ use crate::{
         fact::Fact,
         names::{PodName, is_name},
         record::RunRecord,
-        repair::Repair,
+        repair::{Repair, Trusted},
     },
     ports::{
         Clock, PortError, WriteMode,
@@ -27,29 +25,29 @@ use crate::{
     },
 };
 
-/// The annotation beside the record that lists [`Repair::differing`], separated by commas. It outlasts
-/// the record, until a later repair has replaced the data of those servers.
-const DIFFERING: &str = "baoctl.openbao.org/differing-servers";
+/// The annotation beside the record that lists the [`Trusted`] servers, separated by commas. It
+/// outlasts the record, and is absent if all servers are trusted.
+const TRUSTED: &str = "baoctl.openbao.org/trusted-servers";
 
-fn differing(notes: &Notes) -> impl Iterator<Item = PodName> {
-    let names = notes
-        .get(DIFFERING)
-        .into_iter()
-        .flat_map(|it| it.split(','));
-    names
-        .filter(|it| is_name(it))
-        .map(|it| PodName(it.to_owned()))
+fn trusted(notes: &Notes) -> Trusted {
+    notes.get(TRUSTED).map_or(Trusted::All, |text| {
+        let names = text.split(',').filter(|it| is_name(it));
+        Trusted::Only(names.map(|it| PodName(it.to_owned())).collect())
+    })
 }
 
-/// Returns the text of [`DIFFERING`] after `write`, or `None` to remove the annotation.
-fn differing_after(notes: &Notes, write: RecordWrite<'_>) -> Option<String> {
-    let mut pods: BTreeSet<PodName> = differing(notes).collect();
-    if let RecordWrite::Store(repair) = write {
-        pods.retain(|it| !repair.has_aligned(it));
-        pods.extend(repair.differing().iter().cloned());
+/// Returns the text of [`TRUSTED`] after `write`, or `None` to remove the annotation.
+fn trusted_after(notes: &Notes, write: RecordWrite<'_>) -> Option<String> {
+    let RecordWrite::Store(repair) = write else {
+        return notes.get(TRUSTED).cloned();
+    };
+    match trusted(notes).after(repair) {
+        Trusted::All => None,
+        Trusted::Only(pods) => {
+            let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+            Some(names.join(","))
+        }
     }
-    let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
-    (!names.is_empty()).then(|| names.join(","))
 }
 
 /// The content of the run annotation: a repair, an upgrade's record, both or neither.
@@ -118,22 +116,15 @@ impl Envelope {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the servers in [`DIFFERING`], as of the last observation of the cluster.
-    pub(super) fn differing_servers(&self) -> Vec<PodName> {
-        match self.layout().store {
+    /// Returns the servers in [`TRUSTED`], as of the last observation of the cluster.
+    pub(super) fn trusted_servers(&self) -> Trusted {
+        let found = match self.layout().store {
             RunStore::Resource => {
-                let read = self.read.borrow();
-                read.iter()
-                    .flat_map(|(it, _)| differing(it.annotations()))
-                    .collect()
+                (self.read.borrow().as_ref()).map(|(it, _)| trusted(it.annotations()))
             }
-            RunStore::Lease => self
-                .notes
-                .borrow()
-                .iter()
-                .flat_map(|it| differing(it))
-                .collect(),
-        }
+            RunStore::Lease => self.notes.borrow().as_deref().map(trusted),
+        };
+        found.unwrap_or(Trusted::All)
     }
 
     pub(super) async fn read_recorded(&self) -> Result<Recorded, PortError> {
@@ -168,9 +159,9 @@ impl<C: Clock + 'static> Kube<C> {
                 Some(text) => notes.insert(key.to_owned(), text),
                 None => notes.remove(key),
             };
-            match differing_after(notes, write) {
-                Some(text) => notes.insert(DIFFERING.to_owned(), text),
-                None => notes.remove(DIFFERING),
+            match trusted_after(notes, write) {
+                Some(text) => notes.insert(TRUSTED.to_owned(), text),
+                None => notes.remove(TRUSTED),
             };
             lease.metadata.managed_fields = None;
             let stored =
@@ -192,9 +183,9 @@ impl<C: Clock + 'static> Kube<C> {
             _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
         };
         let (mut annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
-        let pods = differing_after(object.annotations(), write);
-        if pods.as_ref() != object.annotations().get(DIFFERING) {
-            annotations[DIFFERING] = json!(pods);
+        let pods = trusted_after(object.annotations(), write);
+        if pods.as_ref() != object.annotations().get(TRUSTED) {
+            annotations[TRUSTED] = json!(pods);
         }
         self.patch_main(&cluster, Some(annotations), Some(spec), mode)
             .await
@@ -234,6 +225,24 @@ mod tests {
         let (second, third) = (first.advanced(), first.advanced().advanced());
         assert!(write(&begun, Some(&second), RecordWrite::Store(&third)).is_err());
         assert!(write(&begun, None, RecordWrite::Store(&second)).is_err());
+    }
+
+    #[test]
+    fn the_trusted_servers_are_listed_until_they_include_an_added_one() {
+        let notes = Notes::from([(TRUSTED.to_owned(), "prod-0,prod-1".to_owned())]);
+        let after = |done, replicas| {
+            let pins =
+                json!({ "statefulsetUid": "u", "revision": "r", "seal": "", "replicas": replicas });
+            let repair = Repair {
+                done,
+                pins: serde_json::from_value(pins).expect("pins"),
+                ..stored(STORED).expect("a record").repair.expect("a repair")
+            };
+            trusted_after(&notes, RecordWrite::Store(&repair))
+        };
+        assert_eq!(after(4, 3).as_deref(), Some("prod-0,prod-1"));
+        assert_eq!(after(5, 4).as_deref(), Some("prod-0,prod-1,prod-2"));
+        assert_eq!(after(5, 3), None);
     }
 
     /// Whether `outer` has every value of `inner`.

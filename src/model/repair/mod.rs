@@ -3,6 +3,7 @@
 mod migration;
 mod report;
 mod step;
+mod trusted;
 mod volume;
 
 use jiff::Timestamp;
@@ -12,6 +13,7 @@ pub(crate) use self::{
     migration::{FoundStore, Migration, MountedStore, Mounts, Scan},
     report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
     step::{Restart, Stage, Step},
+    trusted::Trusted,
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
 };
 use super::{
@@ -394,16 +396,6 @@ impl Repair {
             Goal::Member { .. } | Goal::Quorum { .. } => !self.reached().any(joins),
             _ => false,
         }
-    }
-
-    /// Whether the repair is complete, and has given this server the same data as the others.
-    pub(crate) fn has_aligned(&self, server: &PodName) -> bool {
-        self.step().is_none()
-            && match &self.goal {
-                Goal::Member { pod } => pod == server,
-                Goal::Restore { .. } | Goal::Quorum { .. } => true,
-                Goal::Start | Goal::Migrate | Goal::Use { .. } | Goal::Cancel => false,
-            }
     }
 
     /// Returns a copy of the record that includes a new snapshot of the current data.

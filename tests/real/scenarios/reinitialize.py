@@ -25,7 +25,7 @@ from .restore_in_place import foreign_snapshot
 VERSION = "2.6.2"
 _TEXT, _LATER = "in the snapshot", "written later"
 _TEMPORARY_SHARES = 199
-_DIFFERING = "baoctl.openbao.org/differing-servers"
+_TRUSTED = "baoctl.openbao.org/trusted-servers"
 _FLAGS = ("--reinitialize", "--step-timeout", "2m")
 
 
@@ -129,13 +129,16 @@ def temporary_over_data(ctx: Context, is_shamir: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def _restored_on_first_server(ctx: Context, has_node_ids: bool = True) -> tuple[Case, ChartCluster]:
+def _restored_on_first_server(
+    ctx: Context, has_node_ids: bool = True, is_shamir: bool = False
+) -> tuple[Case, ChartCluster]:
     """Kill a restore once prod-0 has applied a snapshot that lacks the last write."""
-    case, cluster = self_joining(ctx, VERSION, set_node_id=has_node_ids)
+    case, cluster = self_joining(ctx, VERSION, set_node_id=has_node_ids, shamir=is_shamir)
     case.store(_TEXT)
     file = case.save("before.snap")
     case.write(_LATER)
-    case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
+    with KeyHolder(cluster) if is_shamir else nullcontext():
+        case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
     return case, cluster
 
 
@@ -154,6 +157,54 @@ def snapshot_returns(ctx: Context, has_node_ids: bool) -> Entry:
     cluster.place_leader(0)
     case.check_whole(_LATER)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def snapshot_unsealed_first(ctx: Context) -> Entry:
+    """Key holders unseal the skipped server first. It leads alone, and later follows."""
+    case, cluster = _restored_on_first_server(ctx, has_node_ids=False, is_shamir=True)
+    _cancel_without_node(case, cluster)
+    status = diagnosed(case, "data-differs", "sealed", "no-leader")
+    check("prod-0 first" not in str(status), f"status asks to unseal the skipped server: {status}")
+    for key in cluster.keys:
+        cluster.node(0).ask("PUT", "sys/unseal", {"key": key}, timeout=30)
+    until(lambda: cluster.node(0).leads(), 60, "prod-0 leads")
+    diagnosed(case, "several-clusters", "sealed", "no-leader")
+    with KeyHolder(cluster):
+        status = diagnosed(case, "data-differs")
+        case.refused("repair member", "prod-0", saying="may have served the snapshot")
+        Incident(case, limit=1).resolve(status)
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def snapshot_spreads(ctx: Context) -> Entry:
+    """The skipped server wins an election, and gives its data to the server that a scale-up adds."""
+    case, cluster = _restored_on_first_server(ctx)
+    _cancel_without_node(case, cluster)
+    cluster.wait()
+    # The server can win only after the leader's log has passed its own.
+    for number in range(15):
+        cluster.admin("POST", "kv/data/other", {"data": {"text": str(number)}})
+    cluster.place_leader(0, settle=False)
+    refusal = case.start("snapshot", "save", *case.on, "nightly.snap", *case.flags).finish(expect=3).result
+    check("may lack data" in str(refusal), f"the snapshot is refused for another reason: {refusal}")
+    _scale_up(cluster)
+
+    status = diagnosed(case, "data-differs")
+    check(affected(status, "data-differs") == ["prod-0", "prod-3"], f"status blames other servers: {status}")
+    check("step-down" in str(status), f"status does not ask for a step-down: {status}")
+    case.refused("repair member", "prod-3", ACCEPT, saying="the leader prod-0 may have the snapshot")
+    until(lambda: cluster.step_down() in ("prod-1", "prod-2"), 180, "a server with the old data leads")
+    case.refused("repair member", "prod-3", saying="may have served the snapshot")
+    Incident(case, limit=2).resolve(diagnosed(case, "data-differs"))
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def _scale_up(cluster: ChartCluster) -> None:
+    cluster.helm_upgrade(replicas=4)
+    cluster.shape = replace(cluster.shape, replicas=4)
+    cluster.wait()
 
 
 def _corrupt(case: Case, *ordinals: int) -> None:
@@ -185,9 +236,7 @@ def snapshot_leads(ctx: Context, has_quorum: bool) -> Entry:
     Incident(case, limit=2).resolve(status)
     case.check_whole(_LATER)
 
-    cluster.helm_upgrade(replicas=4)
-    cluster.shape = replace(cluster.shape, replicas=4)
-    cluster.wait()
+    _scale_up(cluster)
     diagnosed(case)
     case.check_whole(_LATER)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
@@ -198,7 +247,7 @@ def snapshot_kept(ctx: Context) -> Entry:
     case, cluster = _restored_on_first_server(ctx)
     _cancel_without_node(case, cluster, before_return=lambda: _corrupt(case, 1, 2))
     diagnosed(case, "data-differs", "corrupt-data", tolerated=("no-leader",))
-    ctx.stack.kubectl("annotate", "lease", "baoctl-prod", "-n", cluster.namespace, f"{_DIFFERING}-")
+    ctx.stack.kubectl("annotate", "lease", "baoctl-prod", "-n", cluster.namespace, f"{_TRUSTED}-")
     for pod in ("prod-1", "prod-2"):
         case.run("repair member", pod, ACCEPT)
     diagnosed(case)
@@ -342,6 +391,8 @@ SCENARIOS = [
         "it leads beside a server with the old data, which has no quorum",
         partial(snapshot_leads, has_quorum=False),
     ),
+    Scenario("reinitialize-snapshot-spreads", GROUP, "it leads the original cluster in a scale-up", snapshot_spreads),
+    Scenario("reinitialize-snapshot-shamir", GROUP, "it is unsealed before the others", snapshot_unsealed_first),
     Scenario("reinitialize-snapshot-kept", GROUP, "only that server is left, and keeps the snapshot", snapshot_kept),
     Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),

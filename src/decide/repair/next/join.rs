@@ -58,7 +58,8 @@ impl Pass<'_> {
         // An empty server joins any leader that runs, and is open to initialization without one.
         let obstacle = match self.repair.temporary_server() {
             Some(first) => self.others_stopped(first),
-            None => view.leader().is_none().then(|| self.no_leader()),
+            None if view.leader().is_none() => Some(self.no_leader()),
+            None => view.check_leader_data().err().map(Decision::Wait),
         };
         obstacle.unwrap_or_else(|| files(name, FileOperation::Unblock))
     }
@@ -132,6 +133,9 @@ impl Pass<'_> {
         let Some(leader) = view.leader().map(|it| &it.pod.name) else {
             return self.no_leader();
         };
+        if let Err(why) = view.check_leader_data() {
+            return Decision::Wait(why);
+        }
         if let Some(decision) = self.old_data_at_join(pod).or_else(|| self.correct_image()) {
             return decision;
         }

@@ -33,7 +33,7 @@ impl Draft<'_> {
         }
         self.check_nodes_off(false);
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
-        if view.whole.rivals().any(|it| it == pod) {
+        if view.whole.may_have_snapshot(pod) {
             self.risk(loss::may_have_served(pod).why, None);
         } else if view.foreign.contains(pod) {
             self.warnings.push(format!(
@@ -115,6 +115,7 @@ pub(in crate::decide::repair) fn may_remove<'a>(
             "{pod} is the leader; to move the leadership, run `bao operator step-down`"
         ));
     }
+    view.check_leader_data()?;
     if view.removal != Removal::Required {
         let mut others = view.assessment.servers.iter().filter(|it| {
             it.pod != *pod && view.observed.possible_voters().any(|voter| voter == it.pod)
@@ -148,8 +149,11 @@ pub(in crate::decide::repair) fn may_remove<'a>(
         .into_iter()
         .flat_map(Membership::voters)
         .collect();
+    let differs = view.whole.may_have_snapshot(pod);
+    // Servers with the snapshot count only for each other, or none of several could be replaced.
     let is_healthy = |server: &&Server| {
         server.pod != *pod
+            && (differs || !view.whole.may_have_snapshot(&server.pod))
             && server.condition.is_none()
             && view.peer(&server.pod).is_some_and(|it| it.voter)
     };

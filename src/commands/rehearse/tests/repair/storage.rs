@@ -207,6 +207,14 @@ fn a_server_that_returns_with_the_snapshot_is_reported_until_its_data_is_replace
         terminal.status();
         let so_far = transcript(&terminal);
         assert!(so_far.contains(SNAPSHOT_PROBLEM), "{so_far}");
+        let cautious = words("baoctl repair member prod -n vault prod-0");
+        assert_eq!(terminal.baoctl(&cautious), Ok(()));
+        let refused = terminal.history.last().expect("a result");
+        assert!(
+            refused.error.contains("may have served"),
+            "{}",
+            transcript(&terminal)
+        );
         returns_to_the_old_data(&mut terminal);
     }
 }
