@@ -137,8 +137,7 @@ def _restored_on_first_server(
     case.store(_TEXT)
     file = case.save("before.snap")
     case.write(_LATER)
-    with KeyHolder(cluster) if is_shamir else nullcontext():
-        case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
+    case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
     return case, cluster
 
 
