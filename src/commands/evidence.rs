@@ -22,7 +22,7 @@ use crate::{
         names::PodName,
         node::NodeView,
         observation::Observation,
-        repair::Repair,
+        repair::{Repair, Trusted},
         server_config::Server,
         survey::Survey,
         template_revision::TemplateRevision,
@@ -83,7 +83,7 @@ pub(super) async fn of_servers<T: Transport, C: Clock + 'static>(
     observed: &Observation,
 ) -> Evidence {
     let trusted = session.kubernetes.kube.trusted();
-    engine::gather_evidence(session.ports(), observed, &trusted).await
+    engine::gather_evidence(session.ports(), observed, trusted).await
 }
 
 /// Reads the history of the pod template, if that can show which newer version has led.
@@ -98,6 +98,17 @@ async fn revisions<T, C: Clock + 'static>(
     within(&kubernetes.clock, kubernetes.request_timeout, read)
         .await
         .ok()
+}
+
+/// Whether a server is known to have the cluster's data. This costs a request only after a cancelled
+/// restore.
+pub(super) async fn is_trusted<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    pod: &PodName,
+) -> bool {
+    let trusted = session.kubernetes.kube.trusted();
+    trusted == Trusted::All || trusted.contains(pod, &inventory(session, observed).await)
 }
 
 pub(super) async fn inventory<T: Transport, C: Clock + 'static>(

@@ -43,7 +43,7 @@ use crate::{
         record::SnapshotRecord,
         repair::{Contents, Snapshot},
     },
-    ports::{BaoNodes as _, Clock, Leases as _, repair::RepairKube as _},
+    ports::{BaoNodes as _, Clock, Leases as _},
     ui::{
         Screen,
         bar::Transfer,
@@ -159,7 +159,7 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     let leader = cluster_ids::leader_for_token(&observed)
         .map_err(|why| failed(ExitCode::Unreachable, why))?;
     let (name, node) = (&leader.pod.name, observed.node(&leader.pod.name));
-    if !session.kubernetes.kube.trusted().contains(name) {
+    if !Box::pin(evidence::is_trusted(session, &observed, name)).await {
         let why = format!("the leader {name} may lack data since a cancelled restore");
         return Err(failed(ExitCode::PreflightFailed, why));
     }

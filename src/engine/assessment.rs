@@ -33,7 +33,7 @@ const SHARES_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
-    trusted: &Trusted,
+    trusted: Trusted,
 ) -> Evidence {
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
@@ -60,10 +60,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         applied_later: indexes.into_iter().flatten().collect(),
         leader_later: Box::pin(leader_later(ports, observed)).await,
         ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
-        differing: pods()
-            .map(name)
-            .filter(|it| !trusted.contains(it))
-            .collect(),
+        trusted,
         ..Evidence::default()
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.
@@ -75,7 +72,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let lists = pods().filter(|pod| {
         is_split
             || unconfirmed == Some(pod)
-            || serves(pod) && (!has_leader || evidence.differing.contains(&pod.pod.name))
+            || serves(pod) && (!has_leader || evidence.trusted != Trusted::All)
     });
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });

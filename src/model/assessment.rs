@@ -5,9 +5,19 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::{
-    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
-    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, repair::Repair,
-    server_config, template_revision::TemplateRevision, version::Version, warning::Warning,
+    backends::NamespaceSeals,
+    cluster_health::ClusterHealth,
+    fact::Fact,
+    inventory::Inventory,
+    log_cause::LogCause,
+    names::PodName,
+    next_step::NextStep,
+    raft::Membership,
+    repair::{Repair, Trusted},
+    server_config,
+    template_revision::TemplateRevision,
+    version::Version,
+    warning::Warning,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -355,7 +365,7 @@ pub(crate) struct Evidence {
     /// The history of the voters' pod template. It is read only if a newer version has led.
     pub(crate) revisions: Vec<TemplateRevision>,
     /// The log lines that list Raft members, if the servers belong to several clusters, no majority
-    /// of the pods confirms a leader, or the server is among the `differing` ones.
+    /// of the pods confirms a leader, or not all servers are trusted.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     /// Whether each server handled a read itself. A standby that redirects the read to the leader
     /// may have failed its setup.
@@ -383,8 +393,7 @@ pub(crate) struct Evidence {
     /// Whether a server reports the key shares of the temporary cluster of a cancelled
     /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
-    /// The servers that are not trusted since a cancelled restore.
-    pub(crate) differing: Vec<PodName>,
+    pub(crate) trusted: Trusted,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,
     pub(crate) inventory: Inventory,
@@ -393,10 +402,13 @@ pub(crate) struct Evidence {
 }
 
 impl Evidence {
+    pub(crate) fn trusts(&self, pod: &PodName) -> bool {
+        self.trusted.contains(pod, &self.inventory)
+    }
+
     /// Whether a server is not trusted, and no unfinished repair has begun to change that.
     pub(crate) fn doubts(&self, pod: &PodName) -> bool {
-        self.differing.contains(pod)
-            && (self.repair.as_ref()).is_none_or(|it| it.has_yet_to_replace(pod))
+        !self.trusts(pod) && (self.repair.as_ref()).is_none_or(|it| it.has_yet_to_replace(pod))
     }
 }
 

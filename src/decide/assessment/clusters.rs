@@ -124,8 +124,7 @@ pub(crate) fn rivals(observed: &Observation, evidence: &Evidence) -> Vec<PodName
         let is_matched = list.peers.len() == 1 || list.peers.iter().all(|it| it.pod.is_some());
         let (members, others): (Vec<PodName>, Vec<PodName>) =
             initialized(observed).partition(is_member);
-        let has_old_data =
-            |pod: &PodName| voters.contains(pod) && !evidence.differing.contains(pod);
+        let has_old_data = |pod: &PodName| voters.contains(pod) && evidence.trusts(pod);
         (is_matched && cluster_ids::groups(observed).len() == 1 && others.iter().any(has_old_data))
             .then_some(members)
     };

@@ -142,7 +142,7 @@ impl<'a> Context<'a> {
              have"
         );
         let followed = leadership::followed(self.observed);
-        let first = match followed.filter(|it| self.evidence.differing.contains(it)) {
+        let first = match followed.filter(|it| !self.evidence.trusts(it)) {
             Some(leader) => format!("Run `bao operator step-down` until {leader} no longer leads"),
             None => "Wait until the other voters are healthy and have a leader".to_owned(),
         };
@@ -203,9 +203,7 @@ impl<'a> Context<'a> {
                 Some(self.temporary(name, health))
             }
             // An unfinished repair may be replacing this server's data, and must see it as healthy then.
-            (Some(_), Some(_))
-                if self.evidence.differing.contains(name) && self.evidence.repair.is_none() =>
-            {
+            (Some(_), Some(_)) if !self.evidence.trusts(name) && self.evidence.repair.is_none() => {
                 Some(self.undiscarded(name))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),

@@ -19,7 +19,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         raft::Membership,
-        repair::{Claim, ClaimState, Goal, Mounts, Repair, Step},
+        repair::{Claim, ClaimState, Goal, Mounts, Repair, Step, Trusted},
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },
@@ -78,9 +78,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             cluster.run = self.run.borrow().clone();
         }
         resolve_mirrors(&mut all);
-        let trusted = self.kube.trusted();
         let (mut evidence, inventory) = futures::join!(
-            Box::pin(gather_evidence(ports, &all, &trusted)),
+            Box::pin(gather_evidence(ports, &all, self.kube.trusted())),
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
@@ -93,7 +92,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         let foreign = (id.as_deref()).map_or_else(Vec::new, |id| self.foreign(id, &all, &evidence));
         // A server with the snapshot still votes, which is what the second assessment must show.
-        evidence.differing.clear();
+        evidence.trusted = Trusted::All;
         let mut observed = without(&all, &foreign);
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());

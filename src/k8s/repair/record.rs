@@ -25,14 +25,20 @@ use crate::{
     },
 };
 
-/// The annotation beside the record that lists the [`Trusted`] servers, separated by commas. It
-/// outlasts the record, and is absent if all servers are trusted.
+/// The annotation beside the record that lists the [`Trusted`] servers, as in
+/// `prod-1=CLAIM_UID,prod-2`. It outlasts the record, and is absent if all servers are trusted.
 const TRUSTED: &str = "baoctl.openbao.org/trusted-servers";
 
 fn trusted(notes: &Notes) -> Trusted {
     notes.get(TRUSTED).map_or(Trusted::All, |text| {
-        let names = text.split(',').filter(|it| is_name(it));
-        Trusted::Only(names.map(|it| PodName(it.to_owned())).collect())
+        let entries = text.split(',').filter_map(|entry| {
+            let mut parts = entry.split('=').map(str::to_owned);
+            Some((
+                PodName(parts.next().filter(|it| is_name(it))?),
+                parts.next(),
+            ))
+        });
+        Trusted::Only(entries.collect())
     })
 }
 
@@ -44,8 +50,11 @@ fn trusted_after(notes: &Notes, write: RecordWrite<'_>) -> Option<String> {
     match trusted(notes).after(repair) {
         Trusted::All => None,
         Trusted::Only(pods) => {
-            let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
-            Some(names.join(","))
+            let entries = pods.iter().map(|(pod, uid)| match uid {
+                Some(uid) => format!("{pod}={uid}"),
+                None => pod.to_string(),
+            });
+            Some(entries.collect::<Vec<_>>().join(","))
         }
     }
 }
@@ -228,21 +237,26 @@ mod tests {
     }
 
     #[test]
-    fn the_trusted_servers_are_listed_until_they_include_an_added_one() {
-        let notes = Notes::from([(TRUSTED.to_owned(), "prod-0,prod-1".to_owned())]);
-        let after = |done, replicas| {
+    fn the_trusted_servers_are_listed_until_they_include_all_others() {
+        let notes = Notes::from([(TRUSTED.to_owned(), "prod-0=a,prod-1".to_owned())]);
+        let after = |done, replicas, untrusted: &[u32]| {
             let pins =
                 json!({ "statefulsetUid": "u", "revision": "r", "seal": "", "replicas": replicas });
             let repair = Repair {
                 done,
                 pins: serde_json::from_value(pins).expect("pins"),
+                untrusted: untrusted
+                    .iter()
+                    .map(|it| PodName::of("prod", *it))
+                    .collect(),
                 ..stored(STORED).expect("a record").repair.expect("a repair")
             };
             trusted_after(&notes, RecordWrite::Store(&repair))
         };
-        assert_eq!(after(4, 3).as_deref(), Some("prod-0,prod-1"));
-        assert_eq!(after(5, 4).as_deref(), Some("prod-0,prod-1,prod-2"));
-        assert_eq!(after(5, 3), None);
+        assert_eq!(after(4, 3, &[2]).as_deref(), Some("prod-0=a,prod-1"));
+        assert_eq!(after(5, 4, &[2]).as_deref(), Some("prod-0=a,prod-1,prod-2"));
+        assert_eq!(after(5, 3, &[0, 2]).as_deref(), Some("prod-1,prod-2"));
+        assert_eq!(after(5, 3, &[2]), None);
     }
 
     /// Whether `outer` has every value of `inner`.

@@ -270,6 +270,9 @@ pub(crate) struct Repair {
     /// The servers whose new files a cancellation could not set aside.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) undiscarded: Vec<PodName>,
+    /// The servers that may have had the snapshot of an earlier, cancelled restore at the start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) untrusted: Vec<PodName>,
     /// Every recorded migration has this. A plan lacks it until the volume has been scanned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) migration: Option<Migration>,

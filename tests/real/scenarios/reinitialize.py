@@ -176,8 +176,8 @@ def snapshot_unsealed_first(ctx: Context) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def snapshot_spreads(ctx: Context) -> Entry:
-    """The skipped server wins an election, and gives its data to the server that a scale-up adds."""
+def _led_by_skipped_server(ctx: Context) -> tuple[Case, ChartCluster]:
+    """The skipped server returns with the snapshot, and wins an election in the original cluster."""
     case, cluster = _restored_on_first_server(ctx)
     _cancel_without_node(case, cluster)
     cluster.wait()
@@ -185,6 +185,28 @@ def snapshot_spreads(ctx: Context) -> Entry:
     for number in range(15):
         cluster.admin("POST", "kv/data/other", {"data": {"text": str(number)}})
     cluster.place_leader(0, settle=False)
+    return case, cluster
+
+
+def snapshot_on_new_claim(ctx: Context) -> Entry:
+    """A server that had the old data loses its claim, and receives the data of the skipped server."""
+    case, cluster = _led_by_skipped_server(ctx)
+    cluster.api.delete(cluster.shape.path("persistentvolumeclaims", "data-prod-1"))
+    old = cluster.delete_pod(1)
+    until(lambda: (node := cluster.node(1)).uid != old and node.ready, 120, "prod-1 joins with a new claim")
+    cluster.wait()
+
+    status = diagnosed(case, "data-differs")
+    check(affected(status, "data-differs") == ["prod-0", "prod-1"], f"status blames other servers: {status}")
+    cluster.place_leader(2, settle=False)
+    Incident(case, limit=2).resolve(diagnosed(case, "data-differs"))
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def snapshot_spreads(ctx: Context) -> Entry:
+    """The skipped server gives its data to the server that a scale-up adds."""
+    case, cluster = _led_by_skipped_server(ctx)
     refusal = case.start("snapshot", "save", *case.on, "nightly.snap", *case.flags).finish(expect=3).result
     check("may lack data" in str(refusal), f"the snapshot is refused for another reason: {refusal}")
     _scale_up(cluster)
@@ -391,6 +413,7 @@ SCENARIOS = [
         partial(snapshot_leads, has_quorum=False),
     ),
     Scenario("reinitialize-snapshot-spreads", GROUP, "it leads the original cluster in a scale-up", snapshot_spreads),
+    Scenario("reinitialize-snapshot-new-claim", GROUP, "it leads while a claim is replaced", snapshot_on_new_claim),
     Scenario("reinitialize-snapshot-shamir", GROUP, "it is unsealed before the others", snapshot_unsealed_first),
     Scenario("reinitialize-snapshot-kept", GROUP, "only that server is left, and keeps the snapshot", snapshot_kept),
     Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),

@@ -174,6 +174,7 @@ pub(crate) fn propose(
         later_backups: Vec::new(),
         stale: Vec::new(),
         undiscarded: Vec::new(),
+        untrusted: view.whole.differing.clone(),
         migration: draft.migration,
     };
     let checked = [
