@@ -172,13 +172,8 @@ pub(crate) enum RepairCommand {
     /// Data that was set aside is put back, unless the cluster has continued without it.
     #[command(after_help = help::REPAIR_EXAMPLES)]
     Cancel {
-        /// Skip the steps for a volume or server that baoctl cannot reach, change or check
-        #[arg(long)]
-        skip_unreachable: bool,
-        /// Put the old data back although the restored server may have accepted writes. Its files
-        /// are still set aside
-        #[arg(long)]
-        accept_data_loss: bool,
+        #[command(flatten)]
+        cancel: CancelArgs,
         /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
         cluster: Option<String>,
         #[command(flatten)]
@@ -355,6 +350,37 @@ impl ReplacementArgs {
 }
 
 #[derive(Debug, Clone, Args)]
+pub(crate) struct CancelArgs {
+    /// Skip the steps for a volume or server that baoctl cannot reach, change or check
+    #[arg(long)]
+    skip_unreachable: bool,
+    /// Put the old data back although the restored server may have accepted writes. Its files
+    /// are still set aside
+    #[arg(long)]
+    accept_data_loss: bool,
+    /// Give new claims to a server that may have the snapshot of the cancelled restore, and
+    /// retain its old PersistentVolumes
+    #[arg(long)]
+    new_volume: bool,
+    /// State that these nodes are powered off, which lets baoctl force-delete the pod of such a
+    /// server, and give it new claims
+    #[arg(long, value_name = "NODE,...", value_delimiter = ',')]
+    node_off: Vec<String>,
+    #[command(flatten)]
+    config: ConfigArg,
+}
+
+impl CancelArgs {
+    fn apply(&self, options: &mut Options) {
+        options.skips_unreachable = self.skip_unreachable;
+        options.accepts_data_loss = self.accept_data_loss;
+        options.wants_new_volume = self.new_volume;
+        options.nodes_off.clone_from(&self.node_off);
+        self.config.apply(options);
+    }
+}
+
+#[derive(Debug, Clone, Args)]
 pub(crate) struct ConfigArg {
     /// Continue although part of the servers' configuration is unreadable. Check first that it
     /// has no initialize stanzas
@@ -491,12 +517,10 @@ impl RecoveryCommand {
                 }
                 RepairCommand::Cancel {
                     cluster,
-                    skip_unreachable,
-                    accept_data_loss,
+                    cancel,
                     arguments,
                 } => {
-                    options.skips_unreachable = *skip_unreachable;
-                    options.accepts_data_loss = *accept_data_loss;
+                    cancel.apply(&mut options);
                     (cluster, RequestedRepair::Goal(Goal::Cancel), arguments)
                 }
             },

@@ -22,7 +22,7 @@ use crate::{
         names::PodName,
         node::NodeView,
         observation::Observation,
-        repair::{Repair, Trusted},
+        repair::Repair,
         server_config::Server,
         survey::Survey,
         template_revision::TemplateRevision,
@@ -43,7 +43,7 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     observed: &Observation,
     servers: Vec<Server>,
 ) -> Evidence {
-    let evidence = Box::pin(of_servers(session, observed)).await;
+    let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     let repair = Box::pin(unfinished_repair(session, observed)).await;
     let shares = async |pod: &Pod| session.nodes.read_key_shares(pod).await;
     let inventory = Box::pin(inventory(session, observed)).await;
@@ -77,15 +77,6 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// The part of the evidence that shows the problems of single servers.
-pub(super) async fn of_servers<T: Transport, C: Clock + 'static>(
-    session: &Session<T, C>,
-    observed: &Observation,
-) -> Evidence {
-    let trusted = session.kubernetes.kube.trusted();
-    engine::gather_evidence(session.ports(), observed, trusted).await
-}
-
 /// Reads the history of the pod template, if that can show which newer version has led.
 async fn revisions<T, C: Clock + 'static>(
     session: &Session<T, C>,
@@ -98,17 +89,6 @@ async fn revisions<T, C: Clock + 'static>(
     within(&kubernetes.clock, kubernetes.request_timeout, read)
         .await
         .ok()
-}
-
-/// Whether a server is known to have the cluster's data. This costs a request only after a cancelled
-/// restore.
-pub(super) async fn is_trusted<T: Transport, C: Clock + 'static>(
-    session: &Session<T, C>,
-    observed: &Observation,
-    pod: &PodName,
-) -> bool {
-    let trusted = session.kubernetes.kube.trusted();
-    trusted == Trusted::All || trusted.contains(pod, &inventory(session, observed).await)
 }
 
 pub(super) async fn inventory<T: Transport, C: Clock + 'static>(

@@ -159,10 +159,6 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     let leader = cluster_ids::leader_for_token(&observed)
         .map_err(|why| failed(ExitCode::Unreachable, why))?;
     let (name, node) = (&leader.pod.name, observed.node(&leader.pod.name));
-    if !Box::pin(evidence::is_trusted(session, &observed, name)).await {
-        let why = format!("the leader {name} may lack data since a cancelled restore");
-        return Err(failed(ExitCode::PreflightFailed, why));
-    }
     let Some(index) = node.and_then(NodeView::applied_index) else {
         return Err(failed(
             ExitCode::PreflightFailed,

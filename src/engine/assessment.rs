@@ -13,14 +13,8 @@ use crate::{
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence,
-        fact::Fact,
-        names::PodName,
-        node::NodeView,
-        observation::Observation,
-        repair::{Repair, Trusted},
-        seal_service,
-        workload::Pod,
+        assessment::Evidence, fact::Fact, names::PodName, node::NodeView, observation::Observation,
+        repair::Repair, seal_service, workload::Pod,
     },
     ports::{BaoNodes, Clock, PortError, Workloads, within},
 };
@@ -33,7 +27,6 @@ const SHARES_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
-    trusted: Trusted,
 ) -> Evidence {
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
@@ -60,7 +53,6 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         applied_later: indexes.into_iter().flatten().collect(),
         leader_later: Box::pin(leader_later(ports, observed)).await,
         ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
-        trusted,
         ..Evidence::default()
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.
@@ -69,11 +61,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let is_split = cluster_ids::groups(observed).len() > 1;
     let unconfirmed =
         leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
-    let lists = pods().filter(|pod| {
-        is_split
-            || unconfirmed == Some(pod)
-            || serves(pod) && (!has_leader || evidence.trusted != Trusted::All)
-    });
+    let lists =
+        pods().filter(|pod| is_split || unconfirmed == Some(pod) || !has_leader && serves(pod));
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));

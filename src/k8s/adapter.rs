@@ -72,7 +72,7 @@ pub struct Kube<C> {
     views: RefCell<VecDeque<Rc<DynamicObject>>>,
     /// The OpenBaoCluster that was parsed last, with the result. Most observations find the same
     /// object again, and need not parse it.
-    pub(super) read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
+    read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
     pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
     /// A placeholder built from the cluster's name, if the OpenBaoCluster is deleted or cannot be

@@ -5,19 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::{
-    backends::NamespaceSeals,
-    cluster_health::ClusterHealth,
-    fact::Fact,
-    inventory::Inventory,
-    log_cause::LogCause,
-    names::PodName,
-    next_step::NextStep,
-    raft::Membership,
-    repair::{Repair, Trusted},
-    server_config,
-    template_revision::TemplateRevision,
-    version::Version,
-    warning::Warning,
+    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
+    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, repair::Repair,
+    server_config, template_revision::TemplateRevision, version::Version, warning::Warning,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -45,10 +35,6 @@ pub(crate) struct Assessment {
     /// Whether a server would lose its volume if its pod stopped, because its claim is being deleted.
     #[serde(skip)]
     pub(crate) has_endangered_volume: bool,
-    /// The servers that may have the snapshot of a cancelled restore. Clients may have written to
-    /// them, so giving up their data needs consent.
-    #[serde(skip)]
-    pub(crate) differing: Vec<PodName>,
 }
 
 /// The logs show that a newer version has led.
@@ -65,10 +51,6 @@ impl Assessment {
     pub(crate) fn has_broken_volume(&self, pod: &PodName) -> bool {
         let mut problems = self.problems.iter().filter(|it| it.pods.contains(pod));
         problems.any(|it| matches!(it.logged, Some((LogCause::BrokenVolume, _))))
-    }
-
-    pub(crate) fn may_have_snapshot(&self, pod: &PodName) -> bool {
-        self.differing.contains(pod)
     }
 
     /// Whether data or availability is at risk.
@@ -245,7 +227,7 @@ problems! {
         "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
         "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
     SeveralClusters "several-clusters" Critical false,
-        "The servers form separate clusters, usually because a server lost its volume and was initialized again.",
+        "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
         "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](../guides/repair.md#replace-a-member) the other servers.";
     SealStalled "seal-stalled" Critical true,
         "The elected leader has not finished its setup, which calls the external service of the seal.",
@@ -287,8 +269,8 @@ problems! {
         "Raft lists a server at a loopback address, which no other server can reach.",
         "Set `cluster_addr` to the pod's DNS name, then run the repair that `status` prints.";
     DataDiffers "data-differs" Error false,
-        "A server's data differs from the leader's, for example after a failed or cancelled restore.",
-        "Cancel the restore if it is unfinished, then [replace the member](../guides/repair.md#replace-a-member).";
+        "A server's data differs from the leader's, for example after a failed restore.",
+        "Cancel the restore, then [replace the member](../guides/repair.md#replace-a-member).";
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod. If a newer version has led, return to that version.";
@@ -364,8 +346,8 @@ pub(crate) struct Evidence {
     pub(crate) warnings: BTreeMap<PodName, Vec<Warning>>,
     /// The history of the voters' pod template. It is read only if a newer version has led.
     pub(crate) revisions: Vec<TemplateRevision>,
-    /// The log lines that list Raft members, if the servers belong to several clusters, no majority
-    /// of the pods confirms a leader, or not all servers are trusted.
+    /// The log lines that list Raft members, if the servers belong to several clusters or no
+    /// majority of the pods confirms a leader.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     /// Whether each server handled a read itself. A standby that redirects the read to the leader
     /// may have failed its setup.
@@ -393,23 +375,11 @@ pub(crate) struct Evidence {
     /// Whether a server reports the key shares of the temporary cluster of a cancelled
     /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
-    pub(crate) trusted: Trusted,
     /// Whether the pod template mounts the data volume read-only.
     pub(crate) has_read_only_data: bool,
     pub(crate) inventory: Inventory,
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,
-}
-
-impl Evidence {
-    pub(crate) fn trusts(&self, pod: &PodName) -> bool {
-        self.trusted.contains(pod, &self.inventory)
-    }
-
-    /// Whether a server is not trusted, and no unfinished repair has begun to change that.
-    pub(crate) fn doubts(&self, pod: &PodName) -> bool {
-        !self.trusts(pod) && (self.repair.as_ref()).is_none_or(|it| it.has_yet_to_replace(pod))
-    }
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::model::{
     inventory::{PersistentVolume, Supply},
     names::{PodName, PodRef},
     record::RunRecord,
-    repair::{Claim, FileOperation, Marker, Repair, SealKey, Trusted, Volume},
+    repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
     server_details::ServerDetails,
     template_revision::TemplateRevision,
     workload::{Pod, Workload},
@@ -94,10 +94,6 @@ pub(crate) trait RepairKube {
 
     /// Returns the configuration details from the most recent read of the servers.
     fn details(&self) -> Vec<ServerDetails>;
-
-    /// Returns the servers that are known to have the cluster's data, as of the most recent
-    /// observation.
-    fn trusted(&self) -> Trusted;
 
     /// Whether the operator's configuration has `initialize` stanzas, with which an empty first pod
     /// would initialize a new cluster.

@@ -206,7 +206,7 @@ impl<C: Connector> Operations<'_, C> {
         let observed = session.reusing_token(&mut token, observe).await;
         *kept = token.map(|token| (uid.clone(), token));
         let mut evidence =
-            Box::pin(crate::commands::evidence::of_servers(&session, &observed)).await;
+            Box::pin(crate::engine::gather_evidence(session.ports(), &observed)).await;
         evidence.inventory =
             Box::pin(crate::commands::evidence::inventory(&session, &observed)).await;
         Ok((observed, evidence))

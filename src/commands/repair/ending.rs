@@ -82,7 +82,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                         .error(failure, &missing)
                         .hint("This command changed nothing"),
                 );
-                result.advise(stored.iter().flat_map(|it| self.steps_to_end(it)).collect());
+                result.advise(
+                    stored
+                        .iter()
+                        .flat_map(|it| self.steps_to_end(it, &result))
+                        .collect(),
+                );
                 result
             }
         };
@@ -94,10 +99,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     }
 
     /// The commands that end an unfinished repair, after this command has failed.
-    fn steps_to_end(&self, repair: &Repair) -> Vec<NextStep> {
+    fn steps_to_end(&self, repair: &Repair, result: &UpgradeResult) -> Vec<NextStep> {
         let cluster = &self.session.cluster.reference;
         // The record already says which volumes are replaced, and the flag cannot change that.
-        self.drop_flag("--new-volume");
+        if self.request.goal != Goal::Cancel {
+            self.drop_flag("--new-volume");
+        }
         let mut repair = repair.clone();
         if let Some(snapshot) = &self.request.snapshot {
             repair.file = Some(snapshot.record.file.clone());
@@ -108,9 +115,16 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             steps.truncate(1);
             let command = Goal::Cancel.command(cluster, "").arg("--skip-unreachable");
             let skip = NextStep::run("If baoctl cannot reach or restart a server", command);
+            // If the error offers to replace a server's volume, that server cannot be skipped.
+            let offered = result.error.iter().flat_map(|it| &it.next_steps);
+            let may_skip = !offered
+                .filter_map(|it| it.command.as_ref())
+                .any(|it| it.has_flag("--node-off") || it.has_flag("--new-volume"));
             // Until the cancellation of a migration has begun, only the Helm values stand in its way.
             steps.extend(
-                (!self.request.options.skips_unreachable && repair.goal != Goal::Migrate)
+                (may_skip
+                    && !self.request.options.skips_unreachable
+                    && repair.goal != Goal::Migrate)
                     .then_some(skip),
             );
         }
@@ -300,7 +314,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             repair.goal.noun(),
             repair.done + 1
         ));
-        result.advise(self.steps_to_end(&repair));
+        result.advise(self.steps_to_end(&repair, &result));
         result.recorded = true;
         if repair.migration.is_none() {
             result.health = Some(health.health);

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    decide::{
-        facts::{cluster_ids, leadership},
-        observed::voters_from_logs,
-    },
+    decide::facts::cluster_ids,
     model::{
         assessment::{Assessment, Evidence, Problem, ProblemId, Role},
         command::Command,
@@ -35,12 +32,12 @@ pub(super) struct Split {
 
 type Groups<'a> = BTreeMap<&'a str, Vec<&'a PodName>>;
 
-/// Separates the original cluster's servers from the others. Returns `None` if there is only one
-/// cluster.
+/// Separates the original cluster's servers from the others. Returns `None` if the servers report
+/// at most one cluster ID.
 pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split> {
     let groups = cluster_ids::groups(observed);
     if groups.len() < 2 {
-        return split_by_members(observed, evidence);
+        return None;
     }
     let index = |pods: &[&PodName]| {
         let indexes = pods.iter().map(|pod| observed.node(pod)?.applied_index());
@@ -80,55 +77,6 @@ pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split
         members: groups[id].iter().copied().cloned().collect(),
         evidence: lines.chain(proof).collect(),
     })
-}
-
-fn split_by_members(observed: &Observation, evidence: &Evidence) -> Option<Split> {
-    let foreign = Some(rivals(observed, evidence)).filter(|it| !it.is_empty())?;
-    let mut own = without(observed, &foreign);
-    own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
-    Some(Split {
-        members: initialized(&own).collect(),
-        evidence: vec![format!(
-            "a cancelled restore left its snapshot on {}, whose leader does not list the other \
-             servers",
-            joined(&foreign)
-        )],
-        own,
-        foreign,
-        is_certain: true,
-    })
-}
-
-/// The servers that report data, whether they are sealed or not.
-fn initialized(observed: &Observation) -> impl Iterator<Item = PodName> {
-    let nodes = observed.nodes.iter();
-    nodes
-        .filter(|(_, it)| it.health.known().is_some_and(|it| it.initialized))
-        .map(|(pod, _)| pod.clone())
-}
-
-/// The servers that run the snapshot of a cancelled restore as a separate cluster. It has the ID of
-/// the original one, so only its Raft configuration shows that.
-pub(crate) fn rivals(observed: &Observation, evidence: &Evidence) -> Vec<PodName> {
-    let find = || {
-        let mut leaders = leadership::claimants(observed).map(|it| &it.pod.name);
-        let leader = leaders.find(|it| evidence.doubts(it))?;
-        let voters: Vec<PodName> = observed.possible_voters().collect();
-        let reported = observed.membership.known().filter(|it| !it.assumed);
-        let list = reported.cloned().or_else(|| {
-            let lines = evidence.member_lists.get(leader)?.iter();
-            Some(voters_from_logs::newest(lines.map(String::as_str), &voters)?.members)
-        })?;
-        let is_member = |pod: &PodName| pod == leader || list.peer(pod).is_some();
-        // A member that matches no pod by name could be any of the other servers.
-        let is_matched = list.peers.len() == 1 || list.peers.iter().all(|it| it.pod.is_some());
-        let (members, others): (Vec<PodName>, Vec<PodName>) =
-            initialized(observed).partition(is_member);
-        let has_old_data = |pod: &PodName| voters.contains(pod) && evidence.trusts(pod);
-        (is_matched && cluster_ids::groups(observed).len() == 1 && others.iter().any(has_old_data))
-            .then_some(members)
-    };
-    find().unwrap_or_default()
 }
 
 /// A copy of the observation in which the `foreign` pods are not Ready and do not respond.

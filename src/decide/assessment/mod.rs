@@ -18,7 +18,7 @@ mod too_old;
 mod unexplained;
 
 pub(crate) use self::{
-    clusters::{rivals, ways_to_keep, without},
+    clusters::{ways_to_keep, without},
     no_leader::is_lost,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
@@ -111,7 +111,6 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         && cluster_ids::recorded(observed).is_none_or(is_recorded);
     let id = cluster_ids::groups(own).into_keys().next();
     let mut assessment = Assessment {
-        differing: differing(&servers, evidence),
         servers,
         problems,
         health,
@@ -136,18 +135,6 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
     assessment
-}
-
-fn differing(servers: &[Server], evidence: &Evidence) -> Vec<PodName> {
-    let differs = |it: &&Server| {
-        evidence.doubts(&it.pod)
-            && !matches!(it.condition, Some(ProblemId::Blocked | ProblemId::Empty))
-    };
-    servers
-        .iter()
-        .filter(differs)
-        .map(|it| it.pod.clone())
-        .collect()
 }
 
 /// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.

@@ -124,8 +124,6 @@ impl Context<'_> {
                 None => self.evidence.inventory.may_have_volume(&it.pod),
             };
             it.condition.is_some()
-                // It would lead alone, and accept writes.
-                && !assessment.may_have_snapshot(&it.pod)
                 && (!is_lost(it.condition) || assessment.has_broken_volume(&it.pod))
                 && !self
                     .observed

@@ -169,9 +169,7 @@ fn replacement(
                 .command(cluster, "")
                 .optional("--node-off", node)
                 .args((needs_volume && id != NodeLost).then_some("--new-volume"))
-                .args(
-                    (!is_compared || whole.may_have_snapshot(pod)).then_some("--accept-data-loss"),
-                );
+                .args((!is_compared).then_some("--accept-data-loss"));
             Some(NextStep::run(description, command))
         }
         None if needs_volume

@@ -136,27 +136,6 @@ impl<'a> Context<'a> {
         })
     }
 
-    fn undiscarded(self, name: &PodName) -> Problem {
-        let message = format!(
-            "{name} may have the snapshot of a cancelled restore, and lack data that the others \
-             have"
-        );
-        let followed = leadership::followed(self.observed);
-        let first = match followed.filter(|it| !self.evidence.trusts(it)) {
-            Some(leader) => format!("Run `bao operator step-down` until {leader} no longer leads"),
-            None => "Wait until the other voters are healthy and have a leader".to_owned(),
-        };
-        let description = format!(
-            "{first}. Save any data that clients wrote only to {name}, then replace its data with \
-             the leader's"
-        );
-        let repair = self.observed.cluster.known().map(|it| {
-            let command = Goal::Member { pod: name.clone() }.command(&it.reference, "");
-            NextStep::run(description, command.arg("--accept-data-loss"))
-        });
-        Problem::new(ProblemId::DataDiffers, message).steps(repair)
-    }
-
     fn unwritable(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
         let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
@@ -201,10 +180,6 @@ impl<'a> Context<'a> {
                 if self.evidence.temporary.get(name) == Some(&Fact::Known(true)) =>
             {
                 Some(self.temporary(name, health))
-            }
-            // An unfinished repair may be replacing this server's data, and must see it as healthy then.
-            (Some(_), Some(_)) if !self.evidence.trusts(name) && self.evidence.repair.is_none() => {
-                Some(self.undiscarded(name))
             }
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self

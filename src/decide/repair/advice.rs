@@ -1,6 +1,6 @@
 //! What a repair tells the user: its progress, where the old data is, and the next commands.
 
-use super::{View, held_back, joined, new_volume};
+use super::{View, held_back, joined, new_volume, receivers};
 use crate::model::{
     assessment::{Assessment, ProblemId, Role},
     command::Command,
@@ -35,7 +35,17 @@ pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep
     steps
 }
 
-pub(super) fn abandon_node(cluster: &ClusterRef) -> NextStep {
+/// The command that ends a repair although it needs a lost node. `lost_node` returns that of a pod.
+pub(super) fn abandon_node<'a>(
+    repair: &Repair,
+    cluster: &ClusterRef,
+    lost_node: impl Fn(&PodName) -> Option<&'a String>,
+) -> NextStep {
+    let receiver =
+        (repair.temporary_server()).filter(|it| receivers::would_meet_old_data(it, repair));
+    if let Some(node) = receiver.and_then(lost_node) {
+        return receivers::cancel_without(&[node], repair, cluster);
+    }
     NextStep::run(
         "If the node cannot return, end this repair. `baoctl status` then prints one that uses a \
          new volume",
@@ -67,10 +77,13 @@ pub(crate) fn to_end(
     if repair
         .remaining()
         .flat_map(Step::needs_nodes_of)
+        .chain(repair.temporary_server())
         .any(|it| is_lost(&it))
     {
         return vec![
-            abandon_node(cluster),
+            abandon_node(repair, cluster, |pod| {
+                observed.pod(pod)?.node.as_ref().filter(|_| is_lost(&pod))
+            }),
             NextStep::run("If it returns, continue", repair.command(cluster)),
         ];
     }
@@ -224,7 +237,8 @@ pub(crate) fn after_cancellation(
             !repair.is_absent(it) && (repair.changes_files_of(it) || view.condition(it).is_some())
         })
         .collect();
-    if held_back::deadlock(repair, &view.observed).is_some() && !left_out.is_empty() {
+    let is_withheld = |pod: &PodName| view.is_withheld(pod) && !left_out.contains(&pod);
+    if view.leader().is_none() && !left_out.is_empty() && view.all_pods().iter().any(is_withheld) {
         steps.push(held_back::remedy(cluster));
     }
     let is_withdrawn = repair
@@ -266,15 +280,6 @@ pub(crate) fn after_cancellation(
             ));
         }
         _ => {}
-    }
-    for pod in repair.differing() {
-        steps.push(NextStep::note(format!(
-            "{pod} may return with the snapshot instead of the old data, so its data must be \
-             replaced"
-        )));
-        if !left_out.contains(&pod) {
-            left_out.push(pod);
-        }
     }
     for pod in left_out {
         // The leader may no longer list the server, whose data is already set aside.

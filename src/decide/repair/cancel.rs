@@ -1,12 +1,14 @@
 //! The plan of `repair cancel`.
 
-use super::{Plan, View, checks, joined, migration, pins, temporary};
+use super::{
+    Plan, View, checks, joined, migration, new_volume::has_retired_claim, pins, temporary,
+};
 use crate::{
     decide::run_choice::Refusal,
     model::{
         assessment::ProblemId,
         names::PodName,
-        repair::{ClaimState, Goal, Repair, Request, Restart, Stage, Step},
+        repair::{Goal, Repair, Request, Restart, Stage, Step},
         workload::Workload,
     },
 };
@@ -83,17 +85,6 @@ pub(super) fn cancellation(
         }
     }
     Ok(Plan { repair, warnings })
-}
-
-fn has_retired_claim(step: &Step, view: &View) -> bool {
-    let Step::Renew { pod, claims } = step else {
-        return false;
-    };
-    let now = view.claims_of(pod).unwrap_or_default();
-    claims.iter().any(|old| {
-        now.iter()
-            .all(|it| it.uid != old.uid || it.state == ClaimState::Deleting)
-    })
 }
 
 /// Blocks the emptied servers that another client has initialized, so that they stop serving.

@@ -71,6 +71,7 @@ pub(super) fn pending(repair: &Repair, view: &View) -> Option<Loss> {
     let follows_discard = matches!(repair.completed().last(), Some(Step::Discard { .. }));
     match repair.step()? {
         Step::Discard { pod } => by_discarding(pod, repair, view),
+        Step::Renew { pod, .. } if repair.goal == Goal::Cancel => by_discarding(pod, repair, view),
         // A server keeps its files open, and accepts writes until its pod is deleted.
         Step::Replace { pods } if follows_discard => {
             let is_up = |pod: &&PodName| {
@@ -130,7 +131,7 @@ fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
     }
 }
 
-pub(super) fn may_have_served(pod: &PodName) -> Loss {
+fn may_have_served(pod: &PodName) -> Loss {
     Loss::new(format!(
         "{pod} may have served the snapshot, and what clients wrote to it since would be lost"
     ))
@@ -237,13 +238,7 @@ pub(super) fn by_choosing(
 /// stays down receives no further writes.
 pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
     let pods = uncompared::pods(view);
-    let given_up = view.whole.differing.iter().filter(|it| *it != survivor);
-    let mut all: Vec<Loss> = given_up.map(may_have_served).collect();
-    if view.whole.may_have_snapshot(survivor) {
-        all.push(Loss::new(format!(
-            "{survivor} may have the snapshot of a cancelled restore instead of the cluster's data"
-        )));
-    }
+    let mut all = Vec::new();
     if !pods.is_empty() {
         let loss = Loss::new(format!(
             "the data of {} may be intact, and newer than that of {survivor}",

@@ -15,6 +15,8 @@ mod new_volume;
 mod next;
 mod pins;
 mod plan;
+mod receivers;
+mod removal;
 mod resume;
 mod steps;
 mod supply;
@@ -133,18 +135,6 @@ impl View {
     /// because the other servers may not have joined yet.
     pub(crate) fn leader(&self) -> Option<&Pod> {
         leadership::sole_claimant(&self.observed)
-    }
-
-    /// Checks that the leader would not give the snapshot of a cancelled restore to a new member.
-    fn check_leader_data(&self) -> Result<(), String> {
-        let leader = self.leader().map(|it| &it.pod.name);
-        match leader.filter(|it| self.whole.may_have_snapshot(it)) {
-            Some(leader) => Err(format!(
-                "the leader {leader} may have the snapshot of a cancelled restore; to move the \
-                 leadership, run `bao operator step-down`"
-            )),
-            None => Ok(()),
-        }
     }
 
     fn health(&self, pod: &PodName) -> Option<&Health> {

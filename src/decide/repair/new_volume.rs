@@ -37,6 +37,11 @@ pub(crate) fn role_for(request: &Request, planned: Option<&Repair>, view: &View)
     match &request.goal {
         goal if goal.scans_volume() => "migrate",
         goal if goal.replaced().iter().any(renews) => "new-volume",
+        Goal::Cancel
+            if request.options.wants_new_volume || !request.options.nodes_off.is_empty() =>
+        {
+            "new-volume"
+        }
         _ => "repair",
     }
 }
@@ -57,7 +62,7 @@ pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, Str
     let names: Vec<&str> = claims.iter().map(|it| it.name.as_str()).collect();
     let warning = format!(
         "{pod} gets empty volumes of the template's size for {}, because {why}. The old volumes \
-         are retained, but cancelling does not attach them again",
+         are retained, but baoctl does not attach them again",
         names.join(", ")
     );
     let claims = claims
@@ -75,6 +80,18 @@ pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, Str
         },
         warning,
     ))
+}
+
+/// Whether this step replaces claims, and has already deleted one.
+pub(super) fn has_retired_claim(step: &Step, view: &View) -> bool {
+    let Step::Renew { pod, claims } = step else {
+        return false;
+    };
+    let now = view.claims_of(pod).unwrap_or_default();
+    claims.iter().any(|old| {
+        now.iter()
+            .all(|it| it.uid != old.uid || it.state == ClaimState::Deleting)
+    })
 }
 
 /// Returns `command` with the statement that the lost nodes of these pods are off, if any is lost.

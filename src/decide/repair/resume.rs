@@ -1,6 +1,8 @@
 //! Whether a recorded repair may continue in the cluster as it is now.
 
-use super::{Plan, View, cancel, checks, limits, loss, migration, new_volume, pins, steps};
+use super::{
+    Plan, View, cancel, checks, limits, loss, migration, new_volume, pins, receivers, steps,
+};
 use crate::{
     decide::{facts::versions, run_choice::Refusal},
     model::{
@@ -45,7 +47,15 @@ pub(super) fn resumption(
         return Err(Refusal::new(why));
     }
     let mut plan = if request.goal == Goal::Cancel {
-        cancel::cancellation(request, &stored, set, view)?
+        let mut plan = cancel::cancellation(request, &stored, set, view)?;
+        receivers::add_steps(
+            &mut plan.repair,
+            &mut plan.warnings,
+            request,
+            &cluster.reference,
+            view,
+        )?;
+        plan
     } else {
         new_volume::check_planned(&stored, request, &cluster.reference)?;
         continuation(request, &stored, set, view)?

@@ -104,10 +104,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             damaged.push(PodName("POD".to_owned()));
         }
         return damaged.into_iter().fold(refusal, |refusal, pod| {
-            let consent = (view.whole.may_have_snapshot(&pod)).then_some("--accept-data-loss");
-            let command = Goal::Member { pod: pod.clone() }
-                .command(cluster, "")
-                .args(consent);
+            let command = Goal::Member { pod: pod.clone() }.command(cluster, "");
             let step = new_volume::with_nodes_off(command.clone(), &[pod], view);
             refusal
                 .steps([step
@@ -133,8 +130,6 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             .zip(version)
             .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
         (
-            // The index of such a server says nothing about the cluster's data.
-            !view.whole.may_have_snapshot(pod),
             (view.index(pod), view.last_index(pod)),
             newer.is_none(),
             std::cmp::Reverse(version),
@@ -160,16 +155,10 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
 /// Suggests a recovery from `survivor`, after the steps that could make it unnecessary.
 fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
-    let is_mixed = !view.whole.differing.is_empty();
-    let why = if view.whole.may_have_snapshot(&survivor) {
-        "may have only the snapshot of a cancelled restore"
-    } else if is_mixed {
-        "has the highest index among the servers with the old data"
-    } else {
-        "has the highest index"
-    };
-    let description =
-        format!("{survivor} {why}. To continue with its data, and set that of the others aside");
+    let description = format!(
+        "{survivor} has the highest index. To continue with its data, and set that of the others \
+         aside"
+    );
     let awaits_keys = |pod: &&PodName| {
         view.condition(pod) == Some(ProblemId::Sealed) && !view.has_temporary_shares(pod)
     };
@@ -183,8 +172,7 @@ fn suggest(survivor: PodName, view: &View, cluster: &ClusterRef) -> Refusal {
         .iter()
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
-    let needs_consent = uncompared::exist(view) || is_mixed;
-    let consent = needs_consent.then_some("--accept-data-loss");
+    let consent = uncompared::exist(view).then_some("--accept-data-loss");
     let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
     let is_blocked = |pod: &&PodName| view.condition(pod) == Some(ProblemId::Blocked);
     let blocked: Vec<PodName> = lost.iter().filter(is_blocked).cloned().collect();
@@ -224,8 +212,7 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         ) || view.has_temporary_shares(pod)
             || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
     };
-    let intact = view.observed.possible_voters().filter(|pod| !is_lost(pod));
-    let Some(pod) = intact.min_by_key(|it| view.whole.may_have_snapshot(it)) else {
+    let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
         if !refusal.next_steps.is_empty() {
             return refusal;
         }

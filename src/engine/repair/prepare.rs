@@ -278,6 +278,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let volumes = repair.volumes.iter().filter(|volume| {
             repair
                 .remaining()
+                .take_while(|it| !it.renews(&volume.pod))
                 .any(|it| it.changes_files_of() == Some(&volume.pod))
         });
         let helpers = join_all(volumes.map(|it| self.check_helper(it, repair, view))).await;

@@ -5,21 +5,20 @@ use futures::future::join_all;
 use super::Repairer;
 use crate::{
     decide::{
-        assessment::{assess, rivals, without},
+        assessment::{assess, without},
         facts::{cluster_ids, leadership, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
     engine::{Kube, gather_evidence, gather_inventory, observe, temporary_servers},
     model::{
-        assessment::Evidence,
         fact::Fact,
         inventory::{Binding, Inventory},
         names::PodName,
         node::NodeView,
         observation::Observation,
         raft::Membership,
-        repair::{Claim, ClaimState, Goal, Mounts, Repair, Step, Trusted},
+        repair::{Claim, ClaimState, Goal, Mounts, Repair, Step},
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },
@@ -79,7 +78,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         resolve_mirrors(&mut all);
         let (mut evidence, inventory) = futures::join!(
-            Box::pin(gather_evidence(ports, &all, self.kube.trusted())),
+            Box::pin(gather_evidence(ports, &all)),
             Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
         );
         (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
@@ -90,9 +89,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Some(repair) => repair.cluster_id.clone(),
             None => kept_cluster(self.settings.request, &all, &whole),
         };
-        let foreign = (id.as_deref()).map_or_else(Vec::new, |id| self.foreign(id, &all, &evidence));
-        // A server with the snapshot still votes, which is what the second assessment must show.
-        evidence.trusted = Trusted::All;
+        let groups = cluster_ids::groups(&all).into_iter();
+        let others = groups.filter(|(other, _)| id.as_deref().is_some_and(|id| id != *other));
+        let foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
         let mut observed = without(&all, &foreign);
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
@@ -161,23 +160,6 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         view.mounts = Box::pin(self.mounts(repair, &view)).await;
         (view, id)
-    }
-
-    /// The servers that belong to other clusters than the one to keep, which has this `id`.
-    fn foreign(&self, id: &str, all: &Observation, evidence: &Evidence) -> Vec<PodName> {
-        let groups = cluster_ids::groups(all).into_iter();
-        let others = groups.filter(|(other, _)| id != *other);
-        let mut rivals = rivals(all, evidence);
-        if let Goal::Quorum { survivor, .. } = &self.settings.request.goal
-            && rivals.contains(survivor)
-        {
-            rivals.clear();
-        }
-        others
-            .flat_map(|(_, pods)| pods)
-            .cloned()
-            .chain(rivals)
-            .collect()
     }
 
     async fn revisions(

@@ -23,7 +23,6 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
-        repair::Trusted,
     },
     ports::{BaoNodes, Clock, Colours, Workloads},
 };
@@ -80,7 +79,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     if cause.is_some() || !halt_cause::is_about_servers(&halt) {
         return (halt, on);
     }
-    on.gathered = Box::pin(gather_evidence(ports, observed, Trusted::All)).await;
+    on.gathered = Box::pin(gather_evidence(ports, observed)).await;
     let gathered = &mut on.gathered;
     // The run can see a symptom that one observation does not show, such as an ignored step-down.
     if let Some(name) = halt

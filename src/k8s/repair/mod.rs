@@ -33,7 +33,7 @@ use crate::{
     model::{
         inventory::{PersistentVolume, Supply},
         names::{PodName, PodRef, Pool},
-        repair::{Claim, FileOperation, Repair, Trusted, Volume},
+        repair::{Claim, FileOperation, Repair, Volume},
         server_details::ServerDetails,
         template_revision::TemplateRevision,
         workload::Workload,
@@ -167,10 +167,6 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
 
     fn details(&self) -> Vec<ServerDetails> {
         self.server_details()
-    }
-
-    fn trusted(&self) -> Trusted {
-        self.trusted_servers()
     }
 
     async fn has_self_init(&self) -> Result<bool, PortError> {

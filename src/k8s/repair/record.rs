@@ -8,56 +8,16 @@ use serde_json::json;
 use crate::{
     k8s::{
         adapter::Kube,
-        chart::run_store::Notes,
         client::{errors::clean, wire},
         layout::RunStore,
         run_record::{self, RunWrite},
     },
-    model::{
-        fact::Fact,
-        names::{PodName, is_name},
-        record::RunRecord,
-        repair::{Repair, Trusted},
-    },
+    model::{fact::Fact, record::RunRecord, repair::Repair},
     ports::{
         Clock, PortError, WriteMode,
         repair::{RecordWrite, Recorded},
     },
 };
-
-/// The annotation beside the record that lists the [`Trusted`] servers, as in
-/// `prod-1=CLAIM_UID,prod-2`. It outlasts the record, and is absent if all servers are trusted.
-const TRUSTED: &str = "baoctl.openbao.org/trusted-servers";
-
-fn trusted(notes: &Notes) -> Trusted {
-    notes.get(TRUSTED).map_or(Trusted::All, |text| {
-        let entries = text.split(',').filter_map(|entry| {
-            let mut parts = entry.split('=').map(str::to_owned);
-            Some((
-                PodName(parts.next().filter(|it| is_name(it))?),
-                parts.next(),
-            ))
-        });
-        Trusted::Only(entries.collect())
-    })
-}
-
-/// Returns the text of [`TRUSTED`] after `write`, or `None` to remove the annotation.
-fn trusted_after(notes: &Notes, write: RecordWrite<'_>) -> Option<String> {
-    let RecordWrite::Store(repair) = write else {
-        return notes.get(TRUSTED).cloned();
-    };
-    match trusted(notes).after(repair) {
-        Trusted::All => None,
-        Trusted::Only(pods) => {
-            let entries = pods.iter().map(|(pod, uid)| match uid {
-                Some(uid) => format!("{pod}={uid}"),
-                None => pod.to_string(),
-            });
-            Some(entries.collect::<Vec<_>>().join(","))
-        }
-    }
-}
 
 /// The content of the run annotation: a repair, an upgrade's record, both or neither.
 #[derive(Serialize, Deserialize)]
@@ -125,17 +85,6 @@ impl Envelope {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the servers in [`TRUSTED`], as of the last observation of the cluster.
-    pub(super) fn trusted_servers(&self) -> Trusted {
-        let found = match self.layout().store {
-            RunStore::Resource => {
-                (self.read.borrow().as_ref()).map(|(it, _)| trusted(it.annotations()))
-            }
-            RunStore::Lease => self.notes.borrow().as_deref().map(trusted),
-        };
-        found.unwrap_or(Trusted::All)
-    }
-
     pub(super) async fn read_recorded(&self) -> Result<Recorded, PortError> {
         let annotations = match self.layout().store {
             RunStore::Resource => Some(self.read_object().await?.annotations().clone()),
@@ -168,10 +117,6 @@ impl<C: Clock + 'static> Kube<C> {
                 Some(text) => notes.insert(key.to_owned(), text),
                 None => notes.remove(key),
             };
-            match trusted_after(notes, write) {
-                Some(text) => notes.insert(TRUSTED.to_owned(), text),
-                None => notes.remove(TRUSTED),
-            };
             lease.metadata.managed_fields = None;
             let stored =
                 wire::replace(&self.own, &what, &self.lease_path(), &json!(lease), mode).await?;
@@ -191,11 +136,7 @@ impl<C: Clock + 'static> Kube<C> {
             RecordWrite::Store(_) => Some(true),
             _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
         };
-        let (mut annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
-        let pods = trusted_after(object.annotations(), write);
-        if pods.as_ref() != object.annotations().get(TRUSTED) {
-            annotations[TRUSTED] = json!(pods);
-        }
+        let (annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
         self.patch_main(&cluster, Some(annotations), Some(spec), mode)
             .await
     }
@@ -234,29 +175,6 @@ mod tests {
         let (second, third) = (first.advanced(), first.advanced().advanced());
         assert!(write(&begun, Some(&second), RecordWrite::Store(&third)).is_err());
         assert!(write(&begun, None, RecordWrite::Store(&second)).is_err());
-    }
-
-    #[test]
-    fn the_trusted_servers_are_listed_until_they_include_all_others() {
-        let notes = Notes::from([(TRUSTED.to_owned(), "prod-0=a,prod-1".to_owned())]);
-        let after = |done, replicas, untrusted: &[u32]| {
-            let pins =
-                json!({ "statefulsetUid": "u", "revision": "r", "seal": "", "replicas": replicas });
-            let repair = Repair {
-                done,
-                pins: serde_json::from_value(pins).expect("pins"),
-                untrusted: untrusted
-                    .iter()
-                    .map(|it| PodName::of("prod", *it))
-                    .collect(),
-                ..stored(STORED).expect("a record").repair.expect("a repair")
-            };
-            trusted_after(&notes, RecordWrite::Store(&repair))
-        };
-        assert_eq!(after(4, 3, &[2]).as_deref(), Some("prod-0=a,prod-1"));
-        assert_eq!(after(5, 4, &[2]).as_deref(), Some("prod-0=a,prod-1,prod-2"));
-        assert_eq!(after(5, 3, &[0, 2]).as_deref(), Some("prod-1,prod-2"));
-        assert_eq!(after(5, 3, &[2]), None);
     }
 
     /// Whether `outer` has every value of `inner`.

@@ -3,7 +3,6 @@
 mod migration;
 mod report;
 mod step;
-mod trusted;
 mod volume;
 
 use jiff::Timestamp;
@@ -13,7 +12,6 @@ pub(crate) use self::{
     migration::{FoundStore, Migration, MountedStore, Mounts, Scan},
     report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
     step::{Restart, Stage, Step},
-    trusted::Trusted,
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
 };
 use super::{
@@ -267,12 +265,6 @@ pub(crate) struct Repair {
     /// The servers whose restart after a restore was skipped. They can still have the old policies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stale: Vec<PodName>,
-    /// The servers whose new files a cancellation could not set aside.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) undiscarded: Vec<PodName>,
-    /// The servers that may have had the snapshot of an earlier, cancelled restore at the start.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) untrusted: Vec<PodName>,
     /// Every recorded migration has this. A plan lacks it until the volume has been scanned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) migration: Option<Migration>,
@@ -370,35 +362,11 @@ impl Repair {
     #[must_use]
     pub(crate) fn skipped(&self) -> Self {
         let mut next = self.clone();
-        match next.steps.remove(self.done) {
-            Step::Reload { pod, .. } => next.stale.push(pod),
-            Step::Discard { pod } if self.goal == Goal::Cancel => next.undiscarded.push(pod),
-            _ => {}
+        if let Step::Reload { pod, .. } = next.steps.remove(self.done) {
+            next.stale.push(pod);
         }
         next.replacing = None;
         next
-    }
-
-    /// The servers that may have the snapshot of a cancelled restore, although others have the old
-    /// data back. Both have the same cluster ID, so Raft accepts such a server, and no response
-    /// shows the difference.
-    pub(crate) fn differing(&self) -> &[PodName] {
-        let has_old_data = |step: &Step| matches!(step, Step::PutBack { pod } if self.volume(pod).is_some_and(|it| it.has_data));
-        if self.marker.is_some() && self.completed().any(has_old_data) {
-            &self.undiscarded
-        } else {
-            &[]
-        }
-    }
-
-    /// Whether the repair keeps the data of other servers, and has not given it to this one yet.
-    pub(crate) fn has_yet_to_replace(&self, server: &PodName) -> bool {
-        let joins = |step: &Step| matches!(step, Step::Join { pod, .. } if pod == server);
-        match &self.goal {
-            Goal::Quorum { survivor, .. } if survivor == server => false,
-            Goal::Member { .. } | Goal::Quorum { .. } => !self.reached().any(joins),
-            _ => false,
-        }
     }
 
     /// Returns a copy of the record that includes a new snapshot of the current data.

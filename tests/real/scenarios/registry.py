@@ -10,7 +10,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                left_config, locked, manual, migrate, migrate_speed,
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
-               repair_ordinary, restore_in_place,
+               repair_ordinary, restore_in_place, restore_receiver,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, voters, write_gap)
 
@@ -32,6 +32,7 @@ def all_scenarios():
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
             *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
             *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS, *reinitialize.SCENARIOS,
+            *restore_receiver.SCENARIOS,
             *migrate.SCENARIOS, *drills_migrate.SCENARIOS, *migrate_speed.SCENARIOS, *drills_postgresql.SCENARIOS,
             *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS, *drills_storage.SCENARIOS,
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from contextlib import ExitStack, nullcontext
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -17,7 +15,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, check, entry, image_of
 from .chart_case import GROUP, Entry, installed
-from .drill_case import Incident, affected, diagnosed, remedies
+from .drill_case import affected, diagnosed, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
@@ -25,7 +23,6 @@ from .restore_in_place import foreign_snapshot
 VERSION = "2.6.2"
 _TEXT, _LATER = "in the snapshot", "written later"
 _TEMPORARY_SHARES = 199
-_TRUSTED = "baoctl.openbao.org/trusted-servers"
 _FLAGS = ("--reinitialize", "--step-timeout", "2m")
 
 
@@ -49,9 +46,7 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def _cancel_without_node(
-    case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,), before_return: Callable[[], None] | None = None
-) -> None:
+def _cancel_without_node(case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,)) -> None:
     """Cancel the restore while the nodes of these servers are lost, and then start them on their volumes again."""
     cluster.cordon(True)
     with ExitStack() as outage:
@@ -61,8 +56,6 @@ def _cancel_without_node(
         finally:
             cluster.cordon(False)
         case.run("repair cancel", ACCEPT, "--skip-unreachable")
-        if before_return:
-            before_return()
     for ordinal in ordinals:
         cluster.api.delete(cluster.shape.path("pods", f"prod-{ordinal}"), {"gracePeriodSeconds": 0})
 
@@ -126,153 +119,6 @@ def temporary_over_data(ctx: Context, is_shamir: bool) -> Entry:
         cluster.wait()
     case.check_whole("after the snapshot")
     diagnosed(case)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def _restored_on_first_server(
-    ctx: Context, has_node_ids: bool = True, is_shamir: bool = False
-) -> tuple[Case, ChartCluster]:
-    """Kill a restore once prod-0 has applied a snapshot that lacks the last write."""
-    case, cluster = self_joining(ctx, VERSION, set_node_id=has_node_ids, shamir=is_shamir)
-    case.store(_TEXT)
-    file = case.save("before.snap")
-    case.write(_LATER)
-    case.kill(case.run_until("Delete pod prod-0\n", "restore", file, *_FLAGS))
-    return case, cluster
-
-
-def snapshot_returns(ctx: Context, has_node_ids: bool) -> Entry:
-    """A skipped server returns with the snapshot, and follows a leader that has the old data."""
-    case, cluster = _restored_on_first_server(ctx, has_node_ids)
-    _cancel_without_node(case, cluster)
-
-    diagnosed(case, "data-differs")
-    case.start("status", *case.on, *case.flags, "--check").finish(expect=HALTED)
-    restart = case.run("upgrade rolling", "--restart", "--no-token", expect=3)
-    check("cancelled restore" in str(restart), f"the upgrade names another cause: {restart}")
-    cluster.helm_upgrade(log_format="json")
-    case.start(*remedies(diagnosed(case, "data-differs"))[0]["command"]["args"], "--yes").finish()
-    diagnosed(case)
-    cluster.place_leader(0)
-    case.check_whole(_LATER)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def snapshot_unsealed_first(ctx: Context) -> Entry:
-    """Key holders unseal the skipped server first. It leads alone, and later follows."""
-    case, cluster = _restored_on_first_server(ctx, has_node_ids=False, is_shamir=True)
-    _cancel_without_node(case, cluster)
-    status = diagnosed(case, "data-differs", "sealed", "no-leader")
-    check("prod-0 first" not in str(status), f"status asks to unseal the skipped server: {status}")
-    for key in cluster.keys:
-        cluster.node(0).ask("PUT", "sys/unseal", {"key": key}, timeout=30)
-    until(lambda: cluster.node(0).leads(), 60, "prod-0 leads")
-    diagnosed(case, "several-clusters", "sealed", "no-leader")
-    with KeyHolder(cluster):
-        status = diagnosed(case, "data-differs")
-        case.refused("repair member", "prod-0", saying="may have served the snapshot")
-        Incident(case, limit=1).resolve(status)
-    case.check_whole(_LATER)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def _led_by_skipped_server(ctx: Context) -> tuple[Case, ChartCluster]:
-    """The skipped server returns with the snapshot, and wins an election in the original cluster."""
-    case, cluster = _restored_on_first_server(ctx)
-    _cancel_without_node(case, cluster)
-    cluster.wait()
-    # The server can win only after the leader's log has passed its own.
-    for number in range(15):
-        cluster.admin("POST", "kv/data/other", {"data": {"text": str(number)}})
-    cluster.place_leader(0, settle=False)
-    return case, cluster
-
-
-def snapshot_on_new_claim(ctx: Context) -> Entry:
-    """A server that had the old data loses its claim, and receives the data of the skipped server."""
-    case, cluster = _led_by_skipped_server(ctx)
-    cluster.api.delete(cluster.shape.path("persistentvolumeclaims", "data-prod-1"))
-    old = cluster.delete_pod(1)
-    until(lambda: (node := cluster.node(1)).uid != old and node.ready, 120, "prod-1 joins with a new claim")
-    cluster.wait()
-
-    status = diagnosed(case, "data-differs")
-    check(affected(status, "data-differs") == ["prod-0", "prod-1"], f"status blames other servers: {status}")
-    cluster.place_leader(2, settle=False)
-    Incident(case, limit=2).resolve(diagnosed(case, "data-differs"))
-    case.check_whole(_LATER)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def snapshot_spreads(ctx: Context) -> Entry:
-    """The skipped server gives its data to the server that a scale-up adds."""
-    case, cluster = _led_by_skipped_server(ctx)
-    refusal = case.start("snapshot", "save", *case.on, "nightly.snap", *case.flags).finish(expect=3).result
-    check("may lack data" in str(refusal), f"the snapshot is refused for another reason: {refusal}")
-    _scale_up(cluster)
-
-    status = diagnosed(case, "data-differs")
-    check(affected(status, "data-differs") == ["prod-0", "prod-3"], f"status blames other servers: {status}")
-    check("step-down" in str(status), f"status does not ask for a step-down: {status}")
-    case.refused("repair member", "prod-3", ACCEPT, saying="the leader prod-0 may have the snapshot")
-    until(lambda: cluster.step_down() in ("prod-1", "prod-2"), 180, "a server with the old data leads")
-    case.refused("repair member", "prod-3", saying="may have served the snapshot")
-    Incident(case, limit=2).resolve(diagnosed(case, "data-differs"))
-    case.check_whole(_LATER)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def _scale_up(cluster: ChartCluster) -> None:
-    cluster.helm_upgrade(replicas=4)
-    cluster.shape = replace(cluster.shape, replicas=4)
-    cluster.wait()
-
-
-def _corrupt(case: Case, *ordinals: int) -> None:
-    """Damage servers that were blocked before. New pods show that at once, without the restart backoff."""
-    case.corrupt(*ordinals)
-    for ordinal in ordinals:
-        case.cluster.delete_pod(ordinal)
-
-
-def snapshot_leads(ctx: Context, has_quorum: bool) -> Entry:
-    """The skipped server leads alone, because Raft no longer lists it or the other servers have no leader."""
-    case, cluster = _restored_on_first_server(ctx)
-
-    def isolate() -> None:
-        if has_quorum:
-            cluster.admin("POST", "sys/storage/raft/remove-peer", {"server_id": "prod-0"}, seconds=90)
-        else:
-            _corrupt(case, 2)
-
-    _cancel_without_node(case, cluster, before_return=isolate)
-    status = diagnosed(case, "several-clusters", *(() if has_quorum else ("no-leader", "corrupt-data")))
-    check(affected(status, "several-clusters") == ["prod-0"], f"status blames other servers: {status}")
-    restart = case.run("upgrade rolling", "--restart", "--no-token", expect=3)
-    check("different clusters" in str(restart), f"the upgrade names another cause: {restart}")
-    repair = (
-        ("repair member", "prod-0") if has_quorum else ("repair quorum", "--survivor=prod-1", "--lost=prod-0,prod-2")
-    )
-    case.refused(*repair, saying="may have served the snapshot")
-    Incident(case, limit=2).resolve(status)
-    case.check_whole(_LATER)
-
-    _scale_up(cluster)
-    diagnosed(case)
-    case.check_whole(_LATER)
-    return entry(VERSION, VERSION, case.runs, kills=case.kills)
-
-
-def snapshot_kept(ctx: Context) -> Entry:
-    """The old data is lost after the cancellation, so the user keeps the snapshot as the guide describes."""
-    case, cluster = _restored_on_first_server(ctx)
-    _cancel_without_node(case, cluster, before_return=lambda: _corrupt(case, 1, 2))
-    diagnosed(case, "data-differs", "corrupt-data", tolerated=("no-leader",))
-    ctx.stack.kubectl("annotate", "lease", "baoctl-prod", "-n", cluster.namespace, f"{_TRUSTED}-")
-    for pod in ("prod-1", "prod-2"):
-        case.run("repair member", pod, ACCEPT)
-    diagnosed(case)
-    case.check_whole(_TEXT)
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
@@ -388,34 +234,6 @@ SCENARIOS = [
         "the same, with a Shamir seal",
         partial(temporary_over_data, is_shamir=True),
     ),
-    Scenario(
-        "reinitialize-snapshot-returns",
-        GROUP,
-        "a lost node returns with the snapshot of a cancelled restore",
-        partial(snapshot_returns, has_node_ids=True),
-    ),
-    Scenario(
-        "reinitialize-snapshot-random-id",
-        GROUP,
-        "the same, with random node IDs",
-        partial(snapshot_returns, has_node_ids=False),
-    ),
-    Scenario(
-        "reinitialize-snapshot-removed",
-        GROUP,
-        "it leads beside the original cluster, which has removed it",
-        partial(snapshot_leads, has_quorum=True),
-    ),
-    Scenario(
-        "reinitialize-snapshot-alone",
-        GROUP,
-        "it leads beside a server with the old data, which has no quorum",
-        partial(snapshot_leads, has_quorum=False),
-    ),
-    Scenario("reinitialize-snapshot-spreads", GROUP, "it leads the original cluster in a scale-up", snapshot_spreads),
-    Scenario("reinitialize-snapshot-new-claim", GROUP, "it leads while a claim is replaced", snapshot_on_new_claim),
-    Scenario("reinitialize-snapshot-shamir", GROUP, "it is unsealed before the others", snapshot_unsealed_first),
-    Scenario("reinitialize-snapshot-kept", GROUP, "only that server is left, and keeps the snapshot", snapshot_kept),
     Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),
     Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),

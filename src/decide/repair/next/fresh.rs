@@ -30,18 +30,21 @@ impl Pass<'_> {
         match self.set.held_up_by(pod) {
             None => Decision::Wait(why),
             // The claim appears only later, and is then checked like any new one.
-            Some(_) if matches!(step, Step::SetAside { .. }) => {
-                let mut repair = self.repair.clone();
-                for volume in repair.volumes.iter_mut().filter(|it| it.pod == *pod) {
-                    (volume.claim_uid, volume.bound_to, volume.has_data) = (None, None, false);
-                }
-                store(repair)
-            }
+            Some(_) if matches!(step, Step::SetAside { .. }) => self.forget_volume(pod),
             Some(lower) => Decision::Wait(format!(
                 "{why}, which the StatefulSet creates only once {} is Ready",
                 lower.pod.name
             )),
         }
+    }
+
+    /// Makes the next file operation of this server use whichever volume its claim has then.
+    pub(super) fn forget_volume(self, pod: &PodName) -> Decision {
+        let mut repair = self.repair.clone();
+        for volume in repair.volumes.iter_mut().filter(|it| it.pod == *pod) {
+            (volume.claim_uid, volume.bound_to, volume.has_data) = (None, None, false);
+        }
+        store(repair)
     }
 
     fn has_unusable_files(self, pod: &PodName) -> bool {
@@ -147,8 +150,17 @@ impl Pass<'_> {
     /// outage must not last until the user has added nodes.
     fn has_left_its_volume(self, name: &PodName) -> bool {
         let view = self.view;
+        let lacks_node = view
+            .observed
+            .pod(name)
+            .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
+        lacks_node && !view.nodes_off.is_empty() && self.had_local_volumes(name)
+    }
+
+    /// Whether the repair has retired volumes of this server, and each is tied to one node.
+    pub(super) fn had_local_volumes(self, name: &PodName) -> bool {
         let is_tied = |volume: &String| {
-            let found = view.inventory.volumes.get(volume);
+            let found = self.view.inventory.volumes.get(volume);
             found.is_some_and(|it| it.reach == Reach::OneNode)
         };
         let mut old = self
@@ -156,13 +168,6 @@ impl Pass<'_> {
             .retired()
             .filter(|(pod, _)| *pod == name)
             .peekable();
-        let lacks_node = view
-            .observed
-            .pod(name)
-            .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
-        lacks_node
-            && !view.nodes_off.is_empty()
-            && old.peek().is_some()
-            && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
+        old.peek().is_some() && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Act, Decision, Grace, Pass, SETTLE, files, store};
 use crate::{
-    decide::repair::{checks, pins, plan, steps},
+    decide::repair::{checks, pins, removal, steps},
     model::{
         names::PodName,
         repair::{FileOperation, Goal, Step},
@@ -58,8 +58,7 @@ impl Pass<'_> {
         // An empty server joins any leader that runs, and is open to initialization without one.
         let obstacle = match self.repair.temporary_server() {
             Some(first) => self.others_stopped(first),
-            None if view.leader().is_none() => Some(self.no_leader()),
-            None => view.check_leader_data().err().map(Decision::Wait),
+            None => view.leader().is_none().then(|| self.no_leader()),
         };
         obstacle.unwrap_or_else(|| files(name, FileOperation::Unblock))
     }
@@ -116,7 +115,7 @@ impl Pass<'_> {
             _ => None,
         })?;
         if matches!(repair.goal, Goal::Member { .. })
-            && let Err(why) = plan::may_remove(name, view)
+            && let Err(why) = removal::may_remove(name, view)
         {
             return Some(Decision::Wait(why));
         }
@@ -133,9 +132,6 @@ impl Pass<'_> {
         let Some(leader) = view.leader().map(|it| &it.pod.name) else {
             return self.no_leader();
         };
-        if let Err(why) = view.check_leader_data() {
-            return Decision::Wait(why);
-        }
         if let Some(decision) = self.old_data_at_join(pod).or_else(|| self.correct_image()) {
             return decision;
         }

@@ -251,8 +251,8 @@ impl<'a> Pass<'a> {
             .find_map(|pod| self.view.lost_node(pod))
         {
             let why = format!("node {node} is not Ready, so baoctl cannot change the server there");
-            return self
-                .halt_if_lasting(Refusal::new(why).steps([advice::abandon_node(self.cluster)]));
+            let end = advice::abandon_node(self.repair, self.cluster, |it| self.view.lost_node(it));
+            return self.halt_if_lasting(Refusal::new(why).steps([end]));
         }
         if let Some(pod) = step
             .changes_files_of()

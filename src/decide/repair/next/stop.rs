@@ -4,7 +4,7 @@ use super::{Act, Decision, Pass, files, store};
 use crate::{
     decide::{
         facts::pod_failure,
-        repair::{plan, steps, survivor, temporary},
+        repair::{removal, steps, survivor, temporary},
     },
     model::{
         names::{PodName, PodRef},
@@ -27,7 +27,7 @@ impl Pass<'_> {
             )
         }) || is_member && is_ahead(|it| matches!(it, Step::Renew { .. }))
         {
-            return plan::may_remove(pod, view).err().map(Decision::Wait);
+            return removal::may_remove(pod, view).err().map(Decision::Wait);
         }
         match &repair.goal {
             Goal::Quorum { survivor, .. } if is_ahead(|it| matches!(it, Step::Recover { .. })) => {

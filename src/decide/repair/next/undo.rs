@@ -3,14 +3,14 @@
 use super::{Act, Decision, Grace, Pass, files, store};
 use crate::{
     decide::{
-        repair::{cancel, pins, plan},
+        repair::{cancel, held_back, pins, receivers, removal},
         run_choice::Refusal,
     },
     model::{
         assessment::ProblemId,
         names::PodName,
         raft::quorum,
-        repair::{FileOperation, Restart, Step},
+        repair::{ClaimState, FileOperation, Restart, Step},
         workload::Pod,
     },
 };
@@ -18,11 +18,18 @@ use crate::{
 impl Pass<'_> {
     /// Decides any step of a cancellation, and skips those that cannot or must not be performed.
     pub(super) fn cancelling(self, step: &Step) -> Decision {
+        let receivers = receivers::of_step(step, self.repair, self.view);
+        if !receivers.is_empty() {
+            return self.without_skipping(step, &receivers);
+        }
         let skip = |why: &str| {
             let effect = match step {
                 Step::Discard { pod } => {
                     format!(". If {pod} returns with that volume, it runs on the new files")
                 }
+                Step::Compare => self
+                    .unchecked_upload()
+                    .map_or_else(String::new, |it| format!(". {it}")),
                 _ => String::new(),
             };
             Decision::Warn(
@@ -64,15 +71,74 @@ impl Pass<'_> {
                 );
             }
         }
-        let has_failed = self.memory.last.as_ref().is_some_and(|it| {
-            matches!(it.act, Act::Files(..) | Act::Terminate(_)) && !it.has_succeeded
-        });
         match decision {
-            _ if has_failed => skip("it failed"),
+            _ if self.has_failed() => skip("it failed"),
             Decision::Fail(refusal) if volume.is_none() || is_lost => skip(&refusal.message),
             Decision::Wait(why) => self.after(Grace::Skip, why.clone(), || skip(&why)),
             decision => decision,
         }
+    }
+
+    fn has_failed(self) -> bool {
+        self.memory.last.as_ref().is_some_and(|it| {
+            matches!(it.act, Act::Files(..) | Act::Terminate(_)) && !it.has_succeeded
+        })
+    }
+
+    /// Decides a step that stops `pods`, which may have the snapshot.
+    fn without_skipping(self, step: &Step, pods: &[PodName]) -> Decision {
+        let (repair, view) = (self.repair, self.view);
+        let refusal = |pod| receivers::refusal(pod, repair, self.cluster, view);
+        let is_lost = |pod: &&PodName| {
+            view.lost_node(pod).is_some() && !(step.renews(pod) && view.is_node_off(pod))
+        };
+        if let Some(pod) = pods.iter().find(is_lost) {
+            return self.halt_if_lasting(refusal(pod));
+        }
+        let Some(volume) = step.changes_files_of().and_then(|it| repair.volume(it)) else {
+            return self.step(step);
+        };
+        let pod = &volume.pod;
+        if self.has_failed() {
+            return Decision::Fail(refusal(pod));
+        }
+        if pins::is_replaced(volume, view) {
+            let why = format!("claim {} was deleted or replaced", volume.claim);
+            return self.after(Grace::Confirmation, why, || self.forget_volume(pod));
+        }
+        let awaits_volume = repair.completed().any(|it| it.renews(pod))
+            && (view.claim(pod)).is_none_or(|it| it.state == ClaimState::Pending)
+            && held_back::holder(pod, &view.observed).is_none();
+        let why = format!(
+            "the new claim {} is not bound yet, and could get the old files. Check that a node \
+             can run {pod}",
+            volume.claim
+        );
+        if !awaits_volume {
+            self.step(step)
+        } else if self.had_local_volumes(pod) {
+            // The outage must not last until the user has added a node.
+            self.after(Grace::Reconnection, why, || self.step(step))
+        } else {
+            Decision::Wait(why)
+        }
+    }
+
+    /// The warning for a comparison that is impossible, unless the snapshot has reached every server.
+    fn unchecked_upload(self) -> Option<String> {
+        let mut completed = self.repair.completed();
+        let is_open =
+            self.set.replicas > 1 && !completed.any(|it| matches!(it, Step::Replicate { .. }));
+        let pod = receivers::unchecked(self.repair, self.view)
+            .into_iter()
+            .next();
+        pod.filter(|_| is_open).map(|pod| {
+            format!(
+                "{pod} may be the only server with the snapshot, which `baoctl status` cannot \
+                 detect. Once the other voters have a leader with your data, replace {pod} with \
+                 `baoctl repair member`"
+            )
+        })
     }
 
     pub(super) fn put_back(self, name: &PodName) -> Decision {
@@ -220,64 +286,52 @@ impl Pass<'_> {
                 .iter()
                 .filter_map(|pod| view.has_marker(pod))
                 .collect();
+            let warn = |why| Decision::Warn(why, Box::new(repair.advanced()));
             return match view.leader() {
+                Some(leader) if view.has_marker(&leader.pod.name).is_none() => fail(format!(
+                    "{} does not report whether it has the snapshot",
+                    leader.pod.name
+                )),
                 _ if answers.contains(&true) && answers.contains(&false) => {
                     fail("only some servers have applied the snapshot".to_owned())
                 }
-                Some(_) => Decision::Done,
+                Some(_) if marker.expires > view.observed.at => Decision::Done,
+                Some(_) => self.unchecked_upload().map_or(Decision::Done, |it| {
+                    warn(format!("The marker has expired. {it}"))
+                }),
                 None => self.after(
                     Grace::Startup,
                     "the cluster has no leader".to_owned(),
                     || {
-                        Decision::Warn(
-                            "The cluster has no leader".to_owned(),
-                            Box::new(repair.advanced()),
-                        )
+                        let risk = self
+                            .unchecked_upload()
+                            .map_or_else(String::new, |it| format!(". {it}"));
+                        warn(format!("The cluster has no leader{risk}"))
                     },
                 ),
             };
         };
         if let Some(pod) = diverged.first() {
             let why = format!("the data of {pod} differs from the leader's");
-            return match plan::may_remove(pod, view) {
-                Ok(_) if !self.memory.options.skips_unreachable => {
-                    self.after(Grace::Confirmation, why, || {
-                        store(
-                            repair.preceded_by([
-                                Step::SetAside { pod: pod.clone() },
-                                Step::replace(pod),
-                            ]),
-                        )
-                    })
-                }
-                Ok(_) => Decision::Fail(Refusal::new(why)),
+            return match removal::may_remove(pod, view) {
+                Ok(_) => self.after(Grace::Confirmation, why, || {
+                    store(
+                        repair
+                            .preceded_by([Step::SetAside { pod: pod.clone() }, Step::replace(pod)]),
+                    )
+                }),
                 Err(obstacle) => fail(format!("{why}, but it cannot be stopped: {obstacle}")),
             };
         }
-        let cannot_serve = |pod: &PodName| {
-            repair
-                .completed()
-                .any(|it| *it == Step::SetAside { pod: pod.clone() })
-                || matches!(
-                    view.condition(pod),
-                    Some(ProblemId::CorruptData | ProblemId::Empty)
-                )
-        };
-        let receivers = marker
-            .pod
-            .clone()
-            .map_or_else(|| view.all_pods(), |it| vec![it]);
-        match receivers
-            .iter()
-            .find(|pod| view.has_marker(pod) != Some(true) && !cannot_serve(pod))
-        {
+        match receivers::unchecked(repair, view).first() {
             Some(pod) if view.is_sealed(pod) && !self.memory.options.skips_unreachable => {
                 self.wait_for(pod)
             }
-            Some(pod) => fail(format!(
-                "{pod} may be the only server that has applied the snapshot, and baoctl cannot \
-                 check that"
-            )),
+            Some(pod) => self.after(
+                Grace::Startup,
+                format!("{pod} does not report whether it has the snapshot"),
+                || Decision::Fail(receivers::refusal(pod, repair, self.cluster, view)),
+            ),
             None => Decision::Done,
         }
     }

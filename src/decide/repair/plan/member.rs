@@ -4,17 +4,11 @@ use super::Draft;
 use crate::{
     decide::{
         assessment::{has_data_of, ways_to_keep},
-        facts::{cluster_ids, leadership},
-        repair::{Removal, View, checks, loss, new_volume},
+        facts::cluster_ids,
+        repair::{Removal, checks, new_volume, removal::may_remove},
         run_choice::Refusal,
     },
-    model::{
-        assessment::{ProblemId, Server},
-        names::PodName,
-        raft::{Membership, quorum},
-        repair::Step,
-        workload::Pod,
-    },
+    model::{assessment::ProblemId, names::PodName, repair::Step},
 };
 
 impl Draft<'_> {
@@ -33,9 +27,7 @@ impl Draft<'_> {
         }
         self.check_nodes_off(false);
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
-        if view.whole.may_have_snapshot(pod) {
-            self.risk(loss::may_have_served(pod).why, None);
-        } else if view.foreign.contains(pod) {
+        if view.foreign.contains(pod) {
             self.warnings.push(format!(
                 "{pod} belongs to another cluster. What clients wrote to it is set aside, and not \
                  merged"
@@ -101,68 +93,4 @@ impl Draft<'_> {
             self.join(pod),
         ])
     }
-}
-
-/// Returns the leader if `pod` may be removed: it is not the leader, and the other healthy,
-/// caught-up voters form a quorum that includes the leader. Otherwise returns the reason.
-pub(in crate::decide::repair) fn may_remove<'a>(
-    pod: &PodName,
-    view: &'a View,
-) -> Result<&'a Pod, String> {
-    let leader = view.leader().ok_or("the cluster has no leader")?;
-    if leader.pod.name == *pod {
-        return Err(format!(
-            "{pod} is the leader; to move the leadership, run `bao operator step-down`"
-        ));
-    }
-    view.check_leader_data()?;
-    if view.removal != Removal::Required {
-        let mut others = view.assessment.servers.iter().filter(|it| {
-            it.pod != *pod && view.observed.possible_voters().any(|voter| voter == it.pod)
-        });
-        if let Some(other) = others.find(|it| it.condition.is_some()) {
-            return Err(format!(
-                "{} is not healthy, so replacing {pod} needs a token that may remove it from Raft",
-                other.pod
-            ));
-        }
-        // If the leader stays active without this server, the other voters must form a quorum.
-        if view.observed.membership.unknown().is_some()
-            && !view.may_store_writes(pod)
-            && leadership::followed(&view.observed).is_some()
-        {
-            return Ok(leader);
-        }
-    }
-    if let Some(why) = view.observed.membership.unknown() {
-        let remedy = if view.removal == Removal::Required {
-            ""
-        } else {
-            "; to replace a running member, pass a token"
-        };
-        return Err(format!("cannot read the Raft configuration: {why}{remedy}"));
-    }
-    // Count the voters in the Raft configuration, not the pods: after a recovery, there are fewer
-    // voters than pods.
-    let voters: Vec<_> = view
-        .list()
-        .into_iter()
-        .flat_map(Membership::voters)
-        .collect();
-    let differs = view.whole.may_have_snapshot(pod);
-    // Servers with the snapshot count only for each other, or none of several could be replaced.
-    let is_healthy = |server: &&Server| {
-        server.pod != *pod
-            && (differs || !view.whole.may_have_snapshot(&server.pod))
-            && server.condition.is_none()
-            && view.peer(&server.pod).is_some_and(|it| it.voter)
-    };
-    let healthy: Vec<&Server> = view.assessment.servers.iter().filter(is_healthy).collect();
-    let quorum = quorum(voters.len());
-    if healthy.len() < quorum || healthy.iter().all(|it| it.pod != leader.pod.name) {
-        return Err(format!(
-            "fewer than {quorum} voters other than {pod} are healthy and caught up"
-        ));
-    }
-    Ok(leader)
 }

@@ -7,7 +7,7 @@ mod migration_source;
 mod quorum;
 mod restore;
 
-pub(super) use self::{member::may_remove, restore::may_upload};
+pub(super) use self::restore::may_upload;
 use crate::{
     decide::{
         facts::{cluster_ids, image_version, members},
@@ -173,8 +173,6 @@ pub(crate) fn propose(
         backup: None,
         later_backups: Vec::new(),
         stale: Vec::new(),
-        undiscarded: Vec::new(),
-        untrusted: view.whole.differing.clone(),
         migration: draft.migration,
     };
     let checked = [

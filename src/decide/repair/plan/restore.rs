@@ -165,10 +165,6 @@ impl Draft<'_> {
         self.warnings.push(format!(
             "The cluster is down until {first} serves the snapshot with {image}"
         ));
-        if let Err(why) = view.check_leader_data() {
-            self.warnings
-                .push(format!("The backup may lack data, because {why}"));
-        }
         let name = || first.clone();
         let save = view.leader().map(|it| Step::TrySave {
             pod: it.pod.name.clone(),

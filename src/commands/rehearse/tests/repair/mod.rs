@@ -5,6 +5,7 @@ mod environment;
 mod held;
 mod incidents;
 mod kubectl;
+mod receivers;
 mod setups;
 mod storage;
 mod sweep;

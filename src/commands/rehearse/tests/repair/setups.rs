@@ -246,6 +246,14 @@ const OTHERS: &[Setup] = &[
             lagging(damaged(PARALLEL, CLAIMS_DELETED_ON_DEAD_NODES)),
         ),
     ),
+    setup(
+        "reinitialize-old-directory",
+        REINITIALIZE,
+        Installation {
+            provisioning: Duration::from_secs(60),
+            ..stored_on(Provisioner::NamedDirectory, PARALLEL)
+        },
+    ),
     setup("claims-deleted", RESTORE, damaged(PARALLEL, CLAIMS_DELETED)),
     setup(
         "no-provisioner",

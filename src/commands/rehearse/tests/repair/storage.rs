@@ -9,7 +9,6 @@ use super::{
     terminal::{Terminal, words},
     user::{self, NEEDED_RETURN},
 };
-use crate::sim::repair::Change;
 
 /// The verbs of the `kubectl` commands that made the cluster healthy without further help.
 #[track_caller]
@@ -170,93 +169,6 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
     }
     assert_eq!(terminal.baoctl(&command), Ok(()));
     assert_eq!(user::follow_advice(&mut terminal, false), Ok(()));
-}
-
-const SNAPSHOT_PROBLEM: &str = "problem: prod-0 may have the snapshot";
-
-/// Cancels a restore after prod-0 has applied the snapshot and lost its node.
-fn cancelled_without_the_restored_server(setup: &str) -> Terminal {
-    let case = format!("{setup} start:before:delete-prod-0#2:dead-node-0");
-    let mut terminal = case::begin(&case).0;
-    let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
-    assert_eq!(terminal.baoctl(&skip), Ok(()));
-    terminal.wait(45);
-    terminal
-}
-
-/// Follows the advice of `status`, and checks that it leads back to the data from before the restore.
-#[track_caller]
-fn returns_to_the_old_data(terminal: &mut Terminal) {
-    terminal.history.clear();
-    let ended = user::follow_advice(terminal, false);
-    assert_eq!(ended, Ok(()), "{}", transcript(terminal));
-    let remaining = user::commands(&terminal.status());
-    assert!(remaining.is_empty(), "{}", transcript(terminal));
-    let world = terminal.world.lock();
-    let restores: Vec<u32> = world.servers.live_data().map(|it| it.1.restore).collect();
-    drop(world);
-    assert_eq!(restores, [0], "{}", transcript(terminal));
-}
-
-#[test]
-fn a_server_that_returns_with_the_snapshot_is_reported_until_its_data_is_replaced() {
-    for setup in ["reinitialize", "reinitialize-operator"] {
-        let mut terminal = cancelled_without_the_restored_server(setup);
-        assert!(terminal.world.lock().bring_back());
-        terminal.wait(90);
-        terminal.status();
-        let so_far = transcript(&terminal);
-        assert!(so_far.contains(SNAPSHOT_PROBLEM), "{so_far}");
-        let cautious = words("baoctl repair member prod -n vault prod-0");
-        assert_eq!(terminal.baoctl(&cautious), Ok(()));
-        let refused = terminal.history.last().expect("a result");
-        assert!(
-            refused.error.contains("may have served"),
-            "{}",
-            transcript(&terminal)
-        );
-        returns_to_the_old_data(&mut terminal);
-    }
-}
-
-#[test]
-fn a_server_that_leads_alone_with_the_snapshot_is_another_cluster() {
-    let mut terminal = cancelled_without_the_restored_server("reinitialize");
-    terminal.world.lock().begin_change(Change::Corrupt(2));
-    terminal.wait(45);
-    assert!(terminal.world.lock().bring_back());
-    terminal.wait(90);
-    terminal.status();
-    let so_far = transcript(&terminal);
-    assert!(
-        so_far.contains("the original data is on prod-1, and not on prod-0"),
-        "{so_far}"
-    );
-
-    let recovery = "baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2";
-    assert_eq!(terminal.baoctl(&words(recovery)), Ok(()));
-    let refused = terminal.history.last().expect("a result");
-    assert!(
-        refused
-            .error
-            .contains("prod-0 may have served the snapshot"),
-        "{}",
-        transcript(&terminal)
-    );
-    returns_to_the_old_data(&mut terminal);
-}
-
-#[test]
-fn a_server_that_had_the_snapshot_is_healthy_after_the_printed_repair() {
-    let mut terminal = cancelled_without_the_restored_server("reinitialize");
-    let cancelled = terminal.history.last().expect("a result");
-    let repair = user::commands(&cancelled.steps).remove(0);
-    assert_eq!(terminal.baoctl(&repair), Ok(()));
-    let code = terminal.history.last().expect("a result").code;
-    terminal.status();
-    let transcript = transcript(&terminal);
-    assert_eq!(code, Some(OK[0]), "{transcript}");
-    assert!(!transcript.contains(SNAPSHOT_PROBLEM), "{transcript}");
 }
 
 #[test]
