@@ -234,7 +234,11 @@ pub(crate) fn after_cancellation(
     // A server on a new claim may have joined through `retry_join`.
     let mut left_out: Vec<&PodName> = left_out(repair)
         .filter(|it| {
-            !repair.is_absent(it) && (repair.changes_files_of(it) || view.condition(it).is_some())
+            !repair.is_absent(it)
+                && (repair.changes_files_of(it)
+                    || view
+                        .condition(it)
+                        .is_some_and(|it| it != ProblemId::NonVoter))
         })
         .collect();
     let is_withheld = |pod: &PodName| view.is_withheld(pod) && !left_out.contains(&pod);

@@ -6,13 +6,14 @@
 
 use super::{View, checks, new_volume, pins, removal, temporary};
 use crate::{
-    decide::run_choice::Refusal,
+    decide::{facts::absent_servers, run_choice::Refusal},
     model::{
         assessment::ProblemId,
         command::Command,
         names::{ClusterRef, PodName},
         next_step::NextStep,
-        repair::{ClaimState, Goal, Repair, Request, Step},
+        raft::quorum,
+        repair::{ClaimState, Goal, Repair, Request, Step, Volume},
     },
 };
 
@@ -42,6 +43,19 @@ pub(super) fn unchecked(repair: &Repair, view: &View) -> Vec<PodName> {
         return Vec::new();
     };
     let mut pods = (marker.pod.clone()).map_or_else(|| view.all_pods(), |it| vec![it]);
+    // The receiver can have passed the snapshot on, and still have left a quorum without it.
+    let voters: Vec<PodName> = view.observed.possible_voters().collect();
+    let has_old_data = |pod: &PodName| {
+        view.has_marker(pod) == Some(true)
+            && !repair.was_never_blocked(pod)
+            && repair
+                .volume(pod)
+                .is_some_and(|it| !pins::is_replaced(it, view))
+    };
+    if voters.len() >= quorum(voters.len()) + 2 && !pods.iter().all(has_old_data) {
+        let may_differ = |it: &PodName| !view.is_unsealed(it) || view.has_marker(it) == Some(false);
+        pods.extend(voters.into_iter().filter(may_differ));
+    }
     pods.retain(|pod| {
         view.has_marker(pod) != Some(true)
             && repair
@@ -74,8 +88,11 @@ fn pending(repair: &Repair, view: &View) -> Vec<PodName> {
                     .is_some_and(|it| it.state != ClaimState::Pending)
                 || repair.steps.iter().any(|it| it.renews(pod))
         });
+        let is_kept = |it: &Volume| it.has_data && !pins::is_replaced(it, view);
         // They can form one cluster, so they stop together.
-        if !pods.iter().any(|pod| would_meet_old_data(pod, repair)) {
+        if !repair.volumes.iter().any(is_kept)
+            || !pods.iter().any(|pod| would_meet_old_data(pod, repair))
+        {
             pods.clear();
         }
     } else if repair.remaining().any(|it| *it == Step::Compare)
@@ -114,7 +131,7 @@ pub(super) fn add_steps(
             !matches!(it, Step::Renew { .. }) || new_volume::has_retired_claim(it, view)
         }),
     );
-    let pods = pending(repair, view);
+    let mut pods = pending(repair, view);
     if let Some(pod) =
         (pods.iter()).find(|it| view.lost_node(it).is_some() && !view.is_node_off(it))
     {
@@ -145,11 +162,51 @@ pub(super) fn add_steps(
     {
         repair.steps.push(Step::ShowSelfInit);
     }
+    for volume in unused_volumes(repair, view)? {
+        let pod = volume.pod.clone();
+        pods.push(pod.clone());
+        repair.steps.push(Step::Unblock { pod });
+        repair.volumes.push(volume);
+    }
     let is_planned = |pod| repair.remaining().any(|it| stopped_by(it).contains(pod));
     if !renewals.is_empty() || repair.reinitializes() && !pods.iter().all(is_planned) {
         *repair = stopping_first(repair, renewals, pods, view);
     }
     Ok(())
+}
+
+/// The unused claims that `--reinitialize` has not blocked. If the StatefulSet was scaled up and down
+/// since the upload, their servers can have joined the restored one.
+fn unused_volumes(repair: &Repair, view: &View) -> Result<Vec<Volume>, Refusal> {
+    let first = repair.temporary_server().and_then(|it| repair.volume(it));
+    let first = first.filter(|it| {
+        repair.marker.is_some()
+            && repair
+                .remaining()
+                .any(|step| stopped_by(step).contains(&it.pod))
+    });
+    let Some((first, set)) = first.zip(view.observed.voters.known()) else {
+        return Ok(Vec::new());
+    };
+    if let Some(why) = view.inventory.claims.unknown() {
+        return Err(Refusal::new(format!(
+            "cannot tell which claims may have the snapshot: {why}"
+        )));
+    }
+    let pods = absent_servers::with_volumes(set, &view.inventory).into_iter();
+    let volumes = pods
+        .filter(|it| repair.volume(it).is_none())
+        .filter_map(|pod| {
+            let mut volume = first.of_sibling(&pod);
+            let mut claims = view.claims_of(&pod)?.iter();
+            volume.pin(
+                claims
+                    .find(|it| it.name == volume.claim && it.state == ClaimState::Bound)?
+                    .clone(),
+            );
+            Some(volume)
+        });
+    Ok(volumes.collect())
 }
 
 /// Whether the user gives up the current volume of this server. Repeating a command does not also

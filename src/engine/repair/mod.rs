@@ -490,7 +490,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let may_retry = match act {
             // Always retry: meanwhile, the user can fix the cause or join the server manually.
             Act::Join { .. } | Act::Initialize(_) => true,
-            Act::Files(..) | Act::Terminate(_)
+            Act::Files(..) | Act::Terminate(_) | Act::Create(_)
                 if self.settings.request.options.skips_unreachable && !error.is_transient() =>
             {
                 self.warn(error.to_string());

@@ -134,6 +134,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         });
         let (markers, claims, shares) =
             futures::join!(join_all(lookups), join_all(claims), join_all(shares));
+        // The marker shows that the leader has the data from before the restore, so it may receive
+        // the token. A server with the snapshot can keep naming another leader.
+        let has_old_data = |it: &Pod| markers.contains(&(it.pod.name.clone(), Fact::Known(true)));
+        if self.settings.request.goal == Goal::Cancel
+            && repair.is_some_and(|it| it.marker.is_some() && !it.reinitializes())
+            && leadership::sole_claimant(&observed).is_some_and(has_old_data)
+        {
+            Box::pin(self.members(&mut observed, repair)).await;
+        }
         let mut view = View {
             reserved: Box::pin(self.reserved(repair, &claims)).await,
             markers: markers.into_iter().collect(),

@@ -35,6 +35,21 @@ impl Volume {
             || is_bound && self.bound_to.is_some() && self.bound_to == claim.volume
     }
 
+    /// The corresponding volume of another server of the same StatefulSet.
+    pub(crate) fn of_sibling(&self, pod: &PodName) -> Self {
+        let own = |text: &str| text.replace(self.pod.as_str(), pod.as_str());
+        Self {
+            pod: pod.clone(),
+            claim: own(&self.claim),
+            claim_uid: None,
+            bound_to: None,
+            directory: own(&self.directory),
+            path: own(&self.path),
+            node_id: None,
+            has_data: false,
+        }
+    }
+
     pub(crate) fn pin(&mut self, claim: Claim) {
         (self.claim_uid, self.bound_to) = (Some(claim.uid), claim.volume);
     }

@@ -6,33 +6,54 @@ it the leader, and reading the last write from every server.
 
 from __future__ import annotations
 
-from contextlib import ExitStack, nullcontext
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from fixture import OperatorStandIn
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
 from fixture.node_faults import ResizableVolume
-from fixture.outages import VOLUMES, dead_node, volume_of
+from fixture.outages import VOLUMES, dead_node, pin_volume, volume_of, without_spare_node
 from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check
+from .base import Scenario, built, check
 from .chart_case import GROUP, Entry
-from .drill_case import TEXT, Incident, diagnosed, healthy
-from .repair_case import ACCEPT, HALTED, Case, self_joining
+from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy
+from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
 
-def _restored_on_first_server(ctx: Context, **values: Any) -> tuple[Case, ChartCluster]:
+def _interrupt_restore(case: Case) -> None:
     """Kill a restore once prod-0 has applied a snapshot that lacks the last write."""
-    case, cluster = self_joining(ctx, **values)
     case.store("in the snapshot")
     file = case.save("before.snap")
     case.write(TEXT)
     case.kill(case.run_until("Delete pod prod-0\n", "restore", file, "--reinitialize"))
+
+
+def _restored_on_first_server(ctx: Context, **values: Any) -> tuple[Case, ChartCluster]:
+    case, cluster = self_joining(ctx, **values)
+    _interrupt_restore(case)
     return case, cluster
+
+
+def _lose_nodes(outage: ExitStack, cluster: ChartCluster, ordinals: tuple[int, ...]) -> None:
+    """Move these servers to dead nodes, from which their volumes can move."""
+    cluster.cordon(True)
+    try:
+        for ordinal in ordinals:
+            outage.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
+    finally:
+        cluster.cordon(False)
+
+
+def _scale(cluster: ChartCluster, replicas: int) -> None:
+    cluster.helm_upgrade(replicas=replicas)
+    cluster.shape = replace(cluster.shape, replicas=replicas)
 
 
 def _refuses_to_skip(case: Case) -> dict[str, Any]:
@@ -60,8 +81,7 @@ def node_off(ctx: Context, **values: Any) -> Entry:
         phase = cluster.api.get(f"{VOLUMES}/{volume}")["status"]["phase"]
         check(phase == "Released", f"the old volume is {phase}")
         _has_all_writes(case)
-        cluster.helm_upgrade(replicas=4)
-        cluster.shape = replace(cluster.shape, replicas=4)
+        _scale(cluster, 4)
         return _has_all_writes(case)
 
 
@@ -70,11 +90,7 @@ def moved(ctx: Context) -> Entry:
     case, cluster = _restored_on_first_server(ctx)
     volume = volume_of(cluster, 0)
     with ExitStack() as outage:
-        cluster.cordon(True)
-        try:
-            outage.enter_context(dead_node(cluster, 0, is_volume_local=False))
-        finally:
-            cluster.cordon(False)
+        _lose_nodes(outage, cluster, (0,))
         incident = Incident(case)
         incident.run(incident.chosen(_refuses_to_skip(case)))
         incident.check_used("taint")
@@ -82,15 +98,6 @@ def moved(ctx: Context) -> Entry:
     case.run("repair cancel", ACCEPT)
     check(volume_of(cluster, 0) == volume, "prod-0 has another volume")
     return _has_all_writes(case)
-
-
-def old_directory(ctx: Context) -> Entry:
-    """The new claim is bound late, and gets the directory with the snapshot."""
-    with NamedDirectories(ctx.stack) as provisioner:
-        case, cluster = _restored_on_first_server(ctx, storage_class=provisioner.name)
-        provisioner.delay = 20
-        case.run("repair cancel", ACCEPT, "--new-volume")
-        return _has_all_writes(case)
 
 
 def unwritable(ctx: Context) -> Entry:
@@ -116,24 +123,90 @@ def joined(ctx: Context) -> Entry:
     return _has_all_writes(case)
 
 
-def running(ctx: Context) -> Entry:
-    """In a restore into running servers, only the leader applies the snapshot. Then its node dies."""
-    case, cluster = self_joining(ctx)
-    with ResizableVolume(cluster, 1) as first, ResizableVolume(cluster, 2) as second:
+def late_claim(ctx: Context, is_deleted: bool) -> Entry:
+    """The new claim stays Pending beyond the step's timeout, and then gets the directory with the snapshot."""
+    with NamedDirectories(ctx.stack) as provisioner:
+        case, cluster = _restored_on_first_server(ctx, storage_class=provisioner.name)
+        provisioner.delay = 9999
+        if is_deleted:
+            cluster.api.delete(cluster.shape.path("persistentvolumeclaims", "data-prod-0"))
+            old = cluster.delete_pod(0)
+            until(lambda: cluster.node(0).uid not in (old, "", None), 90, "prod-0 is recreated")
+        else:
+            pin_volume(cluster, 0, cluster.object("pods", "prod-1")["spec"]["nodeName"])
+        flags = () if is_deleted else ("--new-volume",)
+        halt = case.run("repair cancel", ACCEPT, "--skip-unreachable", *flags, "--step-timeout=60s", expect=HALTED)
+        check("not bound yet" in halt["error"]["message"], f"another reason: {halt}")
+        provisioner.delay = 0
+        case.run("repair cancel", ACCEPT, *flags)
+        return _has_all_writes(case)
+
+
+def scaled(ctx: Context) -> Entry:
+    """A server that a scale-up adds copies the snapshot. After the cancellation, the user scales up again."""
+    case, cluster = _restored_on_first_server(ctx)
+    cluster.delete_pod(0)
+    _scale(cluster, 4)
+    until(lambda: cluster.node(3).ready, 120, "prod-3 joins")
+    case.run("repair cancel", ACCEPT, expect=3)
+    _scale(cluster, 3)
+    cluster.until_gone(["prod-3"])
+    case.run("repair cancel", ACCEPT)
+    _scale(cluster, 4)
+    return _has_all_writes(case)
+
+
+def no_spare_node(ctx: Context) -> Entry:
+    """No node can run prod-0 of an operator cluster. The others serve meanwhile, and it creates no second cluster."""
+    cluster = built(ctx, VERSION, ())[0]
+    case = Case(ctx, cluster)
+    with OperatorStandIn(cluster):
+        _interrupt_restore(case)
+        with dead_node(cluster, 0) as node:
+            with without_spare_node(cluster, 0):
+                halt = case.run("repair cancel", ACCEPT, "--node-off", node, "--step-timeout=60s", expect=HALTED)
+                check("cluster of its own" in halt["error"]["message"], f"another reason: {halt}")
+                check(case.read() == TEXT, "the other servers do not serve the old data")
+            case.follow(halt, "cancel")
+        return _has_all_writes(case)
+
+
+@contextmanager
+def _applied_by_minority(ctx: Context, lost: tuple[int, ...], **values: Any) -> Iterator[Case]:
+    """In a restore into running servers, only the `lost` ones apply the snapshot. Their nodes are then dead."""
+    case, cluster = self_joining(ctx, **values)
+    others = [it for it in range(cluster.shape.replicas) if it not in lost]
+    with ExitStack() as stack:
+        volumes = [stack.enter_context(ResizableVolume(cluster, it)) for it in others]
         case.fill(10)
         case.store("in the snapshot")
         file = case.save("before.snap")
         case.store(TEXT)
         run = case.run_until("Save a snapshot", "restore", file, "--step-timeout", "20s")
-        for volume in (first, second):
+        for volume in volumes:
             volume.leave_free(3)
         run.finish(HALTED, seconds=120)
-        with dead_node(cluster, 0):
-            until(lambda: cluster.leader_ordinal() in (1, 2), 60, "a server with the old data leads")
-            for volume in (first, second):
-                volume.leave_free(500)
-            diagnosed(case, "node-lost")
-            Incident(case, settle_seconds=25).resolve(_refuses_to_skip(case)).check_used("--node-off")
+        _lose_nodes(stack, cluster, lost)
+        until(lambda: cluster.leader_ordinal() in others, 60, "a server with the old data leads")
+        for volume in volumes:
+            volume.leave_free(500)
+        diagnosed(case, "node-lost")
+        yield case
+
+
+def running(ctx: Context, lost: tuple[int, ...], replicas: int) -> Entry:
+    """The printed command names every node that may have the snapshot."""
+    with _applied_by_minority(ctx, lost, replicas=replicas) as case:
+        incident = Incident(case, choice="for good", settle_seconds=25).resolve(_refuses_to_skip(case))
+        incident.check_used("--node-off " + ",".join(f"dead-{it}" for it in sorted(lost)))
+        return _has_all_writes(case)
+
+
+def running_returns(ctx: Context, **values: Any) -> Entry:
+    """The former leader returns with the snapshot, and still names itself as the leader."""
+    with _applied_by_minority(ctx, (0,), **values) as case:
+        case.paste(advice(_refuses_to_skip(case)), "taint")
+        Incident(case, settle_seconds=25).resolve(diagnosed(case, "data-differs"))
         return _has_all_writes(case)
 
 
@@ -146,8 +219,34 @@ SCENARIOS = [
         partial(node_off, shamir=True, set_node_id=False, policy="OrderedReady"),
     ),
     Scenario("receiver-moved", GROUP, "the volume with the snapshot moves to another node", moved),
-    Scenario("receiver-old-directory", GROUP, "the new claim has the directory with the snapshot", old_directory),
+    Scenario(
+        "receiver-old-directory",
+        GROUP,
+        "the new claim has the directory with the snapshot",
+        partial(late_claim, is_deleted=False),
+    ),
+    Scenario(
+        "receiver-claim-deleted",
+        GROUP,
+        "the same, after the user has deleted the claim",
+        partial(late_claim, is_deleted=True),
+    ),
+    Scenario("receiver-scaled", GROUP, "an unused claim has the snapshot", scaled),
+    Scenario("receiver-no-spare", GROUP, "no other node can run the server", no_spare_node),
     Scenario("receiver-unwritable", GROUP, "the files with the snapshot cannot be set aside", unwritable),
     Scenario("receiver-joined", GROUP, "a server on a new claim has copied the snapshot", joined),
-    Scenario("receiver-running", GROUP, "a running leader applies the snapshot, and loses its node", running),
+    Scenario(
+        "receiver-running",
+        GROUP,
+        "a running leader applies the snapshot, and loses its node",
+        partial(running, lost=(0,), replicas=3),
+    ),
+    Scenario("receiver-five", GROUP, "the same, for two of five servers", partial(running, lost=(4, 0), replicas=5)),
+    Scenario("receiver-returns", GROUP, "that leader returns", running_returns),
+    Scenario(
+        "receiver-exclusive",
+        GROUP,
+        "it returns on a ReadWriteOncePod claim",
+        partial(running_returns, access_mode="ReadWriteOncePod"),
+    ),
 ]

@@ -148,19 +148,10 @@ impl Pass<'_> {
 
     /// Whether a server only lacks a node, and its old volumes are tied to the node that is off. The
     /// outage must not last until the user has added nodes.
-    fn has_left_its_volume(self, name: &PodName) -> bool {
+    pub(super) fn has_left_its_volume(self, name: &PodName) -> bool {
         let view = self.view;
-        let lacks_node = view
-            .observed
-            .pod(name)
-            .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
-        lacks_node && !view.nodes_off.is_empty() && self.had_local_volumes(name)
-    }
-
-    /// Whether the repair has retired volumes of this server, and each is tied to one node.
-    pub(super) fn had_local_volumes(self, name: &PodName) -> bool {
         let is_tied = |volume: &String| {
-            let found = self.view.inventory.volumes.get(volume);
+            let found = view.inventory.volumes.get(volume);
             found.is_some_and(|it| it.reach == Reach::OneNode)
         };
         let mut old = self
@@ -168,6 +159,13 @@ impl Pass<'_> {
             .retired()
             .filter(|(pod, _)| *pod == name)
             .peekable();
-        old.peek().is_some() && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
+        let lacks_node = view
+            .observed
+            .pod(name)
+            .is_none_or(|it| it.unschedulable.is_some() && !pod_failure::has_unbound_claim(it));
+        lacks_node
+            && !view.nodes_off.is_empty()
+            && old.peek().is_some()
+            && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
     }
 }

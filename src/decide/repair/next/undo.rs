@@ -3,14 +3,14 @@
 use super::{Act, Decision, Grace, Pass, files, store};
 use crate::{
     decide::{
-        repair::{cancel, held_back, pins, receivers, removal},
+        repair::{cancel, checks, held_back, pins, receivers, removal},
         run_choice::Refusal,
     },
     model::{
         assessment::ProblemId,
         names::PodName,
         raft::quorum,
-        repair::{ClaimState, FileOperation, Restart, Step},
+        repair::{ClaimState, FileOperation, Goal, Restart, Step},
         workload::Pod,
     },
 };
@@ -50,6 +50,15 @@ impl Pass<'_> {
             Step::Unblock { pod } if !is_lost && !self.view.reserved.contains(pod) => {
                 files(pod, FileOperation::Unblock)
             }
+            Step::ShowSelfInit => self.unblocked_first_server().map_or_else(
+                || self.step(step),
+                |pod| {
+                    Decision::Wait(format!(
+                        "{pod} has not joined, and would create a cluster of its own if the \
+                         operator ran again. Check that a node can run it"
+                    ))
+                },
+            ),
             _ => self.step(step),
         };
         if !self.memory.options.skips_unreachable {
@@ -81,7 +90,8 @@ impl Pass<'_> {
 
     fn has_failed(self) -> bool {
         self.memory.last.as_ref().is_some_and(|it| {
-            matches!(it.act, Act::Files(..) | Act::Terminate(_)) && !it.has_succeeded
+            matches!(it.act, Act::Files(..) | Act::Terminate(_) | Act::Create(_))
+                && !it.has_succeeded
         })
     }
 
@@ -99,29 +109,46 @@ impl Pass<'_> {
             return self.step(step);
         };
         let pod = &volume.pod;
-        if self.has_failed() {
-            return Decision::Fail(refusal(pod));
-        }
+        let state = view.claim(pod).map(|it| it.state);
         if pins::is_replaced(volume, view) {
-            let why = format!("claim {} was deleted or replaced", volume.claim);
-            return self.after(Grace::Confirmation, why, || self.forget_volume(pod));
+            let forget = || self.forget_volume(pod);
+            let claim = &volume.claim;
+            let is_due = !repair.is_absent(pod) && held_back::holder(pod, &view.observed).is_none();
+            if !is_due || state.is_some_and(|it| it != ClaimState::Pending) {
+                return self.after(
+                    Grace::Confirmation,
+                    format!("claim {claim} was replaced"),
+                    forget,
+                );
+            }
+            let why = format!(
+                "the new claim {claim} is not bound yet, and could get the old files. Check its \
+                 provisioner, and that a node can run {pod}"
+            );
+            return if self.has_left_its_volume(pod) {
+                self.after(Grace::Reconnection, why, forget)
+            } else {
+                Decision::Wait(why)
+            };
         }
-        let awaits_volume = repair.completed().any(|it| it.renews(pod))
-            && (view.claim(pod)).is_none_or(|it| it.state == ClaimState::Pending)
-            && held_back::holder(pod, &view.observed).is_none();
-        let why = format!(
-            "the new claim {} is not bound yet, and could get the old files. Check that a node \
-             can run {pod}",
-            volume.claim
-        );
-        if !awaits_volume {
-            self.step(step)
-        } else if self.had_local_volumes(pod) {
-            // The outage must not last until the user has added a node.
-            self.after(Grace::Reconnection, why, || self.step(step))
-        } else {
-            Decision::Wait(why)
+        let is_stranded = view.condition(pod) == Some(ProblemId::VolumeUnavailable)
+            && state == Some(ClaimState::Bound)
+            && view.observed.pod(pod).is_some_and(|it| it.node.is_none());
+        if self.has_failed() || is_stranded || state == Some(ClaimState::Exclusive) {
+            return self.halt_if_lasting(refusal(pod));
         }
+        self.step(step)
+    }
+
+    /// The first server, if a cancelled restore could not block it on its new claim, and it has not joined.
+    fn unblocked_first_server(self) -> Option<PodName> {
+        let repair = self.repair;
+        Some(PodName::of(&self.set.name, 0)).filter(|pod| {
+            matches!(repair.cancelled, Some(Goal::Restore { .. }))
+                && repair.completed().any(|it| it.renews(pod))
+                && repair.was_never_blocked(pod)
+                && !self.view.is_unsealed(pod)
+        })
     }
 
     /// The warning for a comparison that is impossible, unless the snapshot has reached every server.
@@ -194,6 +221,20 @@ impl Pass<'_> {
             if view.responds(name) && self.memory.last.is_none() {
                 return Decision::Act(Act::Terminate(name.clone()));
             }
+        }
+        // `OrderedReady` would wait for a server that cannot become Ready before these have a leader.
+        let is_deadlocked = |pod: &&PodName| {
+            is_put_back(pod)
+                && !repair.is_absent(pod)
+                && held_back::holder(pod, &view.observed).is_some_and(|it| !is_put_back(it))
+                && checks::gets_template(pod, self.set).is_ok()
+        };
+        if let Some(pod) = names
+            .iter()
+            .find(is_deadlocked)
+            .filter(|_| may_start && repair.reinitializes())
+        {
+            return self.create(pod);
         }
         // A server that was corrupt before the repair does not start now either.
         let mut awaited = names.iter().filter(|pod| {

@@ -10,13 +10,7 @@ use crate::{
         repair::{View, checks, joined},
         run_choice::Refusal,
     },
-    model::{
-        command::Command,
-        names::PodName,
-        raft::quorum,
-        repair::{Step, Volume},
-        workload::Workload,
-    },
+    model::{command::Command, names::PodName, raft::quorum, repair::Step, workload::Workload},
 };
 
 /// The steps that block the absent servers, and those that later let them start empty.
@@ -75,19 +69,10 @@ impl Draft<'_> {
         let model = checks::volume(model, view)?;
         let mut pods = Vec::new();
         for pod in dangerous(set, view) {
-            let own = |text: &str| text.replace(model.pod.as_str(), pod.as_str());
-            let claim = own(&model.claim);
+            let volume = model.of_sibling(&pod);
             let mut claims = view.claims_of(&pod).into_iter().flatten();
-            if claims.any(|it| it.name == claim && it.volume.is_some()) {
-                self.volumes.push(Volume {
-                    claim,
-                    directory: own(&model.directory),
-                    path: own(&model.path),
-                    node_id: None,
-                    bound_to: None,
-                    pod: pod.clone(),
-                    ..model.clone()
-                });
+            if claims.any(|it| it.name == volume.claim && it.volume.is_some()) {
+                self.volumes.push(volume);
                 pods.push(pod);
             }
         }
