@@ -177,7 +177,14 @@ fn by_recovering(repair: &Repair, view: &View) -> Option<Loss> {
             .as_ref()
             .is_some_and(|old| pod.is_none_or(|it| it.terminating || !old.contains(&it.pod)))
     };
-    let losses = by_choosing(survivor, lost, repair.volumes.len(), view);
+    // A blocked server's new pod appears to run for a moment, but cannot open the old data.
+    let is_stopped = |pod: &PodName| {
+        matches!(repair.step(), Some(Step::Replace { pods }) if pods.contains(pod))
+            && is_deleted(pod)
+            && !view.responds(pod)
+    };
+    let others: Vec<PodName> = lost.iter().filter(|it| !is_stopped(it)).cloned().collect();
+    let losses = by_choosing(survivor, &others, repair.volumes.len(), view);
     losses
         .into_iter()
         .next()

@@ -499,3 +499,27 @@ fn a_repair_continues_with_a_new_claim_only_if_it_has_the_same_volume() {
         assert_eq!(proposal.is_ok(), volume == "own");
     }
 }
+
+#[test]
+fn a_recovery_that_was_interrupted_between_its_deletions_compares_only_the_old_pods() {
+    let mut case = quorum();
+    let mut repair = case.at(|it| matches!(it, Step::Replace { .. }));
+    let pods = &mut case.world.voters_mut().pods;
+    repair.replacing = Some(pods[..2].iter().map(|it| it.pod.clone()).collect());
+    let running = ContainerState::Running {
+        since: Some(start()),
+    };
+    (pods[0].container, pods[0].restarts) = (running, 0);
+    let is_refused = |case: &Case, words| {
+        case.plan(Some(&repair))
+            .is_err_and(|it| it.message.contains(words))
+    };
+    assert!(is_refused(&case, "prod-0 does not respond"));
+
+    case.world.voters_mut().pods[0].pod.uid = "new".to_owned();
+    assert_eq!(case.plan(Some(&repair)).map(drop), Ok(()));
+
+    case.returns(1);
+    case.raft(1).applied_index = Some(9000);
+    assert!(is_refused(&case, "prod-1 is at Raft index 9000"));
+}
