@@ -66,6 +66,8 @@ pub(super) fn unchecked(repair: &Repair, view: &View) -> Vec<PodName> {
                 Some(ProblemId::CorruptData | ProblemId::Empty)
             )
     });
+    pods.sort();
+    pods.dedup();
     pods
 }
 

@@ -5,6 +5,7 @@ mod guards;
 mod inventory;
 mod last_image;
 mod migrate;
+mod receivers;
 
 use std::time::Duration;
 

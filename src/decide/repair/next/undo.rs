@@ -3,7 +3,7 @@
 use super::{Act, Decision, Grace, Pass, files, store};
 use crate::{
     decide::{
-        repair::{cancel, checks, held_back, pins, receivers, removal},
+        repair::{cancel, checks, held_back, joined, pins, receivers, removal},
         run_choice::Refusal,
     },
     model::{
@@ -156,14 +156,17 @@ impl Pass<'_> {
         let mut completed = self.repair.completed();
         let is_open =
             self.set.replicas > 1 && !completed.any(|it| matches!(it, Step::Replicate { .. }));
-        let pod = receivers::unchecked(self.repair, self.view)
-            .into_iter()
-            .next();
-        pod.filter(|_| is_open).map(|pod| {
+        let pods = receivers::unchecked(self.repair, self.view);
+        let remedy = if self.set.pod_names().all(|it| pods.contains(&it)) {
+            "Once the leader has your data, replace every other voter".to_owned()
+        } else {
+            let pods = joined(&pods);
+            format!("Once a voter other than {pods} leads and has your data, replace {pods}")
+        };
+        (is_open && !pods.is_empty()).then(|| {
             format!(
-                "{pod} may be the only server with the snapshot, which `baoctl status` cannot \
-                 detect. Once the other voters have a leader with your data, replace {pod} with \
-                 `baoctl repair member`"
+                "The snapshot may have reached only some servers, which `baoctl status` cannot \
+                 detect. {remedy} with `baoctl repair member`"
             )
         })
     }
