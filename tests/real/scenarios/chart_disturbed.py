@@ -18,7 +18,9 @@ def roll(ctx, cluster, *flags):
 
 def released(run):
     """The pods that baoctl let go, in their order."""
-    return [event.pod for event in run.events if started("release")(event)]
+    # baoctl starts a release again if its observation was too old to send the request.
+    pods = (event.body["action"]["pod"] for event in run.events if started("release")(event))
+    return list({pod["uid"]: pod["name"] for pod in pods}.values())
 
 
 def stopped(run, reason):
