@@ -23,7 +23,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, built, check
 from .chart_case import GROUP, Entry
-from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy
+from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
 
@@ -72,16 +72,20 @@ def _has_all_writes(case: Case) -> Entry:
 
 
 def node_off(ctx: Context, **values: Any) -> Entry:
-    """The volume with the snapshot is local to a dead node. The printed commands retain it, and a scale-up follows."""
+    """The volume with the snapshot is local to a dead node. The commands of `status` retain it."""
     case, cluster = _restored_on_first_server(ctx, **values)
     volume = volume_of(cluster, 0)
     with dead_node(cluster, 0), KeyHolder(cluster) if values.get("shamir") else nullcontext():
-        incident = Incident(case, settle_seconds=25).resolve(_refuses_to_skip(case))
-        incident.check_used("--node-off")
+        _refuses_to_skip(case)
+        status = diagnosed(case, "node-lost", tolerated=("blocked", "no-leader", "withheld"))
+        Incident(case, settle_seconds=25).resolve(status).check_used("--node-off")
         phase = cluster.api.get(f"{VOLUMES}/{volume}")["status"]["phase"]
         check(phase == "Released", f"the old volume is {phase}")
         _has_all_writes(case)
         _scale(cluster, 4)
+        _has_all_writes(case)
+        case.token = cluster.token()
+        case.run("upgrade rolling", "--restart", *(["--wait-for-unseal"] if values.get("shamir") else []))
         return _has_all_writes(case)
 
 
@@ -210,6 +214,22 @@ def running_returns(ctx: Context, **values: Any) -> Entry:
         return _has_all_writes(case)
 
 
+def expired(ctx: Context) -> Entry:
+    """The marker has expired, so baoctl cannot compare the servers. The user follows its warning."""
+    with _applied_by_minority(ctx, (0,)) as case:
+        cluster = case.cluster
+        marker = (case.record() or {})["repair"]["marker"]["token"]
+        removal = cluster.node(cluster.leader_ordinal()).ask("POST", "sys/wrapping/unwrap", token=marker)
+        check(removal.status == 200, f"the marker was not removed: {removal.status}")
+        case.expire_marker()
+        result = case.run("repair cancel", "--skip-unreachable")
+        check("replace prod-0 with `baoctl repair member`" in str(result), f"no warning names prod-0: {result}")
+        case.paste(remedies(diagnosed(case, "node-lost")), "taint")
+        until(lambda: cluster.node(0).ready, 120, "prod-0 returns with the snapshot")
+        case.run("repair member", "prod-0")
+        return _has_all_writes(case)
+
+
 SCENARIOS = [
     Scenario("receiver-node-off", GROUP, "a restore is cancelled after the node with the snapshot has died", node_off),
     Scenario(
@@ -243,6 +263,7 @@ SCENARIOS = [
     ),
     Scenario("receiver-five", GROUP, "the same, for two of five servers", partial(running, lost=(4, 0), replicas=5)),
     Scenario("receiver-returns", GROUP, "that leader returns", running_returns),
+    Scenario("receiver-expired", GROUP, "it returns after the marker has expired", expired),
     Scenario(
         "receiver-exclusive",
         GROUP,
