@@ -228,6 +228,9 @@ impl History {
                 let mut catch_up = known.unwrap_or_else(|| CatchUp::begin(lag, now));
                 catch_up.observe(lag, now);
                 self.catch_ups.insert(pod.pod.uid.clone(), catch_up);
+            } else if reading.count < 2 {
+                // A server that falls silent and returns has made no progress.
+                self.catch_ups.extend(before.remove_entry(&pod.pod.uid));
             }
             seen.insert(pod.pod.uid.clone(), reading);
         }

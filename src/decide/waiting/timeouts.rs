@@ -91,7 +91,12 @@ fn waited(blocker: &Blocker, world: &World<'_>) -> Duration {
         // Count from the start of the failure, which may come late in a slow start.
         Blocker::PodNotReady { pod, .. } => world
             .pod(pod)
-            .and_then(|pod| world.history.broken.since(pod)),
+            .and_then(|pod| world.history.broken.since(pod))
+            // Another kind of failure is not progress, so it cannot extend a start forever.
+            .filter(|_| {
+                world.history.waited(blocker, world.now)
+                    < for_start(world.start_timeout, world.observed).max(START_TIMEOUT)
+            }),
         // Count from the last progress: a server that is catching up is not stuck, however long it
         // takes (vault#11983).
         Blocker::NotCaughtUp { pod, .. } => {

@@ -281,6 +281,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             leader_candidates::remember(&mut run_state.history, observed);
             decision = self.apply_rules(run_state, observed);
         }
+        let now = self.ports.clock.monotonic();
+        if run_state
+            .deadlines
+            .resume(&decision, &mut run_state.history, now)
+        {
+            decision = self.apply_rules(run_state, observed);
+        }
         if matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::NoLeader) {
             let listed = Box::pin(listed(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
@@ -315,14 +322,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let Some((blockers, since)) = run_state.last_wait.take() {
             run_state.stopwatch.waited(&blockers, since, now);
         }
-        match &decision {
-            Decision::Wait { blockers } => {
-                run_state.history.wait(blockers, now);
-                run_state.last_wait = Some((blockers.clone(), now));
-            }
-            Decision::Act(_) | Decision::Reached(_) | Decision::Done | Decision::Halt(_) => {
-                run_state.history.wait(&[], now);
-            }
+        run_state
+            .deadlines
+            .record(&decision, &mut run_state.history, now);
+        if let Decision::Wait { blockers } = &decision {
+            run_state.last_wait = Some((blockers.clone(), now));
         }
         decision
     }

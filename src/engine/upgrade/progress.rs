@@ -60,6 +60,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .sum();
         for pod in &done {
             if run_state.done.insert(pod.clone()) {
+                run_state.deadlines.note_progress();
                 let timings = run_state.stopwatch.done(pod, now);
                 if timings.total_ms() > 0 {
                     run_state.pods.push((pod.clone(), timings));
@@ -113,6 +114,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .zip(blockers)
                 .all(|(told, now)| told.same_wait(now));
         let (waiting_s, left_s) = (waited.as_secs(), left.map(|left| left.as_secs()));
+        let same = same || run_state.deadlines.are_recurring(blockers);
+        run_state.told = blockers.to_vec();
         if !same {
             run_state.troubles.clear();
         }
@@ -126,7 +129,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             news |= run_state.troubles.insert(trouble);
         }
         if !same || news {
-            run_state.told = blockers.to_vec();
             run_state.last_heartbeat = now;
             self.emit(EventKind::Waiting {
                 blockers: blockers.to_vec(),

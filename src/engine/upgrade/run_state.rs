@@ -9,7 +9,7 @@ use super::{
     verification::Verifier,
 };
 use crate::{
-    decide::observed::history::History,
+    decide::{observed::history::History, waiting::deadlines::Deadlines},
     engine::{deletion_gate::DeletionGate, late_pods::Late},
     event::PodTimings,
     model::{
@@ -24,6 +24,7 @@ use crate::{
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct RunState {
     pub(super) history: History,
+    pub(super) deadlines: Deadlines,
     pub(super) changes: Changes,
     pub(super) late: Late,
     pub(super) gate: Rc<DeletionGate>,
