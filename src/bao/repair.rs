@@ -15,8 +15,7 @@ use super::{
     auth::Jwt,
     call::{Call, accepted, refusal, whole},
     client::BaoClient,
-    transport::{RepairTransport, Transport},
-    wire::Errors,
+    transport::RepairTransport,
 };
 use crate::{
     model::{
@@ -36,29 +35,6 @@ const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
-
-impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    pub(crate) async fn read_key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
-        Ok(self.seal(pod).await?.n)
-    }
-
-    pub(crate) async fn look_up_marker(
-        &self,
-        pod: &Pod,
-        marker: &Marker,
-    ) -> Result<bool, PortError> {
-        let body = json!({ "token": marker.token });
-        let call = Call::post("sys/wrapping/lookup", Some(&body))?;
-        let response = self.caller.send(pod, call, None).await?;
-        let errors = serde_json::from_slice::<Errors>(response.body());
-        let is_gone = errors.is_ok_and(|it| it.mentions(&["wrapping token is not valid"]));
-        match response.status() {
-            StatusCode::OK => Ok(true),
-            StatusCode::BAD_REQUEST if is_gone => Ok(false),
-            status => Err(refusal(status, response.body())),
-        }
-    }
-}
 
 impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     async fn join(
@@ -143,10 +119,6 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         })
     }
 
-    async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
-        self.read_key_shares(pod).await
-    }
-
     async fn root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError> {
         self.read_root_mounts(pod).await
     }
@@ -197,10 +169,6 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
             pod: Some(leader.pod.name.clone()),
             is_applied: false,
         })
-    }
-
-    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError> {
-        self.look_up_marker(pod, marker).await
     }
 
     async fn upload(

@@ -122,6 +122,8 @@ pub(super) struct SealBody {
     pub(super) n: u32,
     progress: u32,
     #[serde(default)]
+    pub(super) migration: bool,
+    #[serde(default)]
     recovery_seal: bool,
     storage_type: Option<String>,
 }

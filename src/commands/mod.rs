@@ -2,7 +2,6 @@
 
 pub mod completions;
 mod connect;
-mod evidence;
 mod fleet;
 mod guide;
 mod output;

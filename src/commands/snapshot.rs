@@ -18,8 +18,8 @@ use super::{
         lease_holder::driver,
         session::{KubeSession, Session},
     },
-    evidence,
     output::suggestions::Suggestions,
+    preflight::settings,
     process::signals,
     shown, snapshot_format, snapshot_trial, status, wait_for,
 };
@@ -175,7 +175,7 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     }
     // The leader encrypts the end of a snapshot with its seal, and hangs if that does.
     drop(session.ports().nodes.seal_status(leader).await);
-    if let Some((seal, log)) = evidence::seal_log(session, &observed).await
+    if let Some((seal, log)) = settings::seal_log(session, &observed).await
         && let Some(line) = server_log::failed_seal_test(&log, observed.at)
     {
         let why = format!("{name} cannot use its {seal} seal: {line}");

@@ -6,11 +6,12 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    assessment::assess,
+    assessment::{Gate, assess, gate},
     facts::{image_version, leadership},
 };
 use crate::model::{
-    assessment::{Assessment, Evidence, Severity},
+    assessment::Assessment,
+    evidence::Evidence,
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
@@ -167,12 +168,12 @@ pub(crate) fn health(
     })
 }
 
-/// Checks that every voter serves under one leader, and that no problem is worse than a warning.
-fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
+/// Checks that every voter serves under one leader, and that no problem stops a fleet.
+pub(super) fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
     let health = &assessment.health;
     let problems = assessment.problems.iter();
     let problems: Vec<_> = problems
-        .filter(|it| it.severity != Severity::Warning)
+        .filter(|it| gate(it.id).0 != Gate::Passes)
         .collect();
     let code = if health.unseen.is_some() {
         ExitCode::Unreachable
@@ -243,7 +244,7 @@ mod tests {
     fn healthy_since(example: &Example) -> Result<Timestamp, Unhealthy> {
         health(
             &example.observed,
-            &Evidence::default(),
+            &Evidence::unread(),
             &Version::new(2, 7, 2),
         )
         .map(|it| it.since)
@@ -357,7 +358,7 @@ mod tests {
         }
         let other = health(
             &at_rest().observed,
-            &Evidence::default(),
+            &Evidence::unread(),
             &Version::new(2, 7, 3),
         );
         assert!(other.is_err_and(|it| it.why.contains("runs 2.7.2")));

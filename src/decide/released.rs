@@ -65,11 +65,14 @@ pub mod advice {
             run,
             observed,
         };
-        let evidence = crate::model::assessment::Evidence::default();
-        let diagnosis = Some(halt)
-            .filter(|it| halt_cause::is_about_servers(it))
-            .map(|it| halt_cause::diagnose(&mut it.clone(), observed, &evidence));
-        next_step::lines(&halted.after(diagnosis.unwrap_or_default(), start_timeout))
+        let evidence = crate::model::evidence::Evidence::unread();
+        let context = crate::decide::assessment::Context {
+            observed,
+            evidence: &evidence,
+        };
+        let assessment = crate::decide::assessment::assess(observed, &evidence);
+        let diagnosis = halt_cause::diagnose(&mut halt.clone(), None, context, &assessment);
+        next_step::lines(&halted.after(diagnosis, start_timeout))
     }
 }
 

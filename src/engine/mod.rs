@@ -2,11 +2,10 @@
 //! `k8s/operator/jobs.rs` (for the Job that it creates) have their own wait loops.
 
 mod answers;
-mod assessment;
 mod blue_green;
 mod deletion_gate;
 mod emit;
-mod inventory;
+pub(crate) mod examine;
 mod late_pods;
 mod leader_evidence;
 mod lease;
@@ -18,14 +17,12 @@ pub(crate) mod trial;
 mod upgrade;
 mod with_deadlines;
 
-pub(crate) use assessment::{gather_evidence, temporary_servers};
 pub use emit::Events;
-pub(crate) use inventory::{gather_inventory, replaced_key};
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;
 pub use stop::{Stop, StopReason, Stopper};
 pub use upgrade::{End, Engine, Outcome, catch_up, survey};
-pub(crate) use upgrade::{Verifier, is_locked_by_admission};
+pub(crate) use upgrade::{Inspectors, Verifier, is_locked_by_admission};
 pub use with_deadlines::WithDeadlines;
 
 use std::time::Duration;

@@ -11,7 +11,7 @@ use super::{
     blue_green, late_pods,
 };
 use crate::{
-    decide::facts::{cluster_ids, leadership, storage_type},
+    decide::facts::{cluster_ids, leadership, members, storage_type},
     model::{
         colour_parts::ColourParts,
         fact::Fact,
@@ -152,6 +152,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         } else {
             members.await.into()
         };
+        members::match_by_ip(&mut observed);
         if let (Fact::Known(list), Fact::Known(voters)) =
             (&mut observed.membership, &observed.voters)
             && list.autopilot.is_none()

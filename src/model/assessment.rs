@@ -1,13 +1,10 @@
 //! What is wrong with a cluster. `status`, preflight, halts and the fleet gate all report this.
 
-use std::collections::BTreeMap;
-
 use serde::{Serialize, Serializer};
 
 use super::{
-    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, inventory::Inventory,
-    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, repair::Repair,
-    server_config, template_revision::TemplateRevision, version::Version, warning::Warning,
+    cluster_health::ClusterHealth, log_cause::LogCause, names::PodName, next_step::NextStep,
+    raft::Membership, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -20,6 +17,13 @@ pub(crate) struct Assessment {
     pub(crate) servers: Vec<Server>,
     /// The problems, the most severe first. Empty if the cluster is healthy.
     pub(crate) problems: Vec<Problem>,
+    /// Facts that are not problems, such as a majority of the voters in one zone, or something that
+    /// baoctl could not check.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) notes: Vec<String>,
+    /// Why the servers of lost nodes may have nowhere to start.
+    #[serde(skip)]
+    pub(crate) node_shortage: Option<String>,
     /// The leader and the quorum, counting only the voters that replicate.
     #[serde(skip)]
     pub(crate) health: ClusterHealth,
@@ -53,6 +57,16 @@ impl Assessment {
         problems.any(|it| matches!(it.logged, Some((LogCause::BrokenVolume, _))))
     }
 
+    pub(crate) fn problem(&self, id: ProblemId) -> Option<&Problem> {
+        self.problems.iter().find(|it| it.id == id)
+    }
+
+    /// The problem that keeps this server from working now.
+    pub(crate) fn condition_of(&self, pod: &PodName) -> Option<&Problem> {
+        let id = self.servers.iter().find(|it| it.pod == *pod)?.condition?;
+        (self.problems.iter()).find(|it| it.id == id && it.pods.contains(pod))
+    }
+
     /// Whether data or availability is at risk.
     pub(crate) fn is_at_risk(&self) -> bool {
         let is_critical = |problem: &Problem| problem.severity == Severity::Critical;
@@ -74,6 +88,12 @@ pub(crate) struct Server {
     /// The cluster ID that the server reports, or null if it reports none, as a sealed or empty
     /// server does.
     pub(crate) cluster_id: Option<String>,
+    /// The node of the server's pod, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) node: Option<String>,
+    /// The zone of that node, if it has one and baoctl may read nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) zone: Option<String>,
     /// `healthy`, or the id of the server's problem.
     #[serde(serialize_with = "condition")]
     #[cfg_attr(test, schemars(with = "String"))]
@@ -158,6 +178,16 @@ impl Problem {
         self.logged.map(|(cause, _)| cause)
     }
 
+    pub(crate) fn on(mut self, pods: impl IntoIterator<Item = PodName>) -> Self {
+        self.pods.extend(pods);
+        self
+    }
+
+    /// The evidence, as notes, followed by the next steps.
+    pub(crate) fn advice(&self) -> impl Iterator<Item = NextStep> {
+        (self.evidence.iter().map(NextStep::note)).chain(self.next_steps.iter().cloned())
+    }
+
     pub(crate) fn evidence(mut self, lines: impl IntoIterator<Item = String>) -> Self {
         self.evidence.extend(lines);
         self
@@ -235,12 +265,36 @@ problems! {
     NoLeader "no-leader" Critical true,
         "No leader has a majority, so writes fail.",
         "Fix the problems of the servers, and undo a scale-down. Do not restart a server that responds.";
+    RequestsHang "requests-hang" Critical false,
+        "A server reports that it is healthy, but completes no request. The usual cause is a blocked audit device or volume.",
+        "If the other voters are healthy, restart its pod. Then fix the device or the volume.";
+    DeadEndpoint "dead-endpoint" Critical true,
+        "A Service sends clients to a pod on a lost node, or to a former leader that is down.",
+        "[Take the pod out of the Services](#services-and-lost-nodes).";
     StorageChange "storage-change" Critical false,
         "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
         "Restart no pod. Revert the Helm values, or [migrate](../guides/migrate.md) a standalone server to Raft.";
     AheadOfLeader "ahead-of-leader" Critical false,
-        "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes.",
+        "A standby has applied Raft entries that the leader never had, for example after volumes were restored from backups of different ages. It skips the leader's writes, and can keep naming a former leader.",
         "[Replace the member](../guides/repair.md#replace-a-member), even if the problem [disappears](#what-status-cannot-see).";
+    ServiceMissing "service-missing" Error false,
+        "The headless Service that gives the servers their Raft addresses is gone, or does not select their pods. A server that restarts is cut off.",
+        "Restart no pod. Apply the Helm values again, or let the operator recreate the Service.";
+    NoEndpoint "no-endpoint" Error false,
+        "A Service of the cluster reaches no server, although the leader is Ready.",
+        "Correct the Service's selector or target port, or the pods' labels.";
+    UnusedClaims "unused-claims" Error false,
+        "The servers are empty, and the release has claims from a StatefulSet with another name.",
+        "Do not initialize the servers. Restore the previous name, such as `fullnameOverride`.";
+    SealChange "seal-change" Error false,
+        "On a chart cluster, a restarted server would have another type of seal, and would not unseal.",
+        "Restart no pod. Revert the Helm values, unless you are migrating the seal.";
+    SealMigration "seal-migration" Error false,
+        "A server has started with another type of seal than its data has.",
+        "Revert the seal's stanza, or finish the migration with `bao operator unseal -migrate`.";
+    Restarting "restarting" Error true,
+        "A container starts, but [keeps being stopped](#restarts), for example by its liveness probe or its memory limit.",
+        "Correct the probe or the limit, and roll that change out without a new version.";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
         "[Replace the member](../guides/repair.md#replace-a-member).";
@@ -334,52 +388,6 @@ impl Serialize for ProblemId {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         to.serialize_str(self.name())
     }
-}
-
-/// The extra inputs of an assessment, besides the observation: logs, and the results of additional
-/// requests. Any of them may be missing.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Evidence {
-    /// The logs of the servers that show a symptom, or of the container that keeps one from starting.
-    pub(crate) logs: BTreeMap<PodName, Vec<String>>,
-    /// What Kubernetes has reported about those pods, newest first.
-    pub(crate) warnings: BTreeMap<PodName, Vec<Warning>>,
-    /// The history of the voters' pod template. It is read only if a newer version has led.
-    pub(crate) revisions: Vec<TemplateRevision>,
-    /// The log lines that list Raft members, if the servers belong to several clusters or no
-    /// majority of the pods confirms a leader.
-    pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
-    /// Whether each server handled a read itself. A standby that redirects the read to the leader
-    /// may have failed its setup.
-    pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
-    /// For each standby that was behind, its applied index a few seconds later.
-    pub(crate) applied_later: BTreeMap<PodName, u64>,
-    /// The end of the leader's log, read again after a standby seemed to be ahead of it.
-    pub(crate) leader_later: Option<u64>,
-    /// The last Raft configuration that a run read. It determines the quorum if no leader reports
-    /// the current one.
-    pub(crate) last_members: Option<Membership>,
-    pub(crate) namespaces: NamespaceSeals,
-    /// The servers' configuration, which shows the storage of those that are empty or down.
-    pub(crate) servers: Vec<server_config::Server>,
-    /// The type of an external seal. It is read only if the elected leader does not respond.
-    pub(crate) external_seal: Option<String>,
-    /// The Secret with the seal's key, if it has changed since the servers started. It is read only
-    /// if a claim is being deleted.
-    pub(crate) replaced_key: Option<String>,
-    /// Whether the node of each unavailable pod is Ready. Empty if baoctl may not read nodes.
-    pub(crate) ready_nodes: BTreeMap<String, bool>,
-    /// Whether each server has the marker of an unfinished restore. A server that may lack it only
-    /// because it is behind is omitted.
-    pub(crate) markers: BTreeMap<PodName, bool>,
-    /// Whether a server reports the key shares of the temporary cluster of a cancelled
-    /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
-    pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
-    /// Whether the pod template mounts the data volume read-only.
-    pub(crate) has_read_only_data: bool,
-    pub(crate) inventory: Inventory,
-    /// The record of an unfinished repair.
-    pub(crate) repair: Option<Repair>,
 }
 
 #[cfg(test)]

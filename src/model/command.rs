@@ -143,9 +143,9 @@ impl Command {
         let is_harmless = matches!(
             words,
             [
-                "describe" | "exec" | "get" | "history" | "list" | "logs" | "wait",
+                "describe" | "exec" | "get" | "history" | "label" | "list" | "logs" | "wait",
                 ..
-            ] | ["patch", "persistentvolume", ..]
+            ] | ["patch", "persistentvolume" | "service", ..]
         );
         [Self::KUBECTL, Self::HELM].contains(&self.program.as_str()) && !is_harmless
     }

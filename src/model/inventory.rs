@@ -15,6 +15,8 @@ pub(crate) struct Inventory {
     /// The claims from the templates of the voters' StatefulSet, by pod. This includes the pods that
     /// the StatefulSet no longer runs.
     pub(crate) claims: Fact<BTreeMap<PodName, Vec<Claim>>>,
+    /// The bound claims that have the StatefulSet's labels, but the name of another StatefulSet.
+    pub(crate) unused: Vec<String>,
     /// The PersistentVolumes that were read, by name. Any other volume is unknown.
     pub(crate) volumes: BTreeMap<String, PersistentVolume>,
     /// The servers that have a claim that is being deleted, and a helper pod that keeps it.
@@ -25,6 +27,7 @@ impl Default for Inventory {
     fn default() -> Self {
         Self {
             claims: Fact::Unknown("the claims were not read".to_owned()),
+            unused: Vec::new(),
             volumes: BTreeMap::new(),
             helpers: Vec::new(),
         }

@@ -217,6 +217,18 @@ impl Server {
         }
     }
 
+    /// The running and the next type of seal, if they are known to differ.
+    pub(crate) fn seal_change(&self) -> Option<(&str, &str)> {
+        let to = self.next_seal().filter(|_| !self.keeps_its_seal())?;
+        let configured = self.running.as_ref().filter(|config| config.gap.is_none());
+        let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
+        let from = self.reported_seal().or(configured)?;
+        // The names may differ without a change of seal if the seal is a KMS plugin. The configuration
+        // has a name that the user chose freely, while the server reports the plugin's own type.
+        let is_renamed = from != SHAMIR && self.next.declares("kms", to);
+        (from != to && !is_renamed).then_some((from, to))
+    }
+
     fn changes(&self) -> Vec<ConfigChange> {
         let Some(running) = &self.running else {
             return Vec::new();

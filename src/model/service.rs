@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::names::PodRef;
+use super::{names::PodRef, workload::Labels};
 
 /// The label that service registration sets to `"true"` on the leader's pod and to
 /// `"false"` on the others.
@@ -24,6 +24,19 @@ pub struct Service {
     pub publishes_not_ready: bool,
     /// The pods that receive its connections.
     pub endpoints: Vec<PodRef>,
+}
+
+impl Service {
+    pub(crate) fn selects(&self, labels: &Labels) -> bool {
+        (self.selector.iter()).all(|(key, value)| labels.get(key) == Some(value))
+    }
+
+    /// Whether the Service is meant to reach only the leader.
+    pub(crate) fn follows_leader(&self) -> bool {
+        self.selector
+            .get(ACTIVE_LABEL)
+            .is_some_and(|it| it == "true")
+    }
 }
 
 /// A Service that reached the leader before the run.

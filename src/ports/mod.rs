@@ -5,6 +5,7 @@
 mod blue_green;
 mod clock;
 mod error;
+pub(crate) mod examine;
 mod nodes;
 mod probes;
 pub(crate) mod repair;

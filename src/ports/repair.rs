@@ -1,17 +1,16 @@
 //! The Kubernetes and OpenBao operations that only a repair needs.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs::File,
-    time::Duration,
-};
+use std::{collections::BTreeSet, fs::File, time::Duration};
 
 use secrecy::SecretString;
 
-use super::{PortError, WriteMode};
+use super::{
+    PortError, WriteMode,
+    examine::{ExamineKube, ExamineNodes},
+};
 use crate::model::{
     fact::Fact,
-    inventory::{PersistentVolume, Supply},
+    inventory::{Inventory, PersistentVolume, Supply},
     names::{PodName, PodRef},
     record::RunRecord,
     repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
@@ -82,7 +81,7 @@ pub(crate) enum Deletion {
     Forced,
 }
 
-pub(crate) trait RepairKube {
+pub(crate) trait RepairKube: ExamineKube {
     async fn recorded(&self) -> Result<Recorded, PortError>;
 
     /// Applies `write`, but only if the stored repair still equals `previous`.
@@ -106,11 +105,8 @@ pub(crate) trait RepairKube {
     /// Returns a PersistentVolumeClaim, or `None` if it does not exist.
     async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError>;
 
-    /// Returns every claim from the StatefulSet's claim templates, including those beyond its replicas.
-    async fn claims_by_pod(
-        &self,
-        set: &Workload,
-    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError>;
+    /// Returns the claims of an inventory, including those beyond the StatefulSet's replicas.
+    async fn all_claims(&self, set: &Workload) -> Result<Inventory, PortError>;
 
     /// Returns a PersistentVolume, or `None` if it does not exist.
     async fn volume(&self, name: &str) -> Result<Option<PersistentVolume>, PortError>;
@@ -180,7 +176,7 @@ pub(crate) struct TemporaryRoot {
 
 /// The requests that a repair sends to OpenBao servers. If `root` is given, it is used instead of
 /// the user's token.
-pub(crate) trait RepairNodes {
+pub(crate) trait RepairNodes: ExamineNodes {
     /// Asks an empty server to join the leader's Raft cluster. `advertised` is the leader's
     /// `api_addr`, which is tried if joining through the leader's pod name fails.
     async fn join(
@@ -194,9 +190,6 @@ pub(crate) trait RepairNodes {
     /// Initializes and unseals an empty server.
     async fn initialize(&self, pod: &Pod) -> Result<TemporaryRoot, PortError>;
 
-    /// Returns the number of unseal or recovery keys that a server reports.
-    async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError>;
-
     /// Returns the paths of the secrets engines and auth methods in the root namespace.
     async fn root_mounts(&self, pod: &Pod) -> Result<BTreeSet<String>, PortError>;
 
@@ -208,8 +201,6 @@ pub(crate) trait RepairNodes {
         leader: &Pod,
         root: Option<&TemporaryRoot>,
     ) -> Result<Marker, PortError>;
-
-    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError>;
 
     /// Sends a snapshot to the leader. Success only means that the leader has accepted it; the
     /// leader applies it afterwards.

@@ -262,6 +262,21 @@ impl World {
         }
     }
 
+    /// Keeps a server silent for the first half of every period, as a setup that keeps timing out does.
+    /// Call it repeatedly for as long as the server is to flap.
+    #[cfg(test)]
+    pub(crate) fn flap(&mut self, pod: &str, period: std::time::Duration) {
+        let now = self.now();
+        let phase = now.since(SimTime::START).as_secs() % period.as_secs();
+        if let Some(uid) = self
+            .kubernetes
+            .pod_uid(&self.namespace, pod)
+            .filter(|_| phase == 0)
+        {
+            self.freeze(uid.to_owned(), now + period / 2);
+        }
+    }
+
     /// Freezes a server until the given time, without shortening an existing freeze.
     fn freeze(&mut self, uid: String, until: SimTime) {
         let now = self.now();

@@ -52,7 +52,7 @@ pub(crate) fn supplemented(
 ) -> io::Result<()> {
     match (result.document, result.assessment) {
         (Document::UpgradeStatus(status), Some(assessment)) => {
-            status_table::with_problems(out, look, status, &assessment.problems)
+            status_table::assessed(out, look, status, assessment)
         }
         (Document::FleetReport(report), _) => {
             super::fleet::table(out, look, report, result.credentials, result.failures)

@@ -133,7 +133,15 @@ impl<W: Write> Plain<W> {
                 // A command is never wrapped.
                 writeln!(lines, "{stamp}{}", look.paint(tone, &text))?;
             } else {
-                writeln!(lines, "{}", look.line(&stamp, tone, &text))?;
+                let (text, advice) = match event.event {
+                    EventKind::Warning { .. } => text.split_once('\n').unwrap_or((&text, "")),
+                    _ => (text.as_str(), ""),
+                };
+                writeln!(lines, "{}", look.line(&stamp, tone, text))?;
+                // The advice has commands, so it is not wrapped either.
+                for line in advice.lines() {
+                    writeln!(lines, "  {}", look.paint(Tone::Normal, line))?;
+                }
             }
         }
         match &event.event {

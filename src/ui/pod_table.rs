@@ -7,20 +7,34 @@ use super::{
     style::Look,
     table::{self, or_dash},
 };
+use crate::model::assessment::Server;
 
-/// The columns to drop, in this order, if the table is too wide: IMAGE and LAG.
-const SPARE: [usize; 2] = [4, 6];
+/// The columns to drop, in this order, if the table is too wide: IMAGE, LAG, ZONE and NODE.
+const SPARE: [usize; 4] = [4, 6, 8, 7];
 
 /// Writes a row for each pod, with a dash for each unknown value.
 ///
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, pods: &[PodStatus]) -> io::Result<()> {
-    let head = ["POD", "COLOUR", "ROLE", "VERSION", "IMAGE", "STATE", "LAG"];
+    placed(out, look, pods, &[])
+}
+
+/// Like `write`, with the nodes and zones of the `servers`.
+pub(super) fn placed(
+    out: &mut dyn Write,
+    look: Look,
+    pods: &[PodStatus],
+    servers: &[Server],
+) -> io::Result<()> {
+    let head = [
+        "POD", "COLOUR", "ROLE", "VERSION", "IMAGE", "STATE", "LAG", "NODE", "ZONE",
+    ];
     let mut rows = vec![head.map(str::to_owned)];
     let coloured = pods.iter().any(|pod| pod.colour.is_some());
     for pod in pods {
         let colour = pod.colour.map(|colour| colour.to_string());
+        let server = servers.iter().find(|it| it.pod == pod.pod);
         rows.push([
             pod.pod.to_string(),
             if coloured {
@@ -37,6 +51,8 @@ pub fn write(out: &mut dyn Write, look: Look, pods: &[PodStatus]) -> io::Result<
                 _ => pod.state.clone(),
             },
             or_dash(pod.lag.map(|lag| lag.to_string())),
+            server.and_then(|it| it.node.clone()).unwrap_or_default(),
+            server.and_then(|it| it.zone.clone()).unwrap_or_default(),
         ]);
     }
     table::write(out, look, &rows, &SPARE)

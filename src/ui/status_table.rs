@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::model::{
-    assessment::{Problem, ProblemId},
+    assessment::{Assessment, Problem, ProblemId},
     blue_green_run::Until,
     cluster_health::ClusterHealth,
     names::PodName,
@@ -27,16 +27,17 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Result<()> {
-    with_problems(out, look, status, &[])
+    assessed(out, look, status, &Assessment::default())
 }
 
-/// Like `write`, but also shows each of `problems` with its evidence and next steps.
-pub(crate) fn with_problems(
+/// Like `write`, but also shows the notes, and each problem with its evidence and next steps.
+pub(crate) fn assessed(
     out: &mut dyn Write,
     look: Look,
     status: &UpgradeStatus,
-    problems: &[Problem],
+    assessment: &Assessment,
 ) -> io::Result<()> {
+    let problems = &assessment.problems;
     let none = "-".to_owned();
     let title = status
         .cluster
@@ -47,7 +48,15 @@ pub(crate) fn with_problems(
         .iter()
         .filter(|it| !status.problems.contains(&it.message));
     let others = others.map(|it| ("problem", Tone::Bad, it.message.clone()));
-    for (name, tone, value) in facts(look, status, problems).into_iter().chain(others) {
+    let notes = assessment
+        .notes
+        .iter()
+        .map(|it| ("note", Tone::Notice, it.clone()));
+    for (name, tone, value) in facts(look, status, problems)
+        .into_iter()
+        .chain(others)
+        .chain(notes)
+    {
         writeln!(
             out,
             "{}",
@@ -56,7 +65,7 @@ pub(crate) fn with_problems(
     }
     if !status.pods.is_empty() {
         writeln!(out)?;
-        pod_table::write(out, look, &status.pods)?;
+        pod_table::placed(out, look, &status.pods, &assessment.servers)?;
     }
     for problem in problems {
         let pods: Vec<&str> = problem.pods.iter().map(PodName::as_str).collect();

@@ -8,7 +8,7 @@ use super::{api_server::ApiServer, deleted, elsewhere, first_reads::FirstReads};
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{operator::migration, planning::permissions::Access},
-    engine::{self, WithDeadlines},
+    engine::{self, WithDeadlines, examine::Examiner},
     error::Error,
     input,
     k8s::{self, Kube, OperatorAccount, RequestCounts},
@@ -368,6 +368,19 @@ impl<T, C> Session<T, C> {
             ..
         } = &self.kubernetes;
         engine::Ports::new(kube.as_ref(), &self.nodes, clock, *request_timeout)
+    }
+
+    pub(crate) fn examiner(&self) -> Examiner<'_, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C>
+    where
+        C: Clock,
+    {
+        let kubernetes = &self.kubernetes;
+        Examiner::new(
+            kubernetes.kube.as_ref(),
+            &self.nodes,
+            &kubernetes.clock,
+            kubernetes.request_timeout,
+        )
     }
 
     /// Whether baoctl impersonates the operator for writes that the operator's admission policy

@@ -27,11 +27,14 @@ use crate::{
         facts::versions,
         fleet::{self, Healthy, Unhealthy},
     },
-    engine::Stop,
+    engine::{
+        Stop,
+        examine::{Examine as _, Occasion},
+    },
     error::Error,
     event::Event,
     model::{
-        assessment::Evidence, cluster::Cluster, command::Command, fact::Fact, fleet::FleetStrategy,
+        cluster::Cluster, command::Command, evidence::Evidence, fact::Fact, fleet::FleetStrategy,
         next_step::NextStep, observation::Observation,
     },
     ports::Clock,
@@ -202,14 +205,17 @@ impl<C: Connector> Operations<'_, C> {
         let uid = &session.cluster.uid;
         let token = kept.take().filter(|(issuer, _)| issuer == uid);
         let mut token = token.map(|(_, token)| token);
-        let observe = Box::pin(status::observed(&session));
-        let observed = session.reusing_token(&mut token, observe).await;
+        let examine = Box::pin(async {
+            let observed = Box::pin(status::observed(&session)).await;
+            let evidence = session
+                .examiner()
+                .examine(&observed, Occasion::Report)
+                .await;
+            (observed, evidence)
+        });
+        let examined = session.reusing_token(&mut token, examine).await;
         *kept = token.map(|token| (uid.clone(), token));
-        let mut evidence =
-            Box::pin(crate::engine::gather_evidence(session.ports(), &observed)).await;
-        evidence.inventory =
-            Box::pin(crate::commands::evidence::inventory(&session, &observed)).await;
-        Ok((observed, evidence))
+        Ok(examined)
     }
 
     async fn connect(&self, request: &Request) -> Result<Session<C::Transport, C::Clock>, Error> {

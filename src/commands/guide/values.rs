@@ -7,10 +7,18 @@ use crate::{
         preflight::{flags::unused, proposal},
         snapshot,
     },
-    decide::facts::{image_version, storage_advice::Release},
-    engine,
+    decide::{
+        assessment::assess,
+        diagnosis::stall::{self, Causes},
+        facts::{image_version, storage_advice::Release},
+    },
+    engine::{
+        self,
+        examine::{Examine as _, Occasion},
+    },
     error::Error,
     model::{
+        assessment::Problem,
         chart::TemplateOwner,
         chart_hold::{ALL_PODS, ChartHold},
         check_id,
@@ -200,6 +208,8 @@ impl Guide<'_> {
         mut is_met: impl AsyncFnMut(&Seen) -> Result<(), Option<String>>,
     ) -> Result<(), Error> {
         let (mut busy, mut unread) = (None, None);
+        let (mut causes, mut problems) = (Causes::default(), Vec::<Problem>::new());
+        let mut examined = seen.session.kubernetes.clock.monotonic();
         loop {
             // A sync or another user can end the hold, or switch to RollingUpdate, at any time.
             if seen.partition().is_some_and(|it| it < ALL_PODS) {
@@ -222,8 +232,26 @@ impl Guide<'_> {
                 busy = None;
                 self.user.say(&message);
             }
+            // These were found before the last observation, so the awaited change is not among them.
+            for problem in problems.drain(..) {
+                busy = None;
+                self.user.advise(
+                    &format!("Problem: {}", problem.message),
+                    &problem.advice().collect::<Vec<_>>(),
+                );
+            }
             let text = format!("waiting until {condition}; press Ctrl-C to stop");
             busy.get_or_insert_with(|| self.user.busy(&text));
+            if seen.session.kubernetes.clock.monotonic() >= examined + stall::INTERVAL {
+                let examiner = seen.session.examiner();
+                let evidence =
+                    async { Ok(examiner.examine(&seen.observed, Occasion::Run(None)).await) };
+                problems = causes.news(assess(
+                    &seen.observed,
+                    &self.user.unless_stopped(evidence).await?,
+                ));
+                examined = seen.session.kubernetes.clock.monotonic();
+            }
             self.user.unless_stopped(seen.refresh()).await?;
         }
         drop(busy);

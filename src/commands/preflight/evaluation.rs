@@ -2,12 +2,11 @@
 
 use std::{path::Path, time::Duration};
 
-use super::{proposal::Proposal, retry::Retry, saved_snapshot};
+use super::{proposal::Proposal, retry::Retry, saved_snapshot, settings};
 use crate::{
     bao::Transport,
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
-        evidence,
         snapshot::check_destination,
         trial::Planned,
     },
@@ -16,7 +15,10 @@ use crate::{
         safety::{irreversible, services},
         steps::order_choice,
     },
-    engine,
+    engine::{
+        self,
+        examine::{Examine as _, Occasion},
+    },
     k8s::Candidate,
     model::{
         check_id,
@@ -83,7 +85,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
                 Box::pin(proposal.configure(session, &mut survey)).await;
             }
             if survey.backends.is_none() {
-                survey.backends = Box::pin(evidence::plugin_mounts(session, &survey)).await;
+                survey.backends = Box::pin(settings::plugin_mounts(session, &survey)).await;
             }
             if let Err(error) =
                 Box::pin(complete_supplement(session, record, &survey.observed)).await
@@ -150,20 +152,17 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let evidence = evidence::gather(
-            session,
-            &survey.observed,
-            survey.servers.known().cloned().unwrap_or_default(),
-        )
-        .await;
+        let evidence = session
+            .examiner()
+            .examine(&survey.observed, Occasion::Preflight(survey))
+            .await;
         let supplement = Supplement {
-            evidence,
-            servers: session.kubernetes.kube.server_details(),
+            servers: evidence.details().to_vec(),
             backends: session.nodes.backend_details(),
-            cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
-            seal_log: Box::pin(evidence::seal_log(session, &survey.observed)).await,
-            audit_table: Box::pin(evidence::audit_table(session, survey)).await,
-            reviewer_tokens: Box::pin(evidence::reviewer_tokens(session, survey)).await,
+            cleanup: Box::pin(settings::cleanup(session, &survey.observed)).await,
+            seal_log: Box::pin(settings::seal_log(session, &survey.observed)).await,
+            audit_table: Box::pin(settings::audit_table(session, survey)).await,
+            reviewer_tokens: Box::pin(settings::reviewer_tokens(session, survey)).await,
             trial: match (session.is_simulated, self.is_trial_forced) {
                 (true, _) => TrialMode::Unavailable,
                 (false, true) => TrialMode::Forced,
@@ -177,7 +176,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
-        let mut findings = check_with(&preflight, &supplement);
+        let mut findings = check_with(&preflight, &supplement, &evidence);
         self.check_snapshot_file(run, &mut findings);
         self.check_saved_snapshot(run, &survey.observed, &mut findings);
         (findings, trial::assignment(&preflight, &supplement).ok())

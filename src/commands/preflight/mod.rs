@@ -9,6 +9,7 @@ pub(super) mod proposal;
 pub(super) mod refusal;
 mod retry;
 mod saved_snapshot;
+pub(super) mod settings;
 mod targets;
 
 use std::{collections::BTreeSet, time::Duration};
@@ -41,22 +42,27 @@ use crate::{
         trial::TrialArgs,
     },
     decide::{
+        assessment::assess,
         facts::{limits::START_TIMEOUT, storage_type},
-        preflight::Invoker,
+        preflight::{self, Invoker},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
         },
         trial::report::after_refused_seal,
     },
-    engine::learn_from_logs,
+    engine::{
+        examine::{Examine as _, Occasion},
+        learn_from_logs,
+    },
     error::Error,
     k8s::Manifests,
     model::{
         cluster::Cluster,
         command::Command,
+        evidence::Evidence,
         exit_code::ExitCode,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         fleet::FleetStrategy,
         halt_cause::SharedCause,
         intent::{Intent, OrderChoice, StepDownVia},
@@ -172,8 +178,23 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     let trial_screen = extras.screen.filter(|_| extras.trial == TrialArgs::Forced);
     let has_trial = trial_screen.is_some();
+    let is_current = first
+        .observed
+        .workloads()
+        .all(|set| set.pods.iter().all(|it| it.revision == set.update_revision));
+    let mut evidence = None;
+    if is_current && first.observed.user_managed().is_some() {
+        evidence = Some(
+            session
+                .examiner()
+                .examine(&first.observed, Occasion::Report)
+                .await,
+        );
+    }
     if proposal.is_none()
-        && Box::pin(has_change_to_check(session, &first.observed, has_trial)).await
+        && evidence
+            .as_ref()
+            .is_some_and(|it| has_change_to_check(it, &first.observed, has_trial))
     {
         proposal = Proposal::of_restart(&first.observed);
         if let Some(restart) = &proposal {
@@ -199,8 +220,16 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         report.error = refused.map(|error| error.body());
         Document::PreflightReport(Box::new(report))
     };
+    let waivers = trial::waivers(&arguments.waivers, extras.trial);
     let RunChoice::Run { mut run, resumed } = choice else {
-        let findings = Box::pin(without_change(session, cluster, &observed, trial_screen)).await?;
+        let findings = Box::pin(without_change(
+            session,
+            cluster,
+            (&observed, evidence),
+            &waivers,
+            trial_screen,
+        ))
+        .await?;
         // The cluster already runs the target.
         let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
         return Ok(document(findings, version.clone(), version));
@@ -211,7 +240,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         version: run.target.version.clone(),
         image: arguments.image.clone(),
         order: OrderChoice::Auto,
-        waivers: trial::waivers(&arguments.waivers, extras.trial),
+        waivers,
         snapshot: arguments.snapshot.clone(),
         step_down: StepDownVia::Direct,
         take_over: false,
@@ -260,11 +289,25 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     cluster: &Cluster,
-    observed: &Observation,
+    (observed, evidence): (&Observation, Option<Evidence>),
+    waivers: &[Waiver],
     trial_screen: Option<Screen>,
 ) -> Result<Vec<Finding>, Error> {
-    let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, observed)).await;
-    let mut findings: Vec<Finding> = outdated.iter().map(OutdatedConfig::finding).collect();
+    let evidence = match evidence {
+        Some(evidence) => evidence,
+        None => session.examiner().examine(observed, Occasion::Report).await,
+    };
+    let mut findings = preflight::without_change(&assess(observed, &evidence));
+    for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
+        if waivers.contains(&Waiver::IgnoreCheck(finding.id.clone())) {
+            finding.verdict = Verdict::Ignored;
+        }
+    }
+    // A restart can make a cluster with a problem worse.
+    if findings.is_empty() {
+        let outdated = OutdatedConfig::among(evidence.servers().to_vec(), observed);
+        findings.extend(outdated.iter().map(OutdatedConfig::finding));
+    }
     if let Some(screen) = trial_screen {
         let (assignment, new_devices) = (Assignment::new(Reason::Requested), BTreeSet::new());
         let planned =
@@ -294,21 +337,9 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// Whether the checks must run although every pod matches the template.
-async fn has_change_to_check<T: Transport, C: Clock + 'static>(
-    session: &Session<T, C>,
-    observed: &Observation,
-    has_trial: bool,
-) -> bool {
-    if observed
-        .workloads()
-        .any(|set| set.pods.iter().any(|it| it.revision != set.update_revision))
-    {
-        return false;
-    }
-    let servers = super::evidence::chart_storage(session, observed)
-        .await
-        .unwrap_or_default();
-    storage_type::in_use(observed, &servers).is_some()
+fn has_change_to_check(evidence: &Evidence, observed: &Observation, has_trial: bool) -> bool {
+    let servers = evidence.servers();
+    storage_type::in_use(observed, servers).is_some()
         || servers.iter().any(|it| {
             storage_type::pending_change(it, observed).is_some()
                 || has_trial && !it.changed_since_start.is_empty()

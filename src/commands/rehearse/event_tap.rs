@@ -29,6 +29,9 @@ pub(super) struct OutputState {
     /// The plan that a process showed last.
     #[cfg(test)]
     pub(super) plan: Option<crate::model::plan::Plan>,
+    /// The warnings of all processes, with their times.
+    #[cfg(test)]
+    pub(super) warnings: Vec<(Timestamp, String)>,
     /// The sequence number of the last recorded event. It continues across processes.
     shown: u64,
 }
@@ -59,8 +62,10 @@ impl OutputState {
 
     fn show(&mut self, event: &Event) -> io::Result<()> {
         #[cfg(test)]
-        if let EventKind::Planned { plan } = &event.event {
-            self.plan = Some((**plan).clone());
+        match &event.event {
+            EventKind::Planned { plan } => self.plan = Some((**plan).clone()),
+            EventKind::Warning { message } => self.warnings.push((event.at, message.clone())),
+            _ => {}
         }
         let Some(screen) = &mut self.screen else {
             return Ok(());

@@ -23,7 +23,7 @@ use crate::{
     bao::Transport,
     cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        assessment::{assess, rollout_problem, routing_problems, template_problem},
+        assessment::assess,
         diagnosis::login_advice,
         facts::{
             absence::nobody_answers, absent_servers, image_version, leadership, storage_advice,
@@ -33,12 +33,16 @@ use crate::{
         repair::to_end,
         stuck_upgrade::{self, Recovery},
     },
-    engine,
+    engine::{
+        self,
+        examine::{Examine as _, Occasion},
+    },
     error::Error,
     model::{
         assessment::Assessment,
         cluster::{Cluster, Condition},
         command::Command,
+        evidence::Evidence,
         exit_code::ExitCode,
         fact::Fact,
         intent::StepDownVia,
@@ -129,31 +133,17 @@ pub(super) async fn run(
         return session.leaving_no_token(watched).await;
     }
     let once = async {
+        let mut report = observe().await;
+        if supplement.status.check {
+            report.check();
+        }
+        let has_problem = report.has_problem();
         let Report {
             mut status,
             assessment,
-            is_complete,
             ..
-        } = observe().await;
+        } = report;
         status.require_a_response();
-        let has_problem = !assessment.problems.is_empty() || !status.problems.is_empty();
-        if supplement.status.check && status.exit_code == ExitCode::Ok {
-            let code = match (has_problem && assessment.is_at_risk(), has_problem) {
-                (true, _) => ExitCode::HaltedAtRisk,
-                (false, true) => ExitCode::Halted,
-                // Fail the check if anything could not be read, because the missing data may hide a
-                // problem.
-                (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
-                (false, false) if !is_complete => {
-                    let why = "--check needs a token that can read the Raft configuration, and a \
-                               response to a read from every server";
-                    status.unknown.push(why.to_owned());
-                    ExitCode::Unreachable
-                }
-                (false, false) => ExitCode::Ok,
-            };
-            status.ended(code);
-        }
         let code = status.exit_code;
         if screen.format == Format::Human && code == ExitCode::Ok && !has_problem {
             suggest_upgrade(&mut status, &session.cluster, data);
@@ -193,11 +183,39 @@ fn suggest_upgrade(status: &mut UpgradeStatus, cluster: &Cluster, data: &Version
 pub(super) struct Report {
     pub(super) status: UpgradeStatus,
     pub(super) assessment: Assessment,
-    /// Whether the assessment had the Raft configuration and a response from every server. Always
-    /// true if the storage is not Raft.
-    is_complete: bool,
+    /// What keeps `--check` from passing a Raft cluster that shows no problem.
+    unchecked: Option<String>,
     /// The holder of the Lease, unless the Lease has expired.
     holder: Fact<Option<String>>,
+}
+
+impl Report {
+    fn has_problem(&self) -> bool {
+        !self.assessment.problems.is_empty() || !self.status.problems.is_empty()
+    }
+
+    /// Sets the exit code of `--check`.
+    pub(super) fn check(&mut self) {
+        let has_problem = self.has_problem();
+        let status = &mut self.status;
+        // If Kubernetes shows that the servers are down, their silence is not a failure to connect.
+        if self.assessment.health.unseen.is_some() || !has_problem {
+            status.require_a_response();
+        }
+        if status.exit_code != ExitCode::Ok {
+            return;
+        }
+        if !has_problem && status.unknown.is_empty() {
+            status.unknown.extend(self.unchecked.clone());
+        }
+        status.ended(match (has_problem, self.assessment.is_at_risk()) {
+            (true, true) => ExitCode::HaltedAtRisk,
+            (true, false) => ExitCode::Halted,
+            // What could not be read may hide a problem.
+            (false, _) if !status.unknown.is_empty() => ExitCode::Unreachable,
+            (false, _) => ExitCode::Ok,
+        });
+    }
 }
 
 pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
@@ -207,19 +225,12 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let kube = session.kubernetes.with_deadlines();
     let (observed, lease) = futures::join!(observed(session), kube.lease());
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
-    let servers = Box::pin(super::evidence::chart_storage(session, &observed))
-        .await
-        .unwrap_or_default();
-    let evidence = super::evidence::gather(session, &observed, servers.clone()).await;
+    let evidence = session
+        .examiner()
+        .examine(&observed, Occasion::Report)
+        .await;
     let mut assessment = assess(&observed, &evidence);
-    let storage = storage_type::in_use(&observed, &evidence.servers);
-    let hold = session.kubernetes.kube.chart_hold();
-    let details = session.kubernetes.kube.server_details();
-    let problems = &mut assessment.problems;
-    problems.extend(rollout_problem(&observed, &hold, storage.is_none()));
-    problems.extend(template_problem(&observed, &servers, &details));
-    problems.extend(routing_problems(&observed, &evidence, &assessment.servers));
-    problems.sort_by_key(|it| (it.severity, it.id));
+    let storage = storage_type::in_use(&observed, evidence.servers());
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
@@ -281,7 +292,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &observed,
         ));
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none())
-        && let Some(outdated) = OutdatedConfig::among(servers, &observed)
+        && let Some(outdated) = OutdatedConfig::among(evidence.servers().to_vec(), &observed)
     {
         template.outdated_config = outdated.pods;
         // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
@@ -298,14 +309,25 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     Box::pin(admitted).await;
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
-    let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
-    let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {
-        is_complete: status.storage.is_some() || has_list && has_reads,
+        unchecked: unchecked(&observed, &evidence).filter(|_| storage.is_none()),
         status,
         assessment,
         holder,
     }
+}
+
+fn unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {
+    if let Some((pod, _)) = evidence.reads.iter().find(|(_, it)| !it.is_complete()) {
+        return Some(format!("{pod} did not complete a test read"));
+    }
+    if let Err(disagreement) = leadership::leader(observed) {
+        return Some(format!(
+            "the Raft configuration was not read: {disagreement}"
+        ));
+    }
+    let lacks_list = observed.membership.known().is_none_or(|it| it.assumed);
+    lacks_list.then(|| "--check needs a token that can read the Raft configuration".to_owned())
 }
 
 /// If no responding voter runs the recorded `current_version`, report the oldest version that a

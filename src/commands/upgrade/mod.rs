@@ -31,12 +31,12 @@ use super::{
 use crate::{
     bao::Transport,
     decide::assessment::sealed_namespaces,
-    decide::diagnosis::restore_path::restorable,
+    decide::diagnosis::{restore_path::restorable, stall},
     decide::operator::rendering,
     engine,
-    engine::{End, Engine, Events, Outcome, Stop, Verifier},
+    engine::{End, Engine, Events, Inspectors, Outcome, Stop, StopReason, Verifier},
     error::Error,
-    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    model::{assessment::Problem, exit_code::ExitCode, halt_cause::SharedCause},
     ports::Clock,
     ports::Freshness,
     ui::{Renderer, background::Background, document::Document},
@@ -228,9 +228,15 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         .borrow_mut()
         .use_step_down(request.change.run.step_down_via.into());
     let step_down_timeout = request.change.run.step_down_timeout;
+    let (examiner, suggestions) = (session.examiner(), show.suggestions.clone());
+    let inspectors = Inspectors {
+        probes: Some(&session.nodes),
+        examiner: &examiner,
+        complete: &|it| suggestions.command(it),
+    };
     let run = engine.run_with(
         invocation.verifier,
-        Some(&session.nodes),
+        inspectors,
         session.nodes.known_cleanup(),
         step_down_timeout,
         supplement,
@@ -241,14 +247,20 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     }
     if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;
-        let namespaces = Box::pin(super::evidence::namespace_seals(session, &observed)).await;
+        let namespaces = Box::pin(examiner.namespace_seals(&observed)).await;
         let sealed = sealed_namespaces(&namespaces.found);
         show.result.warnings.extend(namespaces.unchecked());
         show.result
             .warnings
             .extend(sealed.map(|problem| problem.message));
     }
-    ended(show, session, outcome, supplement.exit_code)
+    ended(
+        show,
+        session,
+        outcome,
+        supplement.exit_code,
+        &supplement.problems,
+    )
 }
 
 /// Presents how a run ended.
@@ -257,20 +269,32 @@ fn ended<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     outcome: Outcome,
     code: ExitCode,
+    problems: &[Problem],
 ) -> Result<Document, Error> {
     let cluster = session.kubernetes.kube.reference();
     if let End::Stopped { why, safe } = outcome.end {
         if outcome.begun {
-            show.result.message = Some(if outcome.run.cr_only {
+            let ending = if outcome.run.cr_only {
                 format!(
                     "{}: the operator may be running again; the command below finishes the upgrade",
                     why.text()
                 )
             } else {
                 stopped(why, safe, &outcome.run)
-            });
-            show.result
-                .advise(next_of(why, &outcome.run, &session.cluster));
+            };
+            let causes = problems
+                .iter()
+                .filter(|it| why == StopReason::TimedOut && stall::is_cause(it));
+            let messages = [&ending]
+                .into_iter()
+                .chain(causes.clone().map(|it| &it.message));
+            show.result.message = Some(messages.map(String::as_str).collect::<Vec<_>>().join("; "));
+            let remedies = causes.flat_map(Problem::advice);
+            show.result.advise(
+                remedies
+                    .chain(next_of(why, &outcome.run, &session.cluster))
+                    .collect(),
+            );
         } else {
             show.result.message = Some(format!("{}: nothing was changed", why.text()));
         }

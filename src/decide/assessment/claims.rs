@@ -1,12 +1,13 @@
 //! Claims that were deleted while their pods still use them.
 
-use super::pending_change;
+use super::{pending_change, servers::Context};
 use crate::{
     decide::safety::pod_deletion,
     model::{
-        assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+        assessment::{Assessment, Problem, ProblemId, Role, Server},
         cluster_health::ClusterHealth,
         command::Command,
+        evidence::Evidence,
         inventory::{self, Binding, Inventory},
         names::{ClusterRef, PodName},
         next_step::NextStep,
@@ -53,7 +54,40 @@ fn held_by_pods<'a>(
 /// Whether a server would lose its volume if its pod stopped.
 pub(super) fn endanger_volume(observed: &Observation, evidence: &Evidence) -> bool {
     let mut claims = held_by_pods(observed, evidence).into_iter();
+    let is_listed = |name: &String| evidence.inventory.deleting().any(|it| it.1.name == *name);
     claims.any(|(_, it)| !is_saved(it, &evidence.inventory))
+        || evidence.mounted.known().into_iter().flatten().any(|claim| {
+            (claim.found.as_ref())
+                .is_some_and(|it| it.owned_by_pod || it.terminating && !is_listed(&claim.name))
+        })
+}
+
+/// Reports the claims that a renamed release has left behind. Once the new servers have data, the
+/// user may have moved it on purpose.
+pub(super) fn add_unused(assessment: &mut Assessment, context: Context<'_>) {
+    let unused = &context.evidence.inventory.unused;
+    if unused.is_empty() || context.observed.user_managed().is_none() {
+        return;
+    }
+    let message = format!(
+        "this release has claims from a StatefulSet with another name: {}",
+        unused.join(", ")
+    );
+    let mut responses = context
+        .observed
+        .nodes
+        .values()
+        .filter_map(|it| it.health.known());
+    if responses.any(|it| it.initialized) || assessment.problem(ProblemId::Empty).is_none() {
+        return assessment.notes.push(message);
+    }
+    let rename = context.apply_values(
+        "Do not initialize the servers. To start them on those claims, restore the previous \
+         fullnameOverride in your values",
+    );
+    assessment
+        .problems
+        .push(Problem::new(ProblemId::UnusedClaims, message).steps([rename]));
 }
 
 impl Assessment {

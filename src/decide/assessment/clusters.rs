@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use crate::{
     decide::facts::cluster_ids,
     model::{
-        assessment::{Assessment, Evidence, Problem, ProblemId, Role},
+        assessment::{Assessment, Problem, ProblemId, Role},
         command::Command,
+        evidence::Evidence,
         fact::Fact,
         names::PodName,
         next_step::NextStep,

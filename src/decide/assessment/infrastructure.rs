@@ -21,27 +21,29 @@ const DETACH: SignedDuration = SignedDuration::from_mins(6);
 
 impl Context<'_> {
     pub(super) fn infrastructure(self, name: &PodName) -> Option<Problem> {
-        let responds = self
-            .observed
-            .node(name)
-            .is_some_and(|it| it.health.known().is_some());
         match self.observed.pod(name) {
-            Some(pod) if pod.ready || responds => None,
+            Some(pod) if pod.ready || self.responds(name) => None,
             Some(pod) => self.lost_node(pod).or_else(|| self.unavailable_volume(pod)),
             None => self.withheld(name),
         }
     }
 
+    pub(crate) fn is_on_lost_node(self, pod: &Pod) -> bool {
+        let node = pod
+            .node
+            .as_ref()
+            .and_then(|it| self.evidence.nodes.by_name.get(it));
+        !pod.ready
+            && !self.responds(&pod.pod.name)
+            && node.map_or_else(|| shows_lost_node(pod), |it| !it.state.ready)
+    }
+
     fn lost_node(self, pod: &Pod) -> Option<Problem> {
         let (name, node) = (&pod.pod.name, pod.node.as_ref()?);
-        let is_lost = self
-            .evidence
-            .ready_nodes
-            .get(node)
-            .map_or_else(|| shows_lost_node(pod), |is_ready| !is_ready);
         let message = format!("{name} does not respond, and its node {node} is not Ready");
         let advice = format!("If {node} returns, {name} continues with its data");
-        is_lost.then(|| Problem::new(ProblemId::NodeLost, message).steps([NextStep::note(advice)]))
+        self.is_on_lost_node(pod)
+            .then(|| Problem::new(ProblemId::NodeLost, message).steps([NextStep::note(advice)]))
     }
 
     fn unavailable_volume(self, pod: &Pod) -> Option<Problem> {

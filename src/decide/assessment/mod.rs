@@ -1,14 +1,20 @@
 //! Assesses a cluster from what its servers report. `docs/reference/problems.md` describes the result.
 
+mod addresses;
 mod certificate;
 mod claims;
 mod clusters;
+mod gate;
 mod infrastructure;
 mod no_leader;
 mod pending_change;
+mod placement;
 mod repair;
+mod requests;
+mod restarts;
 mod rollout;
 mod routing;
+mod seal;
 mod servers;
 mod storage;
 mod template;
@@ -19,12 +25,11 @@ mod unexplained;
 
 pub(crate) use self::{
     clusters::{ways_to_keep, without},
+    gate::{Gate, gate},
     no_leader::is_lost,
     repair::{has_data_of, remedies},
-    rollout::{finish_rollout, is_rollout_pending, rollout_problem, take_over_rollout},
-    routing::routing_problems,
+    rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
     servers::{Context, lagging, shows_symptom},
-    template::template_problem,
 };
 use super::{
     facts::{absent_servers, cluster_ids, leadership, storage_type},
@@ -32,10 +37,11 @@ use super::{
     safety::{cluster_health::cluster_health, quorum},
 };
 use crate::model::{
-    assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+    assessment::{Assessment, Problem, ProblemId, Role, Server},
     backends::NamespaceSeal,
     cluster_health::ClusterHealth,
     command::Command,
+    evidence::Evidence,
     names::PodName,
     next_step::NextStep,
     node::NodeView,
@@ -62,6 +68,91 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     };
     let before = logged.as_ref().filter(has_absent);
     let mut health = cluster_health(own, evidence.last_members.as_ref().or(before));
+    // Silence is a fault of the connection, unless each server's own log explains it.
+    if own.possible_voters().next().is_some()
+        && own
+            .possible_voters()
+            .all(|it| context.explains_silence(&it))
+    {
+        health.unseen = None;
+    }
+    let (servers, mut problems) = each_server(context, observed, foreign, &health);
+    if let Some(recovered) = logged
+        .as_ref()
+        .and_then(|it| after_recovery(&servers, own, it, evidence))
+    {
+        health = recovered;
+    }
+    correct(&mut health, &servers, own);
+    problems.extend(split.as_ref().map(clusters::problem));
+    problems.extend(claims::deleting(observed, evidence, &servers, &health));
+    problems.extend(storage::pending_change(own, evidence.servers()));
+    let other_storage = storage_type::in_use(own, evidence.servers());
+    if other_storage.is_none() {
+        problems.extend(repair::loopback(own).or_else(|| orphaned_voters(own)));
+        problems.extend(addresses::problem(context, logged.as_ref()));
+    }
+    problems.extend(sealed_namespaces(&evidence.namespaces.found));
+    problems.extend(
+        evidence
+            .hold
+            .known()
+            .and_then(|it| rollout::problem(own, it, other_storage.is_none())),
+    );
+    problems.extend(template::problem(
+        own,
+        evidence.servers(),
+        evidence.details(),
+    ));
+    problems.extend(seal::pending_change(context));
+    problems.extend(restarts::problems(context));
+    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
+    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
+        && cluster_ids::recorded(observed).is_none_or(is_recorded);
+    let id = cluster_ids::groups(own).into_keys().next();
+    let mut assessment = Assessment {
+        notes: placement::majority(&servers, context)
+            .into_iter()
+            .chain(unchecked(context))
+            .collect(),
+        node_shortage: placement::shortage(&servers, context),
+        servers,
+        problems,
+        health,
+        original_id: id.filter(|_| is_original_known).map(str::to_owned),
+        logged_members: logged,
+        newer_leader: context.newer_leader(),
+        has_endangered_volume: claims::endanger_volume(observed, evidence),
+    };
+    claims::add_unused(&mut assessment, context);
+    routing::add_problems(&mut assessment, context);
+    if other_storage.is_some() {
+        storage::without_quorum(&mut assessment, own);
+    } else {
+        assessment.problems.extend(context.no_leader(&assessment));
+        repair::add_steps(&mut assessment, own);
+    }
+    requests::add_restart(&mut assessment, context);
+    repair::add_remedies(&mut assessment, own, &evidence.inventory);
+    storage::add_migration(&mut assessment, own, other_storage, &evidence.inventory);
+    if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
+        clusters::take_no_side(&mut assessment, observed);
+    }
+    assessment.withhold_restarts();
+    assessment
+        .problems
+        .sort_by_key(|problem| (problem.severity, problem.id));
+    assessment
+}
+
+/// The state of each server, and the problems that keep servers from working. `observed` also has the
+/// responses of the `foreign` servers.
+fn each_server(
+    context: Context<'_>,
+    observed: &Observation,
+    foreign: &[PodName],
+    health: &ClusterHealth,
+) -> (Vec<Server>, Vec<Problem>) {
     let (mut servers, mut problems) = (Vec::new(), Vec::new());
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);
@@ -75,15 +166,23 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         let (role, condition) = if is_foreign {
             (Role::Foreign, Some(ProblemId::SeveralClusters))
         } else if is_assessed {
-            (role(&pod, own), problem.as_ref().map(|it| it.id))
+            (
+                role(&pod, context.observed),
+                problem.as_ref().map(|it| it.id),
+            )
         } else {
             let id = problem.as_ref().map_or(ProblemId::Unavailable, |it| it.id);
             (Role::Unknown, Some(id))
         };
+        let host = observed.pod(&pod).and_then(|it| it.node.clone());
         servers.push(Server {
             role,
             version: node.and_then(NodeView::version).cloned(),
             cluster_id: node.and_then(cluster_ids::of).map(str::to_owned),
+            zone: host
+                .as_ref()
+                .and_then(|it| context.evidence.nodes.by_name.get(it)?.zone.clone()),
+            node: host,
             condition,
             pod: pod.clone(),
         });
@@ -91,50 +190,25 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             add(&mut problems, problem, pod);
         }
     }
-    if let Some(recovered) = logged
-        .as_ref()
-        .and_then(|it| after_recovery(&servers, own, it, evidence))
-    {
-        health = recovered;
-    }
-    correct(&mut health, &servers, own);
-    problems.extend(split.as_ref().map(clusters::problem));
-    problems.extend(claims::deleting(observed, evidence, &servers, &health));
-    problems.extend(storage::pending_change(own, &evidence.servers));
-    let other_storage = storage_type::in_use(own, &evidence.servers);
-    if other_storage.is_none() {
-        problems.extend(repair::loopback(own).or_else(|| orphaned_voters(own)));
-    }
-    problems.extend(sealed_namespaces(&evidence.namespaces.found));
-    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
-    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
-        && cluster_ids::recorded(observed).is_none_or(is_recorded);
-    let id = cluster_ids::groups(own).into_keys().next();
-    let mut assessment = Assessment {
-        servers,
-        problems,
-        health,
-        original_id: id.filter(|_| is_original_known).map(str::to_owned),
-        logged_members: logged,
-        newer_leader: context.newer_leader(),
-        has_endangered_volume: claims::endanger_volume(observed, evidence),
-    };
-    if other_storage.is_some() {
-        storage::without_quorum(&mut assessment, own);
-    } else {
-        assessment.problems.extend(context.no_leader(&assessment));
-        repair::add_steps(&mut assessment, own);
-    }
-    repair::add_remedies(&mut assessment, own, &evidence.inventory);
-    storage::add_migration(&mut assessment, own, other_storage, &evidence.inventory);
-    if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
-        clusters::take_no_side(&mut assessment, observed);
-    }
-    assessment.withhold_restarts();
-    assessment
-        .problems
-        .sort_by_key(|problem| (problem.severity, problem.id));
-    assessment
+    (servers, problems)
+}
+
+/// The notes about reads that failed, and that could have shown a problem.
+fn unchecked(context: Context<'_>) -> impl Iterator<Item = String> {
+    let Context { observed, evidence } = context;
+    [
+        ("Services", evidence.services.unknown()),
+        ("claims", evidence.inventory.claims.unknown()),
+        (
+            "configuration",
+            observed
+                .user_managed()
+                .and(evidence.configuration.unknown()),
+        ),
+    ]
+    .into_iter()
+    .filter(|_| observed.voters.known().is_some())
+    .filter_map(|(what, why)| Some(format!("baoctl could not check the {what}: {}", why?)))
 }
 
 /// Adds a pod's problem. A problem that several pods share is listed once, with the first's evidence.
@@ -212,6 +286,7 @@ fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observatio
             Some(ProblemId::SeveralClusters) => "member of another cluster",
             Some(ProblemId::NotReplicating) => "not replicating",
             Some(ProblemId::CannotLead) => "cannot become leader",
+            Some(ProblemId::RequestsHang) => "requests hang",
             Some(ProblemId::VolumeFull) => "volume full",
             _ => continue,
         };

@@ -35,6 +35,25 @@ impl Context<'_> {
              requires {quorum}"
         );
         let problem = Problem::new(ProblemId::NoLeader, message);
+        // No server can return until one of these is fixed, so advice about the servers would mislead.
+        let causes = [
+            ProblemId::ServiceMissing,
+            ProblemId::UnusedClaims,
+            ProblemId::StaleAddress,
+            ProblemId::Restarting,
+        ];
+        if let Some(cause) = causes
+            .into_iter()
+            .find(|it| assessment.problem(*it).is_some())
+            && (cause == ProblemId::UnusedClaims
+                || !assessment.servers.iter().any(|it| is_lost(it.condition)))
+        {
+            let first = format!(
+                "Fix the problem {} first. It does not mean that data is lost",
+                cause.name()
+            );
+            return Some(problem.steps([NextStep::note(first)]));
+        }
         // A blue/green upgrade creates and removes its own servers, and an unreadable record could be one.
         let cluster = (self.observed.cluster.known())
             .filter(|it| it.run.known().is_some() && !members::are_changing(self.observed))
@@ -106,11 +125,13 @@ impl Context<'_> {
     /// else one that could complete a quorum and is not known to be lost. The newest version comes
     /// first, because an older one may be unable to lead.
     fn first_to_fix(self, assessment: &Assessment) -> Option<PodName> {
-        use ProblemId::{CannotLead, CertificateExpired, SealStalled, VolumeFull, Withheld};
+        use ProblemId::{
+            CannotLead, CertificateExpired, SealMigration, SealStalled, VolumeFull, Withheld,
+        };
         let has_other_cause = |it: &&Server| {
             matches!(
                 it.condition,
-                Some(SealStalled | CertificateExpired | VolumeFull | CannotLead)
+                Some(SealMigration | SealStalled | CertificateExpired | VolumeFull | CannotLead)
             ) || !is_lost(it.condition)
                 && (self.origin(&it.pod).is_some() || self.is_starting(&it.pod))
         };
@@ -148,7 +169,10 @@ impl Context<'_> {
             .filter_map(|it| held_back::holder(&it.pod, self.observed));
         let needs_repair = |it: &Server| {
             is_lost(it.condition) && it.role != crate::model::assessment::Role::Foreign
-                || it.condition == Some(ProblemId::VolumeFull)
+                || matches!(
+                    it.condition,
+                    Some(ProblemId::VolumeFull | ProblemId::SealMigration)
+                )
         };
         holders.any(|pod| servers().any(|it| it.pod == *pod && needs_repair(it)))
     }

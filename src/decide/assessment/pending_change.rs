@@ -1,7 +1,7 @@
 //! Warns before advice that creates a pod, if that pod would get a change that nothing has checked.
 
 use crate::model::{
-    assessment::Evidence, names::PodName, next_step::NextStep, observation::Observation,
+    evidence::Evidence, names::PodName, next_step::NextStep, observation::Observation,
 };
 
 /// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,
@@ -44,7 +44,7 @@ pub(super) fn of_pod(
         return None;
     }
     let pod = observed.pod(name)?;
-    let mut servers = evidence.servers.iter();
+    let mut servers = evidence.servers().iter();
     let change = if pod.image != set.image {
         format!("the image {}", set.image.as_ref()?)
     } else if pod.revision != set.update_revision {

@@ -30,7 +30,13 @@ pub(crate) fn remedies(
         .filter(|_| needs_absent_voters(assessment, observed) && !members::are_changing(observed));
     let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
     let warning = pending_change::of_image(observed).filter(|_| scale.is_some() || moves.is_some());
-    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).collect();
+    let shortage = assessment.node_shortage.as_ref().map(NextStep::note);
+    let steps: Vec<NextStep> = warning
+        .into_iter()
+        .chain(scale)
+        .chain(shortage)
+        .chain(moves)
+        .collect();
     assessment.permitted(&steps)
 }
 
@@ -228,15 +234,23 @@ pub(crate) fn has_data_of(
         || index(pod).is_some() && index(pod) <= index(leader)
 }
 
-/// Whether the voters other than `pod` that have no problem form a quorum that includes the leader.
-fn has_quorum_without(pod: &PodName, assessment: &Assessment, observed: &Observation) -> bool {
+pub(super) fn healthy_voters_besides<'a>(
+    pod: &PodName,
+    assessment: &'a Assessment,
+    observed: &Observation,
+) -> Vec<&'a Server> {
     let is_healthy_voter = |server: &&Server| {
         server.pod != *pod
             && server.condition.is_none()
             && matches!(server.role, Role::Leader | Role::Voter | Role::Unknown)
             && observed.possible_voters().any(|pod| pod == server.pod)
     };
-    let healthy: Vec<&Server> = assessment.servers.iter().filter(is_healthy_voter).collect();
+    assessment.servers.iter().filter(is_healthy_voter).collect()
+}
+
+/// Whether the voters other than `pod` that have no problem form a quorum that includes the leader.
+fn has_quorum_without(pod: &PodName, assessment: &Assessment, observed: &Observation) -> bool {
+    let healthy = healthy_voters_besides(pod, assessment, observed);
     let health = &assessment.health;
     healthy.len() >= health.quorum
         && healthy

@@ -16,11 +16,7 @@ use crate::{
 };
 
 /// Reports a hold, or a rollout without one. An unfinished run or repair has its own next steps.
-pub(crate) fn rollout_problem(
-    observed: &Observation,
-    hold: &ChartHold,
-    has_raft: bool,
-) -> Option<Problem> {
+pub(super) fn problem(observed: &Observation, hold: &ChartHold, has_raft: bool) -> Option<Problem> {
     let cluster = observed.user_managed()?;
     let (reference, set) = (&cluster.reference, observed.voters.known()?);
     let is_idle = cluster.run == Fact::Known(None);

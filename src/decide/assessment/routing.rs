@@ -1,86 +1,255 @@
-//! Compares what routes clients to a pod, its label and its readiness, with what its server reports.
+//! Compares where the Services send clients with the servers that can respond.
+
+use std::time::Duration;
 
 use jiff::SignedDuration;
+use serde_json::json;
 
 use super::{clusters::joined, servers::Context};
 use crate::{
-    decide::facts::leadership,
+    decide::facts::{leadership, members},
     model::{
-        assessment::{Evidence, Problem, ProblemId, Server},
-        command::Command,
+        assessment::{Assessment, Problem, ProblemId},
         names::PodName,
         next_step::NextStep,
         node::NodeView,
-        observation::Observation,
-        service::ACTIVE_LABEL,
+        service::{ACTIVE_LABEL, Service},
+        workload::Pod,
     },
 };
 
 /// A readiness probe notices a working server within this time.
 const PROBED: SignedDuration = SignedDuration::from_mins(1);
+/// Labels and endpoints follow a change within this time.
+const PUBLISHED: Duration = Duration::from_secs(10);
 
-/// The problems of the servers that work, but that clients do not reach as intended.
-pub(crate) fn routing_problems(
-    observed: &Observation,
-    evidence: &Evidence,
-    servers: &[Server],
-) -> Vec<Problem> {
-    let context = Context { observed, evidence };
-    let working = servers.iter().filter(|it| it.condition.is_none());
-    let unready = working
-        .filter_map(|it| observed.pod(&it.pod))
-        .filter(|pod| {
-            let is_lasting = |since| observed.at.duration_since(since) > PROBED;
-            !pod.ready
-                && pod.ready_since.is_some_and(is_lasting)
-                && leadership::is_claimed(observed)
-        });
-    let problems = unready.map(|pod| {
+/// Without a leader no route works, so that is the only problem.
+pub(super) fn add_problems(assessment: &mut Assessment, context: Context<'_>) {
+    let observed = context.observed;
+    let Some(leader) = leadership::followed(observed).and_then(|it| observed.pod(&it)) else {
+        return;
+    };
+    let services = context.evidence.services.known().into_iter().flatten();
+    let routes = Routes {
+        context,
+        leader,
+        services: services.filter(|it| !it.headless).collect(),
+    };
+    // A server that only baoctl cannot reach is unknown, so Kubernetes or the server must confirm it.
+    let is_down = |pod: &&Pod| {
         let name = &pod.pod.name;
-        let message = format!("the server of {name} works, but its pod is not Ready");
-        Problem {
-            pods: vec![name.clone()],
-            ..Problem::new(ProblemId::Unavailable, message)
-                .evidence(context.unexplained(name))
-                .steps([context.details(name)])
-        }
+        !observed.node(name).is_some_and(NodeView::is_unsealed)
+            && (!pod.ready || context.responds(name))
+    };
+    let reached = routes
+        .pods()
+        .filter(is_down)
+        .filter(|it| it.pod != leader.pod && !routes.reaching(&[it]).is_empty());
+    // Any other pod refuses requests at once, and its own problem has the remedy.
+    let (dead, refusing): (Vec<&Pod>, Vec<&Pod>) = reached.partition(|pod| {
+        context.is_on_lost_node(pod)
+            || !pod.terminating && routes.reaching(&[pod]).iter().any(|it| it.follows_leader())
     });
-    problems.chain(label_problem(observed)).collect()
+    assessment.notes.extend(routes.failure(&refusing));
+    let working = assessment
+        .servers
+        .iter()
+        .filter(|it| it.condition.is_none());
+    let unready = working.filter_map(|it| routes.unready(observed.pod(&it.pod)?));
+    assessment.problems.extend(
+        unready
+            .chain(routes.dead(&dead))
+            .chain(routes.wrong_labels(&dead))
+            .chain(routes.without_endpoint()),
+    );
 }
 
-/// The problem of the pods whose label contradicts the leader that all servers agree on.
-fn label_problem(observed: &Observation) -> Option<Problem> {
-    let (cluster, leader) = (
-        observed.cluster.known()?,
-        leadership::leader(observed).ok()?.pod,
-    );
-    let pods = observed.workloads().flat_map(|set| &set.pods);
-    let wrong = pods.filter(|pod| {
-        let is_active = pod.labels.get(ACTIVE_LABEL).map(|it| it == "true");
-        observed
-            .node(&pod.pod.name)
-            .is_some_and(NodeView::is_unsealed)
-            && is_active.is_some_and(|it| it != (pod.pod == leader.pod))
-    });
-    let (pods, leader): (Vec<PodName>, _) = (
-        wrong.map(|it| it.pod.name.clone()).collect(),
-        &leader.pod.name,
-    );
-    let correct = |pod: &PodName| {
-        let command = Command::kubectl(&cluster.reference.namespace, "label pod")
-            .arg(pod)
-            .arg(format!("{ACTIVE_LABEL}={}", pod == leader))
+struct Routes<'a> {
+    context: Context<'a>,
+    leader: &'a Pod,
+    /// The Services that balance clients' connections.
+    services: Vec<&'a Service>,
+}
+
+fn names(pods: &[&Pod]) -> Vec<PodName> {
+    pods.iter().map(|it| it.pod.name.clone()).collect()
+}
+
+fn is_labelled_active(pod: &Pod) -> Option<bool> {
+    pod.labels.get(ACTIVE_LABEL).map(|it| it == "true")
+}
+
+impl<'a> Routes<'a> {
+    fn pods(&self) -> impl Iterator<Item = &'a Pod> + use<'a> {
+        self.context.observed.workloads().flat_map(|set| &set.pods)
+    }
+
+    /// The Services that send clients to one of these pods. The Service of a single pod has no choice.
+    fn reaching(&self, pods: &[&Pod]) -> Vec<&'a Service> {
+        let shared = self
+            .services
+            .iter()
+            .copied()
+            .filter(|it| it.endpoints.len() > 1 || it.follows_leader());
+        shared
+            .filter(|it| pods.iter().any(|pod| it.endpoints.contains(&pod.pod)))
+            .collect()
+    }
+
+    fn failure(&self, pods: &[&Pod]) -> Option<String> {
+        let services: Vec<&str> = self
+            .reaching(pods)
+            .iter()
+            .map(|it| it.name.as_str())
+            .collect();
+        (!services.is_empty()).then(|| {
+            format!(
+                "some client requests fail, because they still reach {} through Service {}",
+                joined(&names(pods)),
+                services.join(", ")
+            )
+        })
+    }
+
+    /// Neither step stops or replaces a pod, so both are safe while its server may still be running.
+    fn dead(&self, pods: &[&Pod]) -> Option<Problem> {
+        let problem = Problem::new(ProblemId::DeadEndpoint, self.failure(pods)?).on(names(pods));
+        let relabelled = pods
+            .iter()
+            .filter(|it| is_labelled_active(it) == Some(true));
+        // The corrected label moves the pod into the Service of the standbys.
+        let keeps = |service: &Service, pod: &Pod| {
+            service.endpoints.iter().any(|it| *it != pod.pod)
+                && !service.selector.is_empty()
+                && service
+                    .selector
+                    .iter()
+                    .all(|(key, value)| match key.as_str() {
+                        ACTIVE_LABEL => value == "false",
+                        _ => pod.labels.get(key) == Some(value),
+                    })
+        };
+        // A Service must keep an endpoint, also if a probe accepts no standby.
+        let has_ready = |service: &Service| {
+            self.pods()
+                .any(|it| it.ready && service.endpoints.contains(&it.pod))
+        };
+        let services = self.services.iter().filter(|it| {
+            it.publishes_not_ready && has_ready(it) && pods.iter().any(|pod| keeps(it, pod))
+        });
+        let services: Vec<&String> = services.map(|it| &it.name).collect();
+        let unpublish = (!services.is_empty()).then(|| {
+            NextStep::run(
+                "To send clients only to Ready pods. Also set \
+                 server.service.publishNotReadyAddresses to false in your values, or the next \
+                 sync undoes this",
+                self.context
+                    .kubectl("patch service")
+                    .args(services)
+                    .merge_patch(&json!({ "spec": { "publishNotReadyAddresses": false } })),
+            )
+        });
+        Some(
+            problem
+                .steps(relabelled.map(|it| self.relabel(it)))
+                .steps(unpublish),
+        )
+    }
+
+    fn relabel(&self, pod: &Pod) -> NextStep {
+        let command = self
+            .context
+            .kubectl("label pod")
+            .arg(&pod.pod.name)
+            .arg(format!("{ACTIVE_LABEL}={}", pod.pod == self.leader.pod))
             .arg("--overwrite");
         NextStep::run(
-            format!("If {leader} still leads, correct the label"),
+            format!("If {} still leads, correct the label", self.leader.pod.name),
             command,
         )
-    };
-    let message = format!(
-        "the label {ACTIVE_LABEL} of {} is wrong, so the active Service does not select only the \
-         leader {leader}",
-        joined(&pods)
-    );
-    let problem = Problem::new(ProblemId::WrongLabel, message).steps(pods.iter().map(correct));
-    (!pods.is_empty()).then_some(Problem { pods, ..problem })
+    }
+
+    /// The pods whose label contradicts the leader. A server that has died cannot correct its own.
+    fn wrong_labels(&self, dead: &[&Pod]) -> Option<Problem> {
+        let observed = self.context.observed;
+        leadership::leader(observed).ok()?;
+        let pods = self.pods().filter(|it| {
+            !dead.contains(it) && (!it.terminating || self.context.is_on_lost_node(it))
+        });
+        let wrong: Vec<&Pod> = pods
+            .filter(|pod| {
+                is_labelled_active(pod).is_some_and(|it| it != (pod.pod == self.leader.pod))
+            })
+            .collect();
+        let message = format!(
+            "the label {ACTIVE_LABEL} of {} is wrong, so the active Service does not select only \
+             the leader {}",
+            joined(&names(&wrong)),
+            self.leader.pod.name
+        );
+        (!wrong.is_empty()).then(|| {
+            Problem::new(ProblemId::WrongLabel, message)
+                .on(names(&wrong))
+                .steps(wrong.iter().map(|it| self.relabel(it)))
+        })
+    }
+
+    fn unready(&self, pod: &Pod) -> Option<Problem> {
+        let (name, context) = (&pod.pod.name, self.context);
+        (!pod.ready && context.observed.at.duration_since(pod.ready_since?) > PROBED).then(|| {
+            Problem::new(
+                ProblemId::Unavailable,
+                format!("the server of {name} works, but its pod is not Ready"),
+            )
+            .on([name.clone()])
+            .evidence(context.unexplained(name))
+            .steps([context.details(name)])
+        })
+    }
+
+    /// Only its name ties a Service with a wrong selector to the cluster. Without service
+    /// registration, the active Service has never had an endpoint, and no client uses it.
+    fn without_endpoint(&self) -> Option<Problem> {
+        let (observed, pod) = (self.context.observed, self.leader);
+        let cluster = &observed.cluster.known()?.reference.name;
+        let is_settled = pod.ready
+            && pod.ready_since? + PUBLISHED < observed.at
+            && leadership::leader(observed).ok()?.active_for()? > PUBLISHED
+            && !members::are_changing(observed);
+        let empty = self.services.iter().filter(|it| {
+            matches!(
+                it.name.strip_prefix(cluster),
+                Some("" | "-active" | "-public")
+            ) && it.endpoints.is_empty()
+                && !it.selector.is_empty()
+                && (!it.follows_leader() || is_labelled_active(pod) == Some(true))
+        });
+        let empty: Vec<&&Service> = empty.collect();
+        empty.first().filter(|_| is_settled)?;
+        let why = |service: &&&Service| {
+            let (name, pod_name) = (&service.name, &pod.pod.name);
+            match service
+                .selector
+                .iter()
+                .find(|(key, value)| pod.labels.get(key) != Some(value))
+            {
+                Some((key, value)) => {
+                    format!("{name} selects the label {key}={value}, which {pod_name} lacks")
+                }
+                None => format!("{name} selects {pod_name}, which may lack its target port"),
+            }
+        };
+        let services: Vec<&str> = empty.iter().map(|it| it.name.as_str()).collect();
+        let message = format!(
+            "clients reach no server through Service {}",
+            services.join(", ")
+        );
+        Some(
+            Problem::new(ProblemId::NoEndpoint, message)
+                .evidence(empty.iter().map(why))
+                .steps([NextStep::note(
+                    "Correct the Service, or roll out the pod template that matches it",
+                )]),
+        )
+    }
 }

@@ -7,16 +7,17 @@ use crate::{
         pod_failure::{self, Class},
         pod_state,
         server_log::{self, Logged},
+        storage_advice::Release,
         unseal,
     },
     decide::safety::seal::stall_message,
     model::{
-        assessment::{Evidence, Problem, ProblemId},
+        assessment::{Problem, ProblemId},
         command::Command,
+        evidence::{Evidence, TestRead},
         fact::Fact,
         halt::log_evidence,
         halt_cause::HaltCause,
-        http_status::HttpStatus,
         log_cause::LogCause,
         names::{PodName, Pool},
         next_step::NextStep,
@@ -49,24 +50,28 @@ fn committed(observed: &Observation) -> Option<u64> {
 /// Whether the server has a symptom that a log could explain: it does not start, it has not been
 /// unsealed or has not joined, it has no leader, it does not replicate, or it did not serve a test
 /// read. The leader's log explains why another server does not replicate.
-pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
-    let (name, context) = (&pod.pod.name, Context { observed, evidence });
+pub(crate) fn shows_symptom(pod: &Pod, context: Context<'_>) -> bool {
+    let (name, Context { observed, evidence }) = (&pod.pod.name, context);
     let is_stuck = |pod: &PodName| context.not_replicating(pod).is_some();
     match observed.node(name).and_then(|node| node.health.known()) {
         _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
-        // The request for a log on a lost node would hang.
         _ if context.infrastructure(name).is_some() => false,
-        _ if pod_failure::to_blame(pod).is_some() => true,
+        _ if pod_failure::to_blame(pod).is_some()
+            || context.recent_exits(name).next().is_some() =>
+        {
+            true
+        }
         None => {
             pod_failure::own(pod) == Some(Class::CrashLoop)
                 || pod_failure::has_exited(pod)
                 || context.is_starting(name)
+                || context.may_hang_in_setup(pod)
         }
         Some(health) if !health.initialized => leadership::is_claimed(observed),
         Some(health) if health.sealed => health.keys.is_none(),
         Some(_) if !leadership::is_claimed(observed) || is_stuck(name) => true,
         Some(health) if !health.standby && observed.nodes.keys().any(is_stuck) => true,
-        Some(_) => (evidence.reads.get(name)).is_some_and(|read| *read != Fact::Known(true)),
+        Some(_) => (evidence.reads.get(name)).is_some_and(|read| *read != TestRead::Served),
     }
 }
 
@@ -83,6 +88,8 @@ impl<'a> Context<'a> {
             .infrastructure(name)
             .or_else(|| self.differs(name))
             .or_else(|| self.stalled(name))
+            .or_else(|| self.seal_migration(name))
+            .or_else(|| self.failed_setup(name))
             .or_else(|| self.unwritable(name))
             .or_else(|| self.by_health(name))?;
         // These problems are only symptoms.
@@ -98,8 +105,29 @@ impl<'a> Context<'a> {
             };
             let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
             problem.evidence.extend(evidence);
+        } else if awaits_keys {
+            problem.evidence.extend(self.probe_kill(name));
         }
         Some(problem)
+    }
+
+    pub(crate) fn responds(self, name: &PodName) -> bool {
+        self.observed
+            .node(name)
+            .is_some_and(|it| it.health.known().is_some())
+    }
+
+    /// The step that applies a chart cluster's values after the user has made the `change`.
+    pub(super) fn apply_values(self, change: &str) -> NextStep {
+        match self
+            .observed
+            .cluster
+            .known()
+            .zip(self.evidence.servers().first())
+        {
+            Some((cluster, server)) => Release { cluster, server }.apply(change),
+            None => NextStep::note(format!("{change}, and apply them")),
+        }
     }
 
     /// Whether a server's first container runs, but has not opened its listener.
@@ -119,9 +147,21 @@ impl<'a> Context<'a> {
     }
 
     fn differs(self, name: &PodName) -> Option<Problem> {
-        let (markers, leader) = (&self.evidence.markers, leadership::followed(self.observed)?);
+        let repair = self
+            .evidence
+            .repair
+            .as_ref()
+            .filter(|it| !it.reinitializes())?;
+        let (marker, leader) = (
+            repair.marker.as_ref()?,
+            leadership::followed(self.observed)?,
+        );
+        let has_marker = |pod| self.evidence.markers.get(pod)?.known().copied();
+        // Another server may lack the marker only because it is behind.
+        let is_comparable = marker.pod.as_ref() == Some(name)
+            || lagging(self.observed).all(|it| it.pod.name != *name);
         let cancel = Goal::Cancel.command(&self.observed.cluster.known()?.reference, "");
-        (*markers.get(&leader)? && !*markers.get(name)?).then(|| {
+        (is_comparable && has_marker(&leader)? && !has_marker(name)?).then(|| {
             Problem::new(
                 ProblemId::DataDiffers,
                 format!(
@@ -185,8 +225,10 @@ impl<'a> Context<'a> {
             (Some(pod), Some(_)) => self
                 .cut_off(name)
                 .or_else(|| self.ahead(name))
+                .or_else(|| self.missed_election(name))
                 .or_else(|| self.too_old(name))
                 .or_else(|| self.not_serving(name))
+                .or_else(|| self.incomplete_read(name))
                 .or_else(|| self.not_replicating(name))
                 .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))
                 .or_else(|| self.non_voter(name)),
@@ -252,7 +294,7 @@ impl<'a> Context<'a> {
         NextStep::run("For details", command)
     }
 
-    fn logs(self, name: &PodName) -> Command {
+    pub(super) fn logs(self, name: &PodName) -> Command {
         self.kubectl("logs").arg(name)
     }
 
@@ -359,7 +401,13 @@ impl<'a> Context<'a> {
         let problem = match logged.cause {
             LogCause::CorruptData => Problem::new(ProblemId::CorruptData, cannot_start),
             LogCause::Blocked => Problem::new(ProblemId::Blocked, cannot_start),
-            LogCause::BrokenVolume if !self.evidence.has_read_only_data => {
+            LogCause::BrokenVolume
+                if !self
+                    .evidence
+                    .details()
+                    .iter()
+                    .any(|it| it.next.has_read_only_data) =>
+            {
                 broken_volume(cannot_start)
             }
             _ => failing(format!("{message}; {}", logged.what)),
@@ -444,36 +492,6 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// Diagnoses a server that did not serve a test read. A healthy standby also declines reads if
-    /// standby reads are disabled, so report a problem only if the log shows a cause.
-    fn not_serving(self, name: &PodName) -> Option<Problem> {
-        let is_wanted = |it: &Logged<'_>| match self.evidence.reads.get(name) {
-            // Without a leader there is no test read, and only the log shows why.
-            None => !leadership::is_claimed(self.observed) && it.cause.is_setup_failure(),
-            Some(Fact::Known(is_served)) => !is_served && it.cause.is_setup_failure(),
-            Some(Fact::Unknown(why)) => {
-                HttpStatus(500).is_in(why) && it.cause == LogCause::AuditWriteFailed
-            }
-        };
-        let logged = server_log::causes(self.log(name)).find(is_wanted)?;
-        let cannot_lead = format!("{name} cannot become leader: {}", logged.what);
-        let cannot_lead = Problem::new(ProblemId::CannotLead, cannot_lead);
-        let problem = match logged.cause {
-            LogCause::AuditWriteFailed => {
-                let fix =
-                    "Repair the audit device that the log names. If its volume is full, free space";
-                let message = format!("{name} rejects requests: {}", logged.what);
-                Problem::new(ProblemId::AuditFailing, message).steps([NextStep::note(fix)])
-            }
-            LogCause::TooOldToLead => cannot_lead.steps(self.upgrade_standby(name)),
-            _ => cannot_lead.steps([NextStep {
-                description: format!("Fix the error in the log of {name}, then restart it"),
-                ..self.restart(name)
-            }]),
-        };
-        Some(self.because(problem, name, logged))
-    }
-
     /// A server skips every entry up to the index that it has applied.
     fn ahead(self, name: &PodName) -> Option<Problem> {
         let applied = self.observed.node(name)?.applied_index()?;
@@ -486,6 +504,36 @@ impl<'a> Context<'a> {
         let note = format!(
             "Keep the volume of {name}, which may have newer data. Once the leader passes index \
              {applied}, the data still differs, but baoctl can no longer see that"
+        );
+        Some(Problem::new(ProblemId::AheadOfLeader, message).steps([NextStep::note(note)]))
+    }
+
+    /// A leader announces itself in the replicated data. A standby that has reached the leader's index
+    /// without that announcement has skipped entries.
+    fn missed_election(self, name: &PodName) -> Option<Problem> {
+        let (observed, later) = (self.observed, self.evidence.named_later.get(name)?);
+        let pod = leadership::sole_claimant(observed)?;
+        let leader = leadership::Leader {
+            pod,
+            node: observed.node(&pod.pod.name)?,
+        };
+        let before = observed.node(name)?.leader.known()?;
+        // A snapshot brings back the announcement of an earlier leader.
+        let is_restoring = self.evidence.repair.iter().any(|it| it.marker.is_some());
+        let has_missed = later.leader_address == before.leader_address
+            && later.leader_cluster_address == before.leader_cluster_address
+            && later.applied_index? >= committed(observed)?
+            && leader.active_for()?.as_secs() >= 10
+            && !is_restoring;
+        let address = later.leader_address.as_ref().filter(|_| has_missed)?;
+        let message = format!(
+            "{name} has other data than the leader: it has reached the Raft index of {}, but \
+             still names a former leader at {address}",
+            pod.pod.name
+        );
+        let note = format!(
+            "Keep the volume of {name}, which may have newer data. Restart no server: after an \
+             election, the data still differs, but baoctl can no longer see that"
         );
         Some(Problem::new(ProblemId::AheadOfLeader, message).steps([NextStep::note(note)]))
     }

@@ -13,13 +13,13 @@ use crate::{
 };
 
 /// The problem of a template whose pods would not start. `servers` and `details` have the same order.
-pub(crate) fn template_problem(
+pub(super) fn problem(
     observed: &Observation,
     servers: &[Server],
     details: &[ServerDetails],
 ) -> Option<Problem> {
     let (cluster, image) = (
-        observed.cluster.known()?,
+        observed.user_managed()?,
         observed.voters.known()?.image.as_deref()?,
     );
     let version = image_version::by_server(image, observed)

@@ -1,6 +1,8 @@
 //! Tests of the cluster health assessment. The log fixtures come from real servers in the scenarios
 //! of `tests/real/scenarios/unhealthy.py`.
 
+mod clients;
+
 use std::time::Duration;
 
 use super::*;
@@ -13,6 +15,7 @@ use crate::{
     model::{
         chart::Chart,
         connection_failure::ConnectionFailure,
+        evidence::TestRead,
         exit_code::ExitCode,
         fact::Fact,
         halt::HaltReason,
@@ -51,7 +54,7 @@ impl Case {
     fn healthy() -> Self {
         Self {
             world: Example::three("2.6.2"),
-            evidence: Evidence::default(),
+            evidence: Evidence::unread(),
         }
     }
 
@@ -191,7 +194,7 @@ fn the_server_with_the_last_copy_of_the_data_is_named_and_no_deletion_is_suggest
 #[test]
 fn a_longer_log_alone_does_not_make_a_cluster_the_original() {
     let mut without_logs = two_volumes_lost();
-    without_logs.evidence = Evidence::default();
+    without_logs.evidence = Evidence::unread();
     let mut busy = two_volumes_lost();
     busy.raft(0).applied_index = Some(5000);
     for case in [without_logs, busy] {
@@ -399,11 +402,11 @@ fn a_full_audit_volume_fails_the_fleet_gate() {
     case.evidence
         .logs
         .insert(pod(2), vec![AUDIT_FULL.to_owned()]);
-    case.evidence.reads.insert(pod(2), Fact::Known(true));
+    case.evidence.reads.insert(pod(2), TestRead::Served);
     case.expect(&[], &[], &[]);
     case.evidence
         .reads
-        .insert(pod(2), Fact::Unknown("status 500".to_owned()));
+        .insert(pod(2), TestRead::Failed("status 500".to_owned()));
     case.expect(
         &["audit-failing"],
         &["backend=disk/", "volume is full"],
@@ -415,7 +418,7 @@ fn a_full_audit_volume_fails_the_fleet_gate() {
 #[test]
 fn a_standby_is_reported_as_unable_to_lead_only_if_its_log_shows_a_cause() {
     let mut case = Case::healthy();
-    case.evidence.reads.insert(pod(2), Fact::Known(false));
+    case.evidence.reads.insert(pod(2), TestRead::Redirected);
     case.expect(&[], &[], &[]);
     case.evidence.logs.insert(pod(2), recorded("audit-setup"));
     case.expect(
@@ -522,9 +525,17 @@ fn no_quorum_recovery_is_suggested_while_the_seal_fails() {
 #[test]
 fn diverged_data_is_reported_only_if_the_leader_still_has_the_restore_marker() {
     let mut case = Case::healthy();
-    case.evidence.markers = [(pod(0), false), (pod(2), true)].into();
+    case.evidence.repair = serde_json::from_value(serde_json::json!({
+        "id": "1", "user": "ci", "startedAt": case.world.observed.at,
+        "goal": { "kind": "restore", "sha256": "", "method": "running", "seal": "same" },
+        "steps": [], "done": 0, "volumes": [],
+        "marker": { "token": "t", "expires": case.world.observed.at },
+    }))
+    .expect("a record");
+    let markers = |has: [bool; 3]| (0..3).map(pod).zip(has.map(Fact::Known)).collect();
+    case.evidence.markers = markers([false, false, true]);
     case.expect(&[], &[], &[]);
-    case.evidence.markers = [(pod(0), true), (pod(1), true), (pod(2), false)].into();
+    case.evidence.markers = markers([true, true, false]);
     case.expect(&["data-differs"], &["prod-2 serves", "repair cancel"], &[]);
 }
 
@@ -569,7 +580,7 @@ fn servers_too_old_to_lead_get_upgrade_advice_instead_of_waiting_for_an_election
 fn a_later_post_unseal_setup_clears_a_standby_failure_but_not_a_leader_failure() {
     for (kind, expected) in [("read-only ", &[][..]), ("", &["cannot-lead"])] {
         let mut case = Case::healthy();
-        case.evidence.reads.insert(pod(2), Fact::Known(false));
+        case.evidence.reads.insert(pod(2), TestRead::Redirected);
         let log = vec![
             format!("[ERROR] core: {kind}post-unseal setup failed"),
             "[INFO] core: post-unseal setup complete".to_owned(),

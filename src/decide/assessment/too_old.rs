@@ -60,7 +60,7 @@ impl<'a> Context<'a> {
 
     /// The last image of the pod template whose version can lead, unlike `old`.
     fn newer_image(self, old: &Version) -> Option<&'a str> {
-        let images = self.evidence.revisions.iter();
+        let images = self.evidence.revisions.known()?.iter();
         let images = images.filter_map(|it| Some((it.number, it.image.as_deref()?)));
         Some(images.filter(|(_, it)| self.can_lead(it, old)).max()?.1)
     }
@@ -148,7 +148,7 @@ impl<'a> Context<'a> {
                 .arg(format!("openbao={}:{tag}", repository(template)));
             return Some(NextStep::run(RETURN, command));
         };
-        Some(match self.evidence.servers.first() {
+        Some(match self.evidence.servers().first() {
             Some(server) => Release { cluster, server }.set_tag(RETURN, tag),
             None => NextStep::note(format!(
                 "{RETURN}, set server.image.tag to {tag} in your values for {owner}, and apply \

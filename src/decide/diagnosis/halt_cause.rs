@@ -2,16 +2,16 @@
 
 use crate::{
     decide::{
-        assessment::{Context, assess},
+        assessment::Context,
         facts::{pod_failure, server_log},
     },
     model::{
-        assessment::{Evidence, Problem, ProblemId},
+        assessment::{Assessment, Problem, ProblemId, Severity},
+        command::Command,
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,
         log_cause::LogCause,
         next_step::NextStep,
-        observation::Observation,
     },
 };
 
@@ -35,7 +35,7 @@ impl Diagnosis {
 
 /// Whether the state of the servers can explain a halt. Otherwise, the cause is in the run itself:
 /// its lock, its target, or a check that the user configured.
-pub(crate) const fn is_about_servers(halt: &Halt) -> bool {
+const fn is_about_servers(halt: &Halt) -> bool {
     use HaltReason::{
         ForeignNode, NoLeader, NoQuorumMargin, NotCaughtUp, Unobservable, VerifyFailed,
     };
@@ -46,17 +46,78 @@ pub(crate) const fn is_about_servers(halt: &Halt) -> bool {
     }
 }
 
-/// Adds the cause and the evidence to a halt.
-pub(crate) fn diagnose(halt: &mut Halt, observed: &Observation, evidence: &Evidence) -> Diagnosis {
-    let mut problems = assess(observed, evidence).problems;
-    problems.retain(|problem| {
-        matches!(problem.id, ProblemId::SealStalled | ProblemId::NoLeader)
-            || problem.id != ProblemId::NamespaceSealed
-                && halt
-                    .pod
-                    .as_ref()
-                    .is_none_or(|pod| problem.pods.contains(pod))
+/// Whether a problem can accompany any halt, and leaves the ways to resume or roll back as they are.
+const fn is_beside_the_halt(id: ProblemId) -> bool {
+    use ProblemId::{
+        ClaimDeleting, DeadEndpoint, NoEndpoint, Restarting, SealChange, StorageChange,
+        TemplateCannotStart, UnusedClaims,
+    };
+    matches!(
+        id,
+        ClaimDeleting
+            | DeadEndpoint
+            | NoEndpoint
+            | Restarting
+            | SealChange
+            | StorageChange
+            | TemplateCannotStart
+            | UnusedClaims
+    )
+}
+
+/// Adds the cluster's problems to a halt. `cause` is set if a check knows it, and has added its evidence.
+pub(crate) fn diagnose(
+    halt: &mut Halt,
+    cause: Option<HaltCause>,
+    context: Context<'_>,
+    assessment: &Assessment,
+) -> Diagnosis {
+    let is_open = cause.is_none() && is_about_servers(halt);
+    let problems = assessment.problems.iter();
+    let problems =
+        problems.filter(|it| it.severity != Severity::Warning || it.id == ProblemId::NonVoter);
+    let (causes, others): (Vec<&Problem>, Vec<&Problem>) = problems.partition(|it| {
+        use ProblemId::{NoLeader, RequestsHang, SealStalled, ServiceMissing};
+        let is_related = matches!(
+            it.id,
+            NoLeader | RequestsHang | SealStalled | ServiceMissing
+        ) || halt.pod.as_ref().is_none_or(|pod| it.pods.contains(pod));
+        is_open && is_related && !is_beside_the_halt(it.id)
     });
+    let mut diagnosis = if is_open {
+        explain(halt, context, &causes)
+    } else {
+        Diagnosis {
+            cause,
+            ..Diagnosis::default()
+        }
+    };
+    // The health of the cluster already shows the servers that are only down.
+    for problem in others
+        .into_iter()
+        .filter(|it| is_beside_the_halt(it.id) || !it.may_clear)
+    {
+        halt.evidence.push(format!("problem: {}", problem.message));
+        // The run is unfinished, so it has its own baoctl commands.
+        let is_manual = |it: &&NextStep| {
+            it.command
+                .as_ref()
+                .is_none_or(|it| it.program != Command::BAOCTL)
+        };
+        let steps = problem
+            .next_steps
+            .iter()
+            .filter(|_| is_beside_the_halt(problem.id));
+        diagnosis
+            .remedies
+            .splice(0..0, steps.filter(is_manual).cloned());
+    }
+    diagnosis
+}
+
+/// Chooses the cause among the `problems` that can explain the halt, and adds its evidence.
+fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diagnosis {
+    let observed = context.observed;
     // The new version can be why a server cannot lead, and a rollback then clears that.
     let is_lasting = |it: &Problem| !it.may_clear && it.id != ProblemId::CannotLead;
     let rank = |it: &&Problem| {
@@ -66,7 +127,7 @@ pub(crate) fn diagnose(halt: &mut Halt, observed: &Observation, evidence: &Evide
             it.id == ProblemId::NoLeader,
         )
     };
-    let main = problems.iter().min_by_key(rank);
+    let main = problems.iter().copied().min_by_key(rank);
     let mut diagnosis = Diagnosis {
         is_lasting: main.is_some_and(is_lasting),
         ..Diagnosis::default()
@@ -74,7 +135,6 @@ pub(crate) fn diagnose(halt: &mut Halt, observed: &Observation, evidence: &Evide
     let mut logged = main.and_then(|it| it.logged);
     let mut lines = main.map(|it| it.evidence.clone()).unwrap_or_default();
     if let Some(name) = halt.pod.as_ref() {
-        let context = Context { observed, evidence };
         diagnosis.clears_image = observed.pod(name).and_then(pod_failure::to_blame).is_some();
         // The run saw more than the assessment did, so look at the log of its pod directly.
         let seen = server_log::causes(context.log(name)).find(|it| explains(it.cause, halt.reason));
@@ -114,7 +174,10 @@ pub(crate) fn diagnose(halt: &mut Halt, observed: &Observation, evidence: &Evide
         }
         _ => {}
     }
-    diagnosis.remedies = problems.into_iter().flat_map(|it| it.next_steps).collect();
+    diagnosis.remedies = problems
+        .iter()
+        .flat_map(|it| it.next_steps.clone())
+        .collect();
     diagnosis
 }
 

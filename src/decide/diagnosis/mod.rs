@@ -7,3 +7,4 @@ pub(crate) mod halt_cause;
 pub(crate) mod login_advice;
 pub(crate) mod obstacles;
 pub(crate) mod restore_path;
+pub(crate) mod stall;

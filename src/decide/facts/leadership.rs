@@ -122,6 +122,30 @@ pub fn followed(observed: &Observation) -> Option<PodName> {
     }
 }
 
+/// The standbys that know the leader by other addresses than a majority does. A former term of the
+/// same pod can differ only in its API address.
+pub(crate) fn dissenters(observed: &Observation) -> Vec<PodName> {
+    let named = |pod: &Pod| {
+        let answer = answers(observed, pod)?.leader.known()?;
+        Some((
+            answer.leader_address.as_ref()?,
+            &answer.leader_cluster_address,
+        ))
+    };
+    let (Some(own), Some(set)) = (
+        sole_claimant(observed).and_then(named),
+        observed.voters.known(),
+    ) else {
+        return Vec::new();
+    };
+    let pods = set.pods.iter().filter(|it| named(it).is_some());
+    let (same, others): (Vec<&Pod>, Vec<&Pod>) = pods.partition(|it| named(it) == Some(own));
+    let others = others
+        .into_iter()
+        .filter(|_| same.len() >= quorum(set.replicas as usize));
+    others.map(|it| it.pod.name.clone()).collect()
+}
+
 /// The blue or green pods that are being removed from Raft. A removed server keeps naming its last
 /// leader for as long as it runs (`docs/facts/openbao.md` O17).
 fn being_removed(observed: &Observation) -> Vec<PodName> {

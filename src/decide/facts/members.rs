@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use crate::model::{
     command::Command,
+    fact::Fact,
     names::PodName,
     next_step::NextStep,
     observation::Observation,
@@ -27,12 +28,54 @@ pub(crate) fn is_removed(pod: &PodName, observed: &Observation) -> bool {
         })
 }
 
+/// The host of a Raft address, if it is an IP address.
+pub(crate) fn ip_of(address: &str) -> Option<IpAddr> {
+    let host = address.trim_start_matches("https://").rsplit_once(':')?.0;
+    host.trim_matches(['[', ']']).parse().ok()
+}
+
+pub(crate) fn has_ip(pod: &Pod, address: &str) -> bool {
+    ip_of(address).is_some_and(|listed| pod.ip.as_ref().is_some_and(|it| it.parse() == Ok(listed)))
+}
+
+/// Finds the pods of the members that have a generated ID and a pod IP as their address, so that
+/// neither names a pod.
+pub(crate) fn match_by_ip(observed: &mut Observation) {
+    let (Fact::Known(list), Fact::Known(set)) = (&mut observed.membership, &observed.voters) else {
+        return;
+    };
+    let mut unlisted: Vec<PodName> = set
+        .pod_names()
+        .filter(|it| list.peer(it).is_none())
+        .collect();
+    let before = unlisted.len();
+    for peer in list.peers.iter_mut().filter(|it| it.pod.is_none()) {
+        let pod = set
+            .pods
+            .iter()
+            .find(|it| unlisted.contains(&it.pod.name) && has_ip(it, &peer.address));
+        peer.pod = pod.map(|it| it.pod.name.clone());
+        unlisted.retain(|it| peer.pod.as_ref() != Some(it));
+    }
+    // A restarted pod has another IP. It can be identified only if no other member is left.
+    let mut rest: Vec<&mut Peer> = list
+        .peers
+        .iter_mut()
+        .filter(|it| it.pod.is_none())
+        .collect();
+    if let ([peer], [pod]) = (&mut rest[..], &unlisted[..])
+        && before > 1
+        && ip_of(&peer.address).is_some()
+    {
+        peer.pod = Some(pod.clone());
+    }
+}
+
 /// The address that Raft lists for a pod, if it is a pod IP that the pod no longer has.
 pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a str> {
     let has_pod_ip = |peer: &Peer| {
-        let listed = peer.address.rsplit_once(':')?.0.trim_matches(['[', ']']);
         let current = observed.pod(peer.pod.as_ref()?)?.ip.as_ref()?;
-        let (listed, current): (IpAddr, IpAddr) = (listed.parse().ok()?, current.parse().ok()?);
+        let (listed, current): (IpAddr, IpAddr) = (ip_of(&peer.address)?, current.parse().ok()?);
         // Compare only addresses of the same IP family: a dual-stack pod can advertise its other
         // address.
         (listed.is_ipv4() == current.is_ipv4()).then_some(listed == current)

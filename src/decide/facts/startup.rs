@@ -67,7 +67,11 @@ pub(crate) fn template_fault(
     }
     let removed = |kind| VersionData::built_in().removed(kind, &Version::new(0, 0, 0), version);
     // A custom build can still include the seal.
-    let is_proven = observed.node(&server.pod).and_then(NodeView::version) == Some(version)
+    let is_proven = observed
+        .node(&server.pod)
+        .and_then(NodeView::version)
+        .map(Version::line)
+        == Some(version.line())
         && server.running.as_ref() == Some(&server.next)
         && details.running.as_ref().is_none_or(|it| !it.is_assumed);
     if let Some(seal) = missing_seal(server, &removed(Feature::Seal)).filter(|_| !is_proven) {

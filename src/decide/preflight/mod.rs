@@ -39,13 +39,14 @@ mod workload;
 #[doc(hidden)]
 pub use self::released::*;
 pub use catalog::CHECKS;
+pub(crate) use problems::without_change;
 
 use std::time::Duration;
 
 use self::problems::Problems;
 use super::{assessment::assess, safety::irreversible, steps::chart_partition};
 use crate::model::{
-    assessment::Evidence,
+    assessment::Assessment,
     audit_device::AuditDevice,
     backends::BackendDetails,
     chart_hold::ChartHold,
@@ -53,6 +54,7 @@ use crate::model::{
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
     dead_servers::Cleanup,
+    evidence::Evidence,
     fact::Fact,
     finding::{Finding, Verdict},
     intent::Intent,
@@ -105,7 +107,6 @@ pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
     pub(crate) login_failure: Option<LoginFailure>,
     pub(crate) record: RecordSupplement,
-    pub(crate) evidence: Evidence,
     pub(crate) servers: Vec<ServerDetails>,
     pub(crate) backends: BackendDetails,
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
@@ -126,8 +127,30 @@ pub(crate) struct Supplement {
 }
 
 /// Evaluates every check.
-pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
-    let assessment = assess(&preflight.survey.observed, &supplement.evidence);
+pub(crate) fn check_with(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    evidence: &Evidence,
+) -> Vec<Finding> {
+    let mut observed = preflight.survey.observed.clone();
+    // With `--set-image`, no new pod gets the image that the template has now.
+    if let (Fact::Known(set), Some(_)) = (&mut observed.voters, preflight.run.template_image) {
+        set.image = Some(preflight.run.target.image.clone());
+    }
+    check_assessed(
+        preflight,
+        supplement,
+        evidence,
+        &assess(&observed, evidence),
+    )
+}
+
+fn check_assessed(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    evidence: &Evidence,
+    assessment: &Assessment,
+) -> Vec<Finding> {
     let problems = Problems::new(preflight, assessment.clone());
     let trial = trial::assignment(preflight, supplement);
     let mut findings = Vec::new();
@@ -151,7 +174,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
         supplement.seal_log.as_ref(),
         trial.is_ok(),
     ));
-    findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
+    findings.push(seal::namespaces(preflight, &evidence.namespaces));
     findings.push(reviewer_token::check(supplement.reviewer_tokens.as_ref()));
     raft::check(preflight, &problems, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight));
@@ -159,7 +182,8 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     backup::check(preflight, &supplement.record, &mut findings);
     findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
-    without_raft::adapt(preflight, &assessment, &mut findings);
+    problems.enforce(preflight, &mut findings);
+    without_raft::adapt(preflight, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()

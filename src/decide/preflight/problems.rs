@@ -1,49 +1,47 @@
 //! Builds the findings of the health checks from the problems that `baoctl status` reports.
 
+use std::collections::BTreeMap;
+
 use super::Preflight;
-use crate::model::{
-    assessment::{Assessment, Problem, ProblemId},
-    check_id,
-    finding::{Finding, Verdict},
-    next_step::NextStep,
+use crate::{
+    decide::assessment::{Gate, gate},
+    model::{
+        assessment::{Assessment, Problem, ProblemId},
+        command::Command,
+        finding::{Finding, Verdict},
+    },
 };
 
-/// The check that reports a problem.
-const fn check_of(id: ProblemId) -> Option<&'static str> {
-    Some(match id {
-        ProblemId::RolloutUnchecked | ProblemId::RolloutHeld => check_id::CHART_STRATEGY,
-        ProblemId::SeveralClusters => check_id::BAO_ONE_CLUSTER_ID,
-        ProblemId::NoLeader | ProblemId::SealStalled => check_id::RAFT_ONE_LEADER,
-        ProblemId::NodeLost
-        | ProblemId::VolumeUnavailable
-        | ProblemId::Withheld
-        | ProblemId::Blocked
-        | ProblemId::CorruptData
-        | ProblemId::StartFailing => check_id::WORKLOAD_REPLICAS_READY,
-        ProblemId::SealKeyMissing
-        | ProblemId::UnsealFailing
-        | ProblemId::Sealed
-        | ProblemId::Empty => check_id::BAO_UNSEALED,
-        ProblemId::CertificateExpired => check_id::BAO_TLS,
-        ProblemId::AuditFailing => check_id::BAO_STANDBY_FORWARDS,
-        ProblemId::CannotLead => check_id::BAO_STANDBY_READS,
-        ProblemId::Removed | ProblemId::NonVoter => check_id::RAFT_VOTERS_ARE_PODS,
-        ProblemId::StaleAddress | ProblemId::LoopbackAddress => check_id::RAFT_ADDRESSES,
-        ProblemId::ClaimDeleting => check_id::WORKLOAD_VOLUMES,
-        ProblemId::AheadOfLeader
-        | ProblemId::VolumeFull
-        | ProblemId::DataDiffers
-        | ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
-        ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
-        // Several checks report these conditions, each with the details that matter to a run.
-        ProblemId::StorageChange
-        | ProblemId::Unavailable
-        | ProblemId::TemplateCannotStart
-        | ProblemId::WrongLabel
-        | ProblemId::NamespaceSealed => {
-            return None;
+fn finding_of(check: &str, verdict: Verdict, problems: &[&Problem]) -> Option<Finding> {
+    let messages: Vec<&str> = problems.iter().map(|it| it.message.as_str()).collect();
+    let steps = problems.iter().flat_map(|it| it.advice());
+    (!messages.is_empty()).then(|| Finding::new(check, verdict, messages.join("; ")).steps(steps))
+}
+
+/// The findings of a cluster that has nothing to upgrade, and so no change that could cure a problem.
+pub(crate) fn without_change(assessment: &Assessment) -> Vec<Finding> {
+    let mut by_check = BTreeMap::<_, Vec<&Problem>>::new();
+    for problem in &assessment.problems {
+        if let (Gate::Stops | Gate::StopsNewVersion | Gate::StopsFleet, [check, ..]) =
+            gate(problem.id)
+        {
+            by_check.entry(*check).or_default().push(problem);
         }
-    })
+    }
+    let findings = by_check.into_iter().filter_map(|(check, problems)| {
+        // Such a server may only be restarting, or be out of baoctl's reach.
+        let is_unknown = problems.iter().all(|it| it.id == ProblemId::Unavailable);
+        finding_of(
+            check,
+            if is_unknown {
+                Verdict::Warn
+            } else {
+                Verdict::Fail
+            },
+            &problems,
+        )
+    });
+    findings.collect()
 }
 
 /// The assessed problems, by the check that reports them. A check describes a symptom itself only
@@ -66,21 +64,49 @@ impl Problems {
     }
 
     fn of(&self, check: &str) -> impl Iterator<Item = &Problem> {
-        self.all
-            .iter()
-            .filter(move |it| check_of(it.id) == Some(check))
+        self.all.iter().filter(move |it| gate(it.id).1 == [check])
     }
 
     /// The finding that reports the problems of a check, if it has any.
     pub(super) fn finding(&self, check: &str, verdict: Verdict) -> Option<Finding> {
-        let messages: Vec<&str> = self.of(check).map(|it| it.message.as_str()).collect();
-        let evidence = self
-            .of(check)
-            .flat_map(|it| &it.evidence)
-            .map(NextStep::note);
-        let steps = evidence.chain(self.of(check).flat_map(|it| it.next_steps.clone()));
-        (!messages.is_empty())
-            .then(|| Finding::new(check, verdict, messages.join("; ")).steps(steps))
+        finding_of(check, verdict, &self.of(check).collect::<Vec<_>>())
+    }
+
+    /// Reports each problem that no check has reported, so that none passes unless [`gate`] says so.
+    pub(super) fn enforce(&self, preflight: &Preflight<'_>, findings: &mut [Finding]) {
+        let keeps_version = preflight.run.from == preflight.run.target.version;
+        for problem in &self.all {
+            let (gate, checks) = gate(problem.id);
+            let verdict = match gate {
+                Gate::Passes | Gate::StopsFleet => continue,
+                _ if self.is_unfinished => Verdict::Warn,
+                Gate::StopsNewVersion if keeps_version => Verdict::Warn,
+                Gate::Stops | Gate::StopsNewVersion => Verdict::Fail,
+            };
+            let is_reported = |it: &Finding| {
+                checks.contains(&it.id.as_str()) && (it.verdict.stops() || it.verdict == verdict)
+            };
+            if findings.iter().any(is_reported) {
+                continue;
+            }
+            for finding in findings.iter_mut().filter(|it| it.id == checks[0]) {
+                let id = checks[0];
+                let found = Finding::new(id, verdict, &problem.message);
+                // The advice to roll a change out, or to check it, is what the user is following.
+                let steps = problem.advice().filter(|it| {
+                    it.command
+                        .as_ref()
+                        .is_none_or(|it| it.program != Command::BAOCTL || it.args[0] == "repair")
+                });
+                *finding = match (gate, verdict) {
+                    (Gate::StopsNewVersion, Verdict::Fail) => found.steps(steps).remedy(format!(
+                        "Roll the correction out before a new version. If this change is the \
+                         correction, pass --ignore-check {id}"
+                    )),
+                    _ => found.steps(steps),
+                };
+            }
+        }
     }
 
     /// Fails a check with its problems, or with `symptom` if it has none.

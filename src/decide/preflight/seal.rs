@@ -92,7 +92,7 @@ pub(super) fn service(
 pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     evaluate_pending(preflight, ID, |servers| {
-        match servers.iter().find_map(|server| change(server)) {
+        match servers.iter().find_map(|server| server.seal_change()) {
             None => {
                 // Compare the keys only for unsealed servers: a sealed one may be running with the
                 // wrong key.
@@ -134,20 +134,6 @@ fn key_change(server: &Server, details: &[ServerDetails]) -> Option<Finding> {
         }
         _ => seal_key::compare(running, &details.next),
     }
-}
-
-fn change(server: &Server) -> Option<(&str, &str)> {
-    let to = server.next_seal().filter(|_| !server.keeps_its_seal())?;
-    let configured = server
-        .running
-        .as_ref()
-        .filter(|config| config.gap.is_none());
-    let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
-    let from = server.reported_seal().or(configured)?;
-    // The names may differ without a change of seal if the seal is a KMS plugin. The configuration
-    // has a name that the user chose freely, while the server reports the plugin's own type.
-    let is_renamed = from != SHAMIR && server.next.declares("kms", to);
-    (from != to && !is_renamed).then_some((from, to))
 }
 
 /// Warns if namespaces with their own seal need their key holders. A server holds a namespace's key

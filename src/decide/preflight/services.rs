@@ -116,13 +116,9 @@ fn not_ready_addresses(survey: &Survey) -> Finding {
     };
     let setting = "publishNotReadyAddresses to false (server.service.publishNotReadyAddresses in \
                    the Helm chart)";
-    let active = services.iter().find(|service| {
-        service
-            .selector
-            .get(ACTIVE_LABEL)
-            .is_some_and(|value| value == "true")
-            && reaches_a_server(service, survey)
-    });
+    let active = services
+        .iter()
+        .find(|service| service.follows_leader() && reaches_a_server(service, survey));
     Finding::warn(ID, message).remedy(match active {
         Some(active) => format!("Point clients to Service {}, or set {setting}", active.name),
         None => format!("Set {setting}"),

@@ -1,6 +1,7 @@
 //! Tests of the preflight checks. Each starts from a healthy cluster and introduces one fault.
 
 mod access;
+mod agreement;
 mod backup;
 mod blocked;
 mod blue_green;
@@ -20,7 +21,7 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{CHECKS, Invoker, Preflight, Supplement, check, check_with},
+        preflight::{CHECKS, Evidence, Invoker, Preflight, Supplement, check, check_with},
     },
     model::{
         action::Action,
@@ -72,6 +73,7 @@ struct Healthy {
     world: Example,
     survey: Survey,
     supplement: Supplement,
+    evidence: Evidence,
 }
 
 impl Healthy {
@@ -142,6 +144,7 @@ impl Healthy {
             world,
             survey,
             supplement: Supplement::default(),
+            evidence: Evidence::unread(),
         }
     }
 
@@ -162,7 +165,11 @@ impl Healthy {
     fn findings(mut self, mutate: impl FnOnce(&mut Self)) -> Vec<Finding> {
         mutate(&mut self);
         self.survey.observed = self.world.observed.clone();
-        let preflight = Preflight {
+        check_with(&self.preflight(), &self.supplement, &self.evidence)
+    }
+
+    fn preflight(&self) -> Preflight<'_> {
+        Preflight {
             intent: &self.intent,
             run: &self.run,
             resuming: self.resuming,
@@ -173,8 +180,7 @@ impl Healthy {
                 user: &self.run.user,
                 asked: self.asked == Asked::Yes,
             },
-        };
-        check_with(&preflight, &self.supplement)
+        }
     }
 }
 

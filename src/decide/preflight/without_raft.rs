@@ -104,7 +104,16 @@ fn unsupported(
         )
         .remedy("Do not delete the pod before you have copied that directory");
     }
-    let mut steps = storage_advice::unless_harmful(storage, assessment, &preflight.survey.observed);
+    // Preflight does not print the migration among the steps of that problem.
+    let mut printed = assessment.clone();
+    for problem in printed
+        .problems
+        .iter_mut()
+        .filter(|it| it.id == ProblemId::TemplateCannotStart)
+    {
+        problem.next_steps.clear();
+    }
+    let mut steps = storage_advice::unless_harmful(storage, &printed, &preflight.survey.observed);
     steps.retain(|it| {
         is_safe
             || it

@@ -2,7 +2,7 @@
 
 use super::{View, held_back, joined, new_volume, receivers};
 use crate::model::{
-    assessment::{Assessment, ProblemId, Role},
+    assessment::{Assessment, ProblemId, Role, Severity},
     command::Command,
     inventory::Inventory,
     names::{ClusterRef, PodName},
@@ -348,6 +348,7 @@ pub(crate) fn restart_read_replicas(repair: &Repair, view: &View) -> Option<[Nex
 pub(crate) fn remaining_problems(view: &View) -> Vec<NextStep> {
     let problems = view.whole.problems.iter();
     problems
+        .filter(|it| it.severity != Severity::Warning)
         .flat_map(|it| [vec![NextStep::note(&it.message)], it.next_steps.clone()].concat())
         .collect()
 }

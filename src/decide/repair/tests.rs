@@ -18,8 +18,8 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        assessment::Evidence,
         cluster::OperationLock,
+        evidence::Evidence,
         node::{LeaderAnswer, UnsealKeys},
         record::SnapshotRecord,
         repair::{
@@ -208,7 +208,7 @@ impl Case {
         let all = &self.world.observed;
         let evidence = Evidence {
             inventory: self.inventory.clone(),
-            ..Evidence::default()
+            ..Evidence::unread()
         };
         let whole = assess(all, &evidence);
         let id = kept_cluster(&self.request, all, &whole);

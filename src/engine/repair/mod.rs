@@ -24,6 +24,7 @@ use super::{
 };
 use crate::{
     decide::{
+        diagnosis::stall,
         facts::unseal,
         repair::{Act, Attempt, Decision, Memory, View, containment, next},
         run_choice::Refusal,
@@ -364,7 +365,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             ..Memory::default()
         };
         let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
-        let (mut acted, mut key_deadline) = (Duration::ZERO, None);
+        let (mut acted, mut key_deadline) = (self.clock.monotonic(), None);
         let (mut first_act, mut grace) = (None, None);
         if !matches!(step, Step::Bootstrap { .. }) {
             self.root.take();
@@ -396,7 +397,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                     self.warn(warning);
                     return Ok(*repair);
                 }
-                Decision::Wait(why) | Decision::Allow(_, why) => (why, Vec::new()),
+                Decision::Wait(why) | Decision::Allow(_, why) => (
+                    why,
+                    stall::of_repair(&view.assessment, &view.observed, self.since(acted)),
+                ),
                 Decision::WaitForKeys(why, advice) => {
                     // While waiting for unseal keys, keep extending the deadline so that the step
                     // has its full timeout afterwards. Never extend it beyond `limit`.

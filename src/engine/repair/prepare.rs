@@ -110,12 +110,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 self.settings.request.goal,
                 Goal::Quorum { .. } | Goal::Restore { .. }
             ) {
-                view.replaced_key = Box::pin(crate::engine::replaced_key(
-                    self.kube,
-                    self.clock,
-                    &view.observed,
-                ))
-                .await;
+                view.replaced_key = Box::pin(self.examiner().replaced_key(&view.observed)).await;
             }
             view.scan = match scan {
                 None => Box::pin(self.scan_in_server(&view)).await,

@@ -6,11 +6,15 @@ use super::Repairer;
 use crate::{
     decide::{
         assessment::{assess, without},
-        facts::{cluster_ids, leadership, storage_type},
+        facts::{cluster_ids, leadership, members, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
-    engine::{Kube, gather_evidence, gather_inventory, observe, temporary_servers},
+    engine::{
+        Kube,
+        examine::{Examine as _, Examiner, Occasion},
+        observe,
+    },
     model::{
         fact::Fact,
         inventory::{Binding, Inventory},
@@ -19,6 +23,7 @@ use crate::{
         observation::Observation,
         raft::Membership,
         repair::{Claim, ClaimState, Goal, Mounts, Repair, Step},
+        server_config::Server,
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },
@@ -29,19 +34,28 @@ use crate::{
     },
 };
 
-/// The timeout for looking up the marker token on a server, which does not respond while it applies
-/// a snapshot. The marker is created before a restore, so it disappears once the server has applied
-/// the snapshot.
+/// The timeout for a request to a server, which does not respond while it applies a snapshot.
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+    pub(super) const fn examiner(&self) -> Examiner<'_, K, B, C> {
+        Examiner::new(
+            self.kube,
+            self.nodes,
+            self.clock,
+            self.settings.request_timeout,
+        )
+    }
+
     pub(crate) async fn view(&self, repair: Option<&Repair>) -> View {
         Box::pin(self.survey(repair, Inspection::Objects)).await.0
     }
 
     /// Reads the claims and volumes again after a repair that was planned with `before`.
     pub(crate) async fn inventory(&self, repair: &Repair, before: &View) -> Inventory {
-        gather_inventory(self.kube, self.clock, &before.observed, Some(repair)).await
+        self.examiner()
+            .inventory(&before.observed, Some(repair))
+            .await
     }
 
     async fn reserved(
@@ -77,13 +91,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             cluster.run = self.run.borrow().clone();
         }
         resolve_mirrors(&mut all);
-        let (mut evidence, inventory) = futures::join!(
-            Box::pin(gather_evidence(ports, &all)),
-            Box::pin(gather_inventory(self.kube, self.clock, &all, repair)),
-        );
-        (evidence.inventory, evidence.repair) = (inventory, repair.cloned());
-        let shares = async |pod: &Pod| self.nodes.key_shares(pod).await;
-        evidence.temporary = Box::pin(temporary_servers(&all, repair, self.clock, shares)).await;
+        let evidence = self
+            .examiner()
+            .examine(&all, Occasion::Repair(repair, inspection))
+            .await;
         let whole = assess(&all, &evidence);
         let id = match repair {
             Some(repair) => repair.cluster_id.clone(),
@@ -103,21 +114,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         } else {
             None
         };
-        let servers = match (observed.cluster.known(), observed.voters.known()) {
-            (Some(cluster), Some(set)) => ports.kube.servers(cluster, set, inspection).await.into(),
-            _ => Fact::Unknown("the StatefulSet is unknown".to_owned()),
+        // A repair compares configurations across restarts, so they must not depend on who responds.
+        let configured = |it: &Server| Server {
+            reported: None,
+            ..it.clone()
         };
-        let marker = repair.and_then(|it| it.marker.as_ref().or(it.recovery_marker.as_ref()));
-        let pods = observed.workloads().flat_map(|set| &set.pods);
-        let unsealed = pods.filter(|it| {
-            observed
-                .node(&it.pod.name)
-                .is_some_and(NodeView::is_unsealed)
-        });
-        let lookups = unsealed.filter_map(|pod| {
-            let lookup = within(self.clock, LOOKUP, self.nodes.has_marker(pod, marker?));
-            Some(async move { (pod.pod.name.clone(), lookup.await.into()) })
-        });
+        let servers =
+            (evidence.configuration.as_ref()).map(|it| it.servers.iter().map(configured).collect());
+        let mut markers = evidence.markers.clone();
+        markers.retain(|pod, _| !foreign.contains(pod));
         let volumes = repair.iter().flat_map(|it| &it.volumes);
         let claims = volumes.map(async |it| {
             (
@@ -129,14 +134,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let shares = pods.map(async |pod| {
             repair?.temporary_server()?;
             observed.node(&pod.pod.name)?.health.known()?;
-            let shares = within(self.clock, LOOKUP, self.nodes.key_shares(pod)).await;
-            Some((pod.pod.name.clone(), shares.ok()?))
+            let shares = within(self.clock, LOOKUP, self.nodes.seal_report(pod)).await;
+            Some((pod.pod.name.clone(), shares.ok()?.shares))
         });
-        let (markers, claims, shares) =
-            futures::join!(join_all(lookups), join_all(claims), join_all(shares));
+        let (claims, shares) = futures::join!(join_all(claims), join_all(shares));
         // The marker shows that the leader has the data from before the restore, so it may receive
         // the token. A server with the snapshot can keep naming another leader.
-        let has_old_data = |it: &Pod| markers.contains(&(it.pod.name.clone(), Fact::Known(true)));
+        let has_old_data = |it: &Pod| markers.get(&it.pod.name) == Some(&Fact::Known(true));
         if self.settings.request.goal == Goal::Cancel
             && repair.is_some_and(|it| it.marker.is_some() && !it.reinitializes())
             && leadership::sole_claimant(&observed).is_some_and(has_old_data)
@@ -145,16 +149,16 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         let mut view = View {
             reserved: Box::pin(self.reserved(repair, &claims)).await,
-            markers: markers.into_iter().collect(),
+            markers,
             claims: claims.into_iter().collect(),
             shares: shares.into_iter().flatten().collect(),
             has_tls_mismatch: Box::pin(self.has_tls_mismatch(repair, &observed)).await,
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
+            details: evidence.details().to_vec(),
             inventory: evidence.inventory,
             temporary: evidence.temporary,
             nodes_off: self.settings.request.options.nodes_off.clone(),
-            details: self.kube.details(),
             revisions: self.revisions(repair, &observed).await,
             blank: Vec::new(),
             replaced_key: None,
@@ -263,6 +267,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         if observed.membership.known().is_none() {
             observed.membership = ports.nodes.membership(&leader, &names).await.into();
+            members::match_by_ip(observed);
         }
         if let Fact::Known(list) = &mut observed.membership {
             if list.autopilot.is_none() && list.peers.iter().any(|peer| !peer.voter) {

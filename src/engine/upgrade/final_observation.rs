@@ -2,21 +2,20 @@
 
 use std::time::Duration;
 
-use super::{outcome::End, reconcile::Engine, run_state::RunState};
+use super::{outcome::End, reconcile::Engine, run_state::RunState, stall::EXAMINATION};
 use crate::{
     decide::{
         assessment::assess, facts::versions::is_one_way, safety::cluster_health::last_known_health,
     },
     engine::{
         Kube,
+        examine::{Examine, Occasion},
         observe::{Known, blind, observe_explained},
-        stop::unless,
+        stop::{StopReason, unless},
     },
     model::{
-        assessment::{Assessment, Evidence},
-        cluster_health::ClusterHealth,
-        halt::HaltReason,
-        observation::Observation,
+        assessment::Assessment, cluster_health::ClusterHealth, evidence::Evidence,
+        halt::HaltReason, observation::Observation,
     },
     ports::{BaoNodes, Clock, Freshness, within_or},
 };
@@ -36,12 +35,26 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         end: &End,
         run_state: &mut RunState,
+        examiner: &dyn Examine,
     ) -> (Assessment, Observation) {
         let clock = self.ports.clock;
         let began = clock.monotonic();
         loop {
             let last = self.last_observation(end, run_state).await;
-            let assessment = final_assessment(&last, run_state);
+            let examined = match end {
+                End::Stopped {
+                    why: StopReason::TimedOut,
+                    ..
+                } => {
+                    unless(
+                        examiner.examine(&last, Occasion::Run(None)),
+                        clock.sleep(EXAMINATION),
+                    )
+                    .await
+                }
+                _ => None,
+            };
+            let assessment = final_assessment(&last, examined, run_state);
             let waited = clock.monotonic().saturating_sub(began);
             if !may_be_electing(end, &assessment.health) || waited > ELECTION {
                 return (assessment, last);
@@ -82,15 +95,19 @@ pub(super) fn unobserved<C: Clock>(clock: &C, run_state: &RunState) -> (Assessme
         clock,
         "baoctl exited without a final observation".to_owned(),
     );
-    (final_assessment(&last, run_state), last)
+    (final_assessment(&last, None, run_state), last)
 }
 
-/// Assesses the last observation with what the run already knows, so that no request delays the exit.
-fn final_assessment(last: &Observation, run_state: &RunState) -> Assessment {
+/// Assesses the last observation with the evidence of a halt, unless it has just been `examined`.
+fn final_assessment(
+    last: &Observation,
+    examined: Option<Evidence>,
+    run_state: &RunState,
+) -> Assessment {
     let gathered = run_state.halted_on.as_ref().map(|it| it.gathered.clone());
     let evidence = Evidence {
         last_members: run_state.history.members.clone(),
-        ..gathered.unwrap_or_default()
+        ..examined.or(gathered).unwrap_or_else(Evidence::unread)
     };
     let mut assessment = assess(last, &evidence);
     let health = &mut assessment.health;
@@ -129,7 +146,7 @@ mod tests {
     #[test]
     fn a_second_cluster_is_a_risk_although_the_first_has_a_quorum() {
         let mut last = Example::three("2.6.2").observed;
-        assert!(!final_assessment(&last, &RunState::default()).is_at_risk());
+        assert!(!final_assessment(&last, None, &RunState::default()).is_at_risk());
         let node = last
             .nodes
             .get_mut(&PodName::of("prod", 2))
@@ -138,7 +155,7 @@ mod tests {
             health.cluster_id = Some("new".to_owned());
             raft.applied_index = Some(1);
         }
-        let assessment = final_assessment(&last, &RunState::default());
+        let assessment = final_assessment(&last, None, &RunState::default());
         assert!(assessment.is_at_risk() && !assessment.health.at_risk());
     }
 
@@ -150,6 +167,6 @@ mod tests {
         last.membership = Fact::Unknown("no leader".to_owned());
         let mut run_state = RunState::default();
         run_state.history.members = Some(members);
-        assert_eq!(final_assessment(&last, &run_state).health.voters, 2);
+        assert_eq!(final_assessment(&last, None, &run_state).health.voters, 2);
     }
 }

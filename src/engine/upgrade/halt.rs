@@ -16,6 +16,7 @@ use crate::{
     decide::facts::start_steps_done::is_untouched,
     engine::{
         Kube,
+        examine::Examine,
         lease::Ownership,
         lease_state::Fence,
         stop::{Stop, unless},
@@ -57,10 +58,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &'s mut self,
         run_state: &'s mut RunState,
         ownership: &'s Ownership,
+        examiner: &'s dyn Examine,
         halt: Halt,
         observed: &'s Observation,
     ) -> LocalBoxFuture<'s, End> {
-        self.halt_now(run_state, ownership, halt, observed)
+        self.halt_now(run_state, ownership, examiner, halt, observed)
             .boxed_local()
     }
 
@@ -68,6 +70,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
+        examiner: &dyn Examine,
         halt: Halt,
         observed: &Observation,
     ) -> End {
@@ -86,6 +89,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let observed = held.as_ref().unwrap_or(observed);
         let evidence = Box::pin(halt_report::evidence(
             self.ports,
+            examiner,
             halt.clone(),
             run_state.cause,
             observed,
@@ -121,10 +125,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 End::Halted(halt)
             }
             Some(Ok(())) => End::Halted(halt),
-            Some(Err(another)) => {
-                let (another, _) = halt_report::evidence(self.ports, another, None, observed).await;
-                End::Halted(another)
-            }
+            Some(Err(another)) => End::Halted(another),
         }
     }
 

@@ -4,27 +4,26 @@ use std::time::Duration;
 
 use crate::{
     decide::{
+        assessment::{Context, assess},
         diagnosis::{
             advice::Halted,
             halt_cause::{self, Diagnosis},
         },
-        facts::{leadership, pod_failure},
-        safety::{
-            cluster_health::is_seen,
-            pod_deletion::{self, Claims, PodDeletion},
-        },
+        facts::leadership,
+        safety::cluster_health::is_seen,
     },
-    engine::{Kube, Ports, gather_evidence},
+    engine::{
+        Kube, Ports,
+        examine::{Examine, Occasion},
+    },
     model::{
-        assessment::Evidence,
+        evidence::Evidence,
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,
-        names::PodName,
-        next_step::NextStep,
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Colours, Workloads},
+    ports::{BaoNodes, Clock, Colours},
 };
 
 /// How many events and log lines of a failed hook are shown.
@@ -50,7 +49,7 @@ impl HaltedOn {
                 cause,
                 ..Diagnosis::default()
             },
-            gathered: Evidence::default(),
+            gathered: Evidence::unread(),
         }
     }
 }
@@ -58,6 +57,7 @@ impl HaltedOn {
 /// Adds the cause and the evidence to a halt, and returns the context for choosing the next steps.
 pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
+    examiner: &dyn Examine,
     mut halt: Halt,
     cause: Option<HaltCause>,
     observed: &Observation,
@@ -75,29 +75,17 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         halt.evidence
             .extend(lines.map(|line| log_evidence(None, line)));
     }
-    // The check that knows the cause has already added its evidence.
-    if cause.is_some() || !halt_cause::is_about_servers(&halt) {
-        return (halt, on);
+    if !halt.is_by_another() {
+        on.gathered = examiner
+            .examine(observed, Occasion::Run(halt.pod.as_ref()))
+            .await;
+        let context = Context {
+            observed,
+            evidence: &on.gathered,
+        };
+        on.diagnosis =
+            halt_cause::diagnose(&mut halt, cause, context, &assess(observed, &on.gathered));
     }
-    on.gathered = Box::pin(gather_evidence(ports, observed)).await;
-    let gathered = &mut on.gathered;
-    // The run can see a symptom that one observation does not show, such as an ignored step-down.
-    if let Some(name) = halt
-        .pod
-        .as_ref()
-        .filter(|it| !gathered.logs.contains_key(it))
-    {
-        if let Some(pod) = observed.pod(name) {
-            let found = kube.evidence(pod, pod_failure::to_blame(pod)).await;
-            gathered.logs.insert(name.clone(), found.log);
-            gathered.warnings.insert(name.clone(), found.events);
-        } else if let Some(set) = observed.set_of(name) {
-            gathered
-                .warnings
-                .insert(name.clone(), kube.warnings(&set.uid).await);
-        }
-    }
-    on.diagnosis = halt_cause::diagnose(&mut halt, observed, gathered);
     (halt, on)
 }
 
@@ -134,24 +122,7 @@ pub(super) fn advise(
             run,
             observed: &observed,
         };
-        halt.advise(halted.after(diagnosis, start_timeout));
-    }
-}
-
-/// Removes the advice that could stop one of these pods, if a claim would disappear with its pod.
-pub(super) async fn check_advice<K: Kube, B, C: Clock>(
-    ports: Ports<'_, K, B, C>,
-    halt: &mut Halt,
-    pods: Vec<PodName>,
-) {
-    if !halt.next_steps.iter().any(NextStep::may_stop_pods) {
-        return;
-    }
-    let claims = Claims::IfPermitted;
-    let deletion = PodDeletion { pods, claims };
-    let mounted = ports.kube.claims(&deletion.pods).await;
-    if mounted.is_ok_and(|it| deletion.check(&it).is_err()) {
-        let steps = std::mem::take(&mut halt.next_steps);
-        halt.advise(pod_deletion::without_restarts(&steps));
+        let steps = halted.after(diagnosis, start_timeout);
+        halt.advise(assess(&observed, &on.gathered).permitted(&steps));
     }
 }

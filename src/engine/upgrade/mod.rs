@@ -24,6 +24,7 @@ mod reconcile;
 mod run_state;
 mod seal;
 mod server_errors;
+mod stall;
 mod stopwatch;
 mod survey;
 mod unpaused;
@@ -31,6 +32,7 @@ mod verification;
 
 pub use outcome::{End, Outcome};
 pub use reconcile::Engine;
+pub(crate) use reconcile::Inspectors;
 pub(crate) use survey::is_locked_by_admission;
 pub use survey::{catch_up, survey};
 pub(crate) use verification::Verifier;

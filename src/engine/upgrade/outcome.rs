@@ -6,8 +6,8 @@ use crate::{
     engine::stop::StopReason,
     event::PodTimings,
     model::{
-        cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt, halt_cause::HaltCause,
-        names::PodName, record::RunRecord,
+        assessment::Problem, cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt,
+        halt_cause::HaltCause, names::PodName, record::RunRecord,
     },
 };
 
@@ -33,11 +33,12 @@ pub struct Outcome {
 }
 
 /// The results of a run that the public [`Outcome`] has no field for.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(crate) struct OutcomeSupplement {
     pub(crate) cause: Option<HaltCause>,
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,
+    pub(crate) problems: Vec<Problem>,
 }
 
 /// The ways in which a run can end.
@@ -71,10 +72,18 @@ impl End {
     /// The timeout for releasing the Lease and for each final observation. It is short if the run
     /// did not stop at a safe point, or if `quickly` is set.
     pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
-        let at_once = matches!(self, Self::Stopped { safe: false, .. });
+        let is_late = matches!(
+            self,
+            Self::Stopped {
+                why: StopReason::TimedOut,
+                safe: false
+            }
+        );
+        // After `--timeout`, the observation must outlast a silent server, which can be the cause.
+        let at_once = matches!(self, Self::Stopped { safe: false, .. }) && !is_late;
         Duration::from_secs(if at_once {
             2
-        } else if quickly {
+        } else if quickly || is_late {
             5
         } else {
             60

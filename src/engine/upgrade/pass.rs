@@ -4,7 +4,11 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 
 use futures::future::select;
 
-use super::{outcome::End, reconcile::Engine, run_state::RunState};
+use super::{
+    outcome::End,
+    reconcile::{Engine, Inspectors},
+    run_state::RunState,
+};
 use crate::{
     decide::{
         Decision,
@@ -54,10 +58,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        probes: Option<&dyn Probes>,
+        inspectors: Inspectors<'_>,
         freshness: Freshness,
     ) -> ControlFlow<End, Freshness> {
-        let clock = self.ports.clock;
+        let (clock, probes) = (self.ports.clock, inspectors.probes);
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         // A conflict resets `last_fresh` to zero. Bypass the watch cache then, because it is known
         // to be stale.
@@ -83,7 +87,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             && self.run.until_no_return
             && irreversible::opens(action, &self.run, &observed)
         {
-            return Box::pin(self.stop_before_irreversible_step(run_state, ownership)).await;
+            return Box::pin(self.stop_before_irreversible_step(run_state, ownership, inspectors))
+                .await;
         }
         if matches!(&decision, Decision::Act(action) if self.is_too_late_for(action)) {
             Box::pin(self.leave(run_state, ownership)).await;
@@ -132,7 +137,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Decision::Wait { blockers } => {
                 return ControlFlow::Continue(
-                    self.wait(run_state, ownership, &blockers, &observed).await,
+                    self.wait(run_state, ownership, inspectors, &blockers, &observed)
+                        .await,
                 );
             }
             Decision::Reached(until) => {
@@ -147,7 +153,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Decision::Halt(halt) => halt,
         };
         run_state.cancel_verification();
-        let end = Box::pin(self.halt(run_state, ownership, halt, &observed)).await;
+        let end =
+            Box::pin(self.halt(run_state, ownership, inspectors.examiner, halt, &observed)).await;
         ControlFlow::Break(end)
     }
 
@@ -157,6 +164,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &self,
         run_state: &mut RunState,
         ownership: &Ownership,
+        inspectors: Inspectors<'_>,
         blockers: &[Blocker],
         observed: &Observation,
     ) -> Freshness {
@@ -180,7 +188,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         .await;
         Box::pin(self.read_server_errors(run_state, observed)).await;
         self.touch(run_state, ownership, blockers, observed).await;
-        self.pause(recheck).await;
+        if !Box::pin(self.examine_stall(run_state, inspectors, observed, left)).await {
+            self.pause(recheck).await;
+        }
         let since = self
             .ports
             .clock
@@ -223,6 +233,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
+        inspectors: Inspectors<'_>,
     ) -> ControlFlow<End, Freshness> {
         let stopped = self.stopped(run_state, ownership, StopReason::AtTheDoor);
         let stopped = stopped.await;
@@ -234,7 +245,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let action = Action::Record { record };
         match self.act(run_state, ownership, action, &observed).await {
             Err(halt) => {
-                let halted = self.halt(run_state, ownership, halt, &observed).await;
+                let halted = self
+                    .halt(run_state, ownership, inspectors.examiner, halt, &observed)
+                    .await;
                 ControlFlow::Break(halted)
             }
             Ok(()) if self.run.until_no_return => ControlFlow::Continue(Freshness::Fresh),

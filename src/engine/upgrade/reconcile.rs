@@ -8,7 +8,7 @@ use tracing::{Instrument as _, debug_span};
 
 use super::{
     final_observation::unobserved,
-    halt_report::{advise, check_advice},
+    halt_report::advise,
     outcome::{End, Outcome, OutcomeSupplement},
     run_state::RunState,
     verification::Verifier,
@@ -18,11 +18,13 @@ use crate::{
     engine::{
         Kube, Ports,
         emit::Events,
+        examine::Examine,
         lease::Ownership,
         stop::{Stop, unless},
     },
     event::EventKind,
     model::{
+        command::Command,
         dead_servers::Cleanup,
         fact::Fact,
         intent::{DriverChange, StepDownVia},
@@ -60,12 +62,27 @@ pub struct Engine<'a, K, B, C> {
     pub nonce: String,
 }
 
+/// What a run uses to look into the cluster, beyond the public ports.
+#[derive(Clone, Copy)]
+pub(crate) struct Inspectors<'a> {
+    pub(crate) probes: Option<&'a dyn Probes>,
+    pub(crate) examiner: &'a dyn Examine,
+    /// Adds the user's flags to a command that a warning suggests.
+    pub(crate) complete: &'a dyn Fn(Command) -> Command,
+}
+
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs until the run ends, and emits its events. The last event is `Finished` or `Halted`,
     /// unless the run was stopped.
     pub async fn run(self) -> Outcome {
         let supplement = SharedSupplement::default();
-        self.run_with(None, None, None, STEP_DOWN_TIMEOUT, supplement)
+        let ports = self.ports;
+        let inspectors = Inspectors {
+            probes: None,
+            examiner: &ports,
+            complete: &|it| it,
+        };
+        self.run_with(None, inspectors, None, STEP_DOWN_TIMEOUT, supplement)
             .await
             .0
     }
@@ -88,7 +105,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
-        probes: Option<&dyn Probes>,
+        inspectors: Inspectors<'_>,
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
@@ -120,7 +137,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(end) => end,
             Ok(ownership) => {
                 let end = {
-                    let passes = pin!(self.passes(&mut run_state, &ownership, probes));
+                    let passes = pin!(self.passes(&mut run_state, &ownership, inspectors));
                     let keep = pin!(ownership.keep(&kube, clock));
                     let kept = pin!(async {
                         match select(passes, keep).await {
@@ -144,7 +161,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 end
             }
         };
-        let final_observation = Box::pin(self.final_observation(&end, &mut run_state));
+        let final_observation =
+            Box::pin(self.final_observation(&end, &mut run_state, inspectors.examiner));
         let (assessment, last) = match unless(final_observation, stop.other_than(asked)).await {
             Some(seen) => seen,
             None => unobserved(clock, &run_state),
@@ -153,12 +171,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
             cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
-            let pods = last.possible_voters().collect();
             advise(halt, on, last, &run, self.start_timeout);
-            if !run_state.ends_quickly {
-                let checked = Box::pin(check_advice(self.ports, halt, pods));
-                unless(checked, stop.other_than(asked)).await;
-            }
         }
         let exit_code = end.exit_code(assessment.is_at_risk());
         let outcome = Outcome {
@@ -189,20 +202,27 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             End::Stopped { .. } => {}
         }
-        (outcome, OutcomeSupplement { cause, exit_code })
+        (
+            outcome,
+            OutcomeSupplement {
+                cause,
+                exit_code,
+                problems: assessment.problems,
+            },
+        )
     }
 
     async fn passes(
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        probes: Option<&dyn Probes>,
+        inspectors: Inspectors<'_>,
     ) -> End {
         let mut freshness = Freshness::Fresh;
         let mut number = 0_u64;
         loop {
             number += 1;
-            let pass = self.pass(run_state, ownership, probes, freshness);
+            let pass = self.pass(run_state, ownership, inspectors, freshness);
             match pass.instrument(debug_span!("pass", number)).await {
                 ControlFlow::Continue(next) => freshness = next,
                 ControlFlow::Break(end) => return end,

@@ -25,6 +25,7 @@ use crate::{
 pub(super) struct RunState {
     pub(super) history: History,
     pub(super) deadlines: Deadlines,
+    pub(super) stall: super::stall::Stall,
     pub(super) changes: Changes,
     pub(super) late: Late,
     pub(super) gate: Rc<DeletionGate>,

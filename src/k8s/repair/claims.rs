@@ -13,6 +13,8 @@ use crate::{
         client::wire::{self, Patch},
     },
     model::{
+        fact::Fact,
+        inventory::Inventory,
         names::{PodName, Pool},
         repair::{Claim, ClaimState},
         workload::Workload,
@@ -56,12 +58,39 @@ pub(super) fn parse(claim: PersistentVolumeClaim) -> Claim {
     }
 }
 
+/// A StatefulSet copies its selector to its claims, and a release keeps that when it is renamed.
+fn is_of_former_name(claim: &PersistentVolumeClaim, set: &StatefulSet) -> bool {
+    let selector = set
+        .spec
+        .as_ref()
+        .and_then(|it| it.selector.match_labels.as_ref());
+    let name = claim.name_any();
+    // The name is TEMPLATE-SET-ORDINAL.
+    let Some((stem, _)) = name
+        .rsplit_once('-')
+        .filter(|it| it.1.parse::<u32>().is_ok())
+    else {
+        return false;
+    };
+    let mut templates = set
+        .spec
+        .iter()
+        .flat_map(|it| it.volume_claim_templates.iter().flatten());
+    let owner = templates.find_map(|it| stem.strip_prefix(&format!("{}-", it.name_any())));
+    owner.is_some_and(|it| it != set.name_any())
+        && claim
+            .spec
+            .as_ref()
+            .is_some_and(|it| it.volume_name.is_some())
+        && selector.is_some_and(|it| {
+            it.iter()
+                .all(|(key, value)| claim.labels().get(key) == Some(value))
+        })
+}
+
 impl<C: Clock + 'static> Kube<C> {
     /// Finds claims by name, as the StatefulSet controller does. A restored claim can lack the labels.
-    pub(super) async fn read_claims_by_pod(
-        &self,
-        set: &Workload,
-    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError> {
+    pub(super) async fn read_all_claims(&self, set: &Workload) -> Result<Inventory, PortError> {
         let object = self.statefulset(&set.name, Pool::Voters, Freshness::Watched);
         let missing = || PortError::NotFound(format!("statefulset {}", set.name));
         let (object, listed) = futures::join!(
@@ -69,6 +98,10 @@ impl<C: Clock + 'static> Kube<C> {
             self.list::<PersistentVolumeClaim>("persistentvolumeclaims", "")
         );
         let object = object?.ok_or_else(missing)?;
+        let unused = (listed.iter().flat_map(|it| &it.0))
+            .filter(|it| is_of_former_name(it, &object))
+            .map(|it| it.name_any())
+            .collect();
         let claims = match listed {
             Ok((claims, _)) => claims.iter().map(|it| parse((**it).clone())).collect(),
             Err(PortError::Forbidden(_)) => self.find_claims(&object, set).await?,
@@ -83,7 +116,11 @@ impl<C: Clock + 'static> Kube<C> {
                 by_pod.entry(pod).or_default().push(claim);
             }
         }
-        Ok(by_pod)
+        Ok(Inventory {
+            claims: Fact::Known(by_pod),
+            unused,
+            ..Inventory::default()
+        })
     }
 
     async fn find_claims(

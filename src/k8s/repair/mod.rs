@@ -6,7 +6,7 @@ mod record;
 mod server_pod;
 mod volumes;
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::rc::Rc;
 
 use jiff::Timestamp;
 use k8s_openapi::api::{
@@ -31,7 +31,7 @@ use super::{
 };
 use crate::{
     model::{
-        inventory::{PersistentVolume, Supply},
+        inventory::{Inventory, PersistentVolume, Supply},
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, Repair, Volume},
         server_details::ServerDetails,
@@ -190,11 +190,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             .map(claims::parse))
     }
 
-    async fn claims_by_pod(
-        &self,
-        set: &Workload,
-    ) -> Result<BTreeMap<PodName, Vec<Claim>>, PortError> {
-        self.read_claims_by_pod(set).await
+    async fn all_claims(&self, set: &Workload) -> Result<Inventory, PortError> {
+        self.read_all_claims(set).await
     }
 
     async fn volume(&self, name: &str) -> Result<Option<PersistentVolume>, PortError> {

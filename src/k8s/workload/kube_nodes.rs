@@ -2,12 +2,26 @@
 
 use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Node;
+use kube::{Api, ResourceExt as _, api::ListParams};
 
 use crate::{
-    k8s::{adapter::Kube, client::wire},
-    model::kube_node::KubeNode,
+    k8s::{
+        adapter::Kube,
+        client::{
+            errors::{clean, port_error},
+            wire,
+        },
+    },
+    model::{
+        kube_node::KubeNode,
+        placement::{NodeDetails, Nodes},
+    },
     ports::{Clock, PortError},
 };
+
+const ZONE: &str = "topology.kubernetes.io/zone";
+/// A node takes about 10 kB, and a cluster can have thousands.
+const LISTED: u32 = 30;
 
 impl<C: Clock + 'static> Kube<C> {
     /// Reads the nodes with these names. Returns `None` if that is forbidden: nodes are
@@ -16,16 +30,54 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         names: &[String],
     ) -> Result<Option<Vec<KubeNode>>, PortError> {
-        let read = names.iter().map(|name| async move {
-            let path = format!("/api/v1/nodes/{name}");
-            let found = wire::get::<Node>(&self.own, &format!("node {name}"), &path).await?;
-            Ok(parse(name, found.as_ref()))
-        });
+        let read = names
+            .iter()
+            .map(async |name| Ok(self.read_node(name).await?.state));
         match try_join_all(read).await {
             Ok(nodes) => Ok(Some(nodes)),
             Err(PortError::Forbidden(_)) => Ok(None),
             Err(error) => Err(error),
         }
+    }
+
+    pub(super) async fn read_node(&self, name: &str) -> Result<NodeDetails, PortError> {
+        let path = format!("/api/v1/nodes/{name}");
+        let found = wire::get::<Node>(&self.own, &format!("node {name}"), &path).await?;
+        Ok(details(name, found.as_ref()))
+    }
+
+    pub(super) async fn list_nodes(&self) -> Result<Nodes, PortError> {
+        let api = Api::<Node>::all(self.own.clone());
+        let list = api.list(&ListParams::default().limit(LISTED)).await;
+        let list = list.map_err(|error| port_error("nodes", error))?;
+        let mut nodes = Nodes {
+            is_complete: list
+                .metadata
+                .continue_
+                .as_ref()
+                .is_none_or(String::is_empty),
+            ..Nodes::default()
+        };
+        nodes.extend(
+            list.iter()
+                .map(|it| details(&clean(&it.name_any()), Some(it))),
+        );
+        Ok(nodes)
+    }
+}
+
+fn details(name: &str, found: Option<&Node>) -> NodeDetails {
+    let taints = found.and_then(|it| it.spec.as_ref()?.taints.as_ref());
+    let taints = taints
+        .into_iter()
+        .flatten()
+        .filter(|it| it.effect != "PreferNoSchedule");
+    NodeDetails {
+        state: parse(name, found),
+        zone: found
+            .and_then(|it| it.labels().get(ZONE))
+            .map(|it| clean(it)),
+        taints: taints.map(|it| it.key.clone()).collect(),
     }
 }
 

@@ -52,6 +52,18 @@ pub(crate) fn silence_limit(server: &Container) -> Option<Duration> {
     Some(Duration::from_secs(retries * period.max(timeout) + timeout))
 }
 
+/// What a container's liveness probe does, for a message.
+pub(super) fn describe(container: &Container) -> Option<String> {
+    let probe = container.liveness_probe.as_ref()?;
+    let text = match (&probe.http_get, &probe.exec) {
+        (Some(get), _) => format!("GET {}", get.path.as_deref().unwrap_or("/")),
+        // A command line can contain a credential.
+        (_, Some(_)) => "a command".to_owned(),
+        _ => "a connection".to_owned(),
+    };
+    Some(sanitized(&redacted(&text), LONGEST))
+}
+
 fn by_path(path: &str) -> Fact<bool> {
     let (asked, query) = path.split_once('?').unwrap_or((path, ""));
     match asked.trim_matches('/') {

@@ -199,7 +199,7 @@ pub const NEEDS: &[Need] = &[
     any("", "services", &["get"], FRONT, CLIENTS),
     any("", "services", &["patch"], BLUE_GREEN, "to switch client traffic").only(&[OwnWrites]),
     any("discovery.k8s.io", "endpointslices", &["list"], FRONT, CLIENTS),
-    any("", "services", &["list"], UPGRADES, CLIENTS),
+    any("", "services", &["list"], OBSERVE, CLIENTS),
     any("discovery.k8s.io", "endpointslices", &["list"], UPGRADES, CLIENTS),
     any("", CLAIMS, &["list"], UPGRADES, "to check that no volume is deleted with its pod"),
     any("", CLAIMS, &["get", "list"], &[Status], "to check the servers' volumes"),

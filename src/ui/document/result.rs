@@ -323,7 +323,10 @@ impl UpgradeResult {
                 timings: *timings,
             }),
             EventKind::SnapshotVerified { snapshot } => self.snapshot = Some(snapshot.clone()),
-            EventKind::Warning { message } => self.warnings.push(message.clone()),
+            // The advice in the other lines is outdated once the run has ended.
+            EventKind::Warning { message } => self
+                .warnings
+                .extend(message.lines().next().map(str::to_owned)),
             EventKind::Halted { halt, health } => {
                 self.halt = Some(halt.clone());
                 self.halted_at = Some(event.at);

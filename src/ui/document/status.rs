@@ -298,6 +298,7 @@ impl UpgradeStatus {
                 Some(ProblemId::VolumeFull) => ("volume full", false),
                 Some(ProblemId::CannotLead) => ("cannot lead", true),
                 Some(ProblemId::AuditFailing) => ("audit device fails", true),
+                Some(ProblemId::RequestsHang) => ("requests hang", true),
                 _ => continue,
             };
             state.clone_into(&mut row.state);

@@ -23,9 +23,15 @@ use crate::{
         },
         status,
     },
-    engine::{Stop, StopReason},
+    engine::{
+        Stop, StopReason,
+        examine::{Examine as _, Occasion},
+    },
     k8s::Manifests,
-    model::{exit_code::ExitCode, finding::Finding, plan::Plan},
+    model::{
+        evidence::Evidence, exit_code::ExitCode, finding::Finding, observation::Observation,
+        plan::Plan,
+    },
     ports::Clock as _,
     sim::{
         clock::VirtualClock,
@@ -51,7 +57,7 @@ pub(super) struct Cluster {
     pub(super) scenario: Scenario,
     pub(super) world: Shared,
     executor: Executor,
-    told: Rc<RefCell<OutputState>>,
+    pub(super) told: Rc<RefCell<OutputState>>,
     processes: u32,
     /// The error of the last command, if it ended without a result.
     pub(super) refusal: Option<ErrorBody>,
@@ -210,6 +216,25 @@ impl Cluster {
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,
             Ended::By(death) => panic!("status did not finish: {death:?}"),
+        }
+    }
+
+    /// The evidence that an examination reads on this occasion.
+    pub(super) fn examined(&mut self, occasion: Occasion<'_>) -> (Observation, Evidence) {
+        let cli =
+            Cli::of(&["baoctl", "resume", "prod"].map(OsString::from)).expect("a command line");
+        let examine = async {
+            let request = request(&cli, machine(Format::Json)).expect("a request");
+            let session = open_session(&self.world, &self.scenario, &request)
+                .await
+                .expect("the cluster");
+            let observed = Box::pin(status::observed(&session)).await;
+            let evidence = session.examiner().examine(&observed, occasion).await;
+            (observed, evidence)
+        };
+        match self.executor.play(Box::pin(examine)) {
+            Ended::With(examined) => examined,
+            Ended::By(death) => panic!("the examination did not finish: {death:?}"),
         }
     }
 

@@ -51,7 +51,7 @@ fn delete_claim_after_first_pod(cluster: &mut Cluster) {
 #[track_caller]
 fn assert_keeps_pod(cluster: &mut Cluster, run: impl FnOnce(&mut Cluster) -> Ended<ExitCode>) {
     let before = uid(&cluster.world.lock(), POD);
-    let halted = Ended::With(ExitCode::Halted);
+    let halted = Ended::With(ExitCode::HaltedAtRisk);
     assert_eq!(run(cluster), halted, "{}", cluster.report());
     let halt = cluster.result().halt.expect("a halt");
     assert_eq!(halt.reason, HaltReason::VolumesOwned, "{halt:?}");
@@ -79,8 +79,8 @@ fn a_claim_that_is_deleted_during_an_upgrade_keeps_its_pod() {
         let steps = cluster.result().halt.expect("a halt").next_steps;
         let commands = steps.iter().filter_map(|it| it.command.as_ref());
         let commands: Vec<String> = commands.map(ToString::to_string).collect();
-        assert_eq!(commands[0], "baoctl status prod -n vault");
-        assert_keeps_pod(&mut cluster, |it| it.paste(&commands[1]));
+        assert!(commands[0].starts_with("kubectl patch persistentvolume"));
+        assert_keeps_pod(&mut cluster, |it| it.paste(&commands[2]));
     }
 }
 

@@ -8,6 +8,7 @@ mod compatibility;
 mod configurations;
 mod deletion_gate;
 mod diagnosis;
+mod examination;
 mod leaderless;
 mod least_role;
 mod mounts;

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    decide::preflight::{Supplement, check_with},
+    decide::preflight::{Evidence, Supplement, check_with},
     model::version_data::{VersionData, tests::with_rows},
 };
 
@@ -31,7 +31,7 @@ fn checked(fine: &Healthy, versions: &VersionData, id: &str) -> Finding {
         versions: versions.clone(),
         ..Supplement::default()
     };
-    let mut findings = check_with(&preflight, &supplement).into_iter();
+    let mut findings = check_with(&preflight, &supplement, &Evidence::unread()).into_iter();
     findings.find(|it| it.id == id).expect(id)
 }
 

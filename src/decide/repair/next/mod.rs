@@ -360,8 +360,7 @@ impl<'a> Pass<'a> {
                 NextStep::run(description, unseal::command(pod, namespace)),
             );
         }
-        let mut problems = self.view.assessment.problems.iter();
-        let problem = problems.find(|it| it.pods.contains(pod));
+        let problem = self.view.assessment.condition_of(pod);
         Decision::Wait(
             problem.map_or_else(|| format!("{pod} is not Ready"), |it| it.message.clone()),
         )
@@ -411,15 +410,12 @@ impl<'a> Pass<'a> {
         let version = |pod: &PodName| view.health(pod)?.version.as_ref();
         let pair = version(pod).zip(view.leader().and_then(|it| version(&it.pod.name)));
         let awaits_upgrade = pair.is_some_and(|(own, leader)| versions::is_one_way(own, leader));
-        let is_expected = |id| {
-            matches!(id, ProblemId::NonVoter | ProblemId::ClaimDeleting)
-                || id == ProblemId::CannotLead && awaits_upgrade
-        };
+        let is_expected =
+            |id| id == ProblemId::NonVoter || id == ProblemId::CannotLead && awaits_upgrade;
         let has_problem = view
             .assessment
-            .problems
-            .iter()
-            .any(|it| it.pods.contains(pod) && !is_expected(it.id));
+            .condition_of(pod)
+            .is_some_and(|it| !is_expected(it.id));
         view.observed
             .pod(pod)
             .is_some_and(|it| it.ready && !it.terminating)

@@ -15,7 +15,9 @@ impl Pass<'_> {
     }
 
     pub(super) fn start(self, pods: &[PodName]) -> Decision {
-        use ProblemId::{Blocked, CorruptData, Empty, NodeLost, VolumeFull, VolumeUnavailable};
+        use ProblemId::{
+            Blocked, CorruptData, Empty, NodeLost, SealMigration, VolumeFull, VolumeUnavailable,
+        };
         let view = self.view;
         if let Some(pod) = pods
             .iter()
@@ -27,7 +29,15 @@ impl Pass<'_> {
             view.is_unsealed(pod)
                 || matches!(
                     view.condition(pod),
-                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeFull | VolumeUnavailable)
+                    Some(
+                        Blocked
+                            | CorruptData
+                            | Empty
+                            | NodeLost
+                            | SealMigration
+                            | VolumeFull
+                            | VolumeUnavailable
+                    )
                 )
         };
         let health = &view.assessment.health;

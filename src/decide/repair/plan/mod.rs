@@ -328,6 +328,10 @@ impl Draft<'_> {
         };
         let (step, warning) = new_volume::step(&volume, why, self.view)?;
         self.warnings.push(warning);
+        let shortage = self.view.whole.node_shortage.clone();
+        let shortage =
+            shortage.filter(|it| self.view.lost_node(pod).is_some() && !self.warnings.contains(it));
+        self.warnings.extend(shortage);
         Ok(step)
     }
 

@@ -150,7 +150,7 @@ fn a_saved_claim_waits_for_a_spare_voter_and_a_checked_seal_key() {
         let evidence = Evidence {
             inventory: case.inventory.clone(),
             replaced_key: replaced_key.map(str::to_owned),
-            ..Evidence::default()
+            ..Evidence::unread()
         };
         let problems = assess(&case.world.observed, &evidence).problems;
         assert_eq!(problems[0].id, ProblemId::ClaimDeleting);

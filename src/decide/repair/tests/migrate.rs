@@ -2,9 +2,10 @@
 
 use super::*;
 use crate::{
-    decide::{assessment::template_problem, facts::storage_advice},
+    decide::facts::storage_advice,
     model::{
         chart::{Chart, TemplateOwner},
+        evidence::Configuration,
         next_step::{self, NextStep},
         repair::{ClaimState, FileOperation, MountedStore, Stage},
         store::Store,
@@ -90,7 +91,7 @@ impl Case {
         };
         let evidence = Evidence {
             logs: [(pod(0), vec![line.to_owned()])].into(),
-            ..Evidence::default()
+            ..Evidence::unread()
         };
         assess(&self.world.observed, &evidence)
     }
@@ -109,9 +110,12 @@ impl Case {
         assess(
             &self.world.observed,
             &Evidence {
-                servers: self.servers.clone(),
+                configuration: Fact::Known(Configuration {
+                    servers: self.servers.clone(),
+                    details: self.details.clone(),
+                }),
                 inventory: self.inventory.clone(),
-                ..Evidence::default()
+                ..Evidence::unread()
             },
         )
     }
@@ -355,7 +359,8 @@ fn no_migration_is_suggested_for_a_server_whose_data_is_in_raft() {
     case.configure("file:/data");
     case.world.voters_mut().image = Some(image("2.7.2"));
     let suggests_migration = |case: &Case| {
-        let problem = template_problem(&case.world.observed, &case.servers, &case.details);
+        let assessment = case.assessed();
+        let problem = assessment.problem(ProblemId::TemplateCannotStart);
         commands(&problem.expect("a problem").next_steps).contains("migrate")
     };
     assert!(suggests_migration(&case));

@@ -1,0 +1,113 @@
+//! Reads the OpenBao settings that only the checks of a change need.
+
+use crate::{
+    bao::Transport,
+    commands::connect::session::Session,
+    decide::facts::{cluster_ids, server_log},
+    model::{
+        audit_device::AuditDevice, backends::Backends, dead_servers::Cleanup, fact::Fact,
+        observation::Observation, survey::Survey, workload::Pod,
+    },
+    ports::{BaoNodes as _, Clock, PortError, Probes as _, Workloads as _, within},
+};
+
+/// Reads the mounts if the servers can have external plugins, which a new configuration can remove.
+pub(super) async fn plugin_mounts<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Fact<Backends>> {
+    let details = session.kubernetes.kube.server_details();
+    let mut configs = details
+        .iter()
+        .flat_map(|it| it.running.iter().chain([&it.next]));
+    configs.find(|it| it.plugins.directory.is_some())?;
+    let leader = leader_with_token(survey)?;
+    Some(session.ports().nodes.backends(leader).await.into())
+}
+
+/// Returns the type of an external seal, and the lines about it in the leader's log.
+pub(in crate::commands) async fn seal_log<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<(String, Vec<String>)> {
+    let (leader, kind) = (
+        cluster_ids::leader_for_token(observed).ok()?,
+        session.nodes.external_seal()?,
+    );
+    Some((
+        kind,
+        session
+            .ports()
+            .kube
+            .log_lines(leader, server_log::SEAL_HEALTH)
+            .await,
+    ))
+}
+
+fn leader_with_token(survey: &Survey) -> Option<&Pod> {
+    survey.login.known().filter(|it| !it.is_root())?;
+    cluster_ids::leader_for_token(&survey.observed).ok()
+}
+
+/// Reads the audit devices if the leader has not started with every stanza of the new pods. If the
+/// token may not read them, the leader's log can show their paths.
+pub(super) async fn audit_table<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Vec<AuditDevice>> {
+    let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
+    let details = session.kubernetes.kube.server_details();
+    let details = details.iter().find(|it| it.pod == leader.pod.name)?;
+    let running = &details.running.as_ref()?.audit;
+    details.next.audit.iter().find(|it| !running.contains(it))?;
+    if leader_with_token(survey).is_some()
+        && let Ok(table) = session.nodes.audit_devices(leader).await
+    {
+        return Some(table);
+    }
+    let kube = session.ports().kube;
+    // The server logs this just before its devices, and only at the same level.
+    kube.log_lines(leader, server_log::SETUP).await.first()?;
+    Some(server_log::audit_devices(
+        &kube.log_lines(leader, server_log::AUDIT_BACKEND).await,
+    ))
+}
+
+/// Finds the Kubernetes auth methods of the root namespace that store a reviewer token.
+pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Fact<Vec<String>>> {
+    let (leader, nodes) = (leader_with_token(survey)?, &session.nodes);
+    let read = async {
+        let mut storing = Vec::new();
+        for mount in nodes.kubernetes_logins(leader).await? {
+            if nodes.stores_reviewer_token(leader, &mount).await? {
+                storing.push(mount);
+            }
+        }
+        Ok::<_, PortError>(storing)
+    };
+    Some(read.await.into())
+}
+
+/// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known
+/// to be large enough for cleanup to remove a server, if there is no leader to ask, or if the token
+/// may not read the settings.
+pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<Fact<Cleanup>> {
+    observed
+        .membership
+        .known()
+        .filter(|list| Cleanup::is_possible(list))?;
+    let read = session
+        .nodes
+        .read_cleanup(cluster_ids::leader_for_token(observed).ok()?);
+    let kubernetes = &session.kubernetes;
+    match within(&kubernetes.clock, kubernetes.request_timeout, read).await {
+        Err(PortError::Forbidden(_)) => None,
+        read => Some(read.into()),
+    }
+}

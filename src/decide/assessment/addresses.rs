@@ -1,0 +1,114 @@
+//! Whether the addresses that Raft lists still lead to the servers.
+
+use super::{clusters::joined, servers::Context};
+use crate::{
+    decide::facts::{leadership, members},
+    model::{
+        assessment::{Problem, ProblemId},
+        command::Command,
+        names::PodName,
+        next_step::NextStep,
+        raft::{Membership, quorum},
+    },
+};
+
+/// `logged` is the list of members in the servers' logs.
+pub(super) fn problem(context: Context<'_>, logged: Option<&Membership>) -> Option<Problem> {
+    context
+        .observed
+        .voters
+        .known()
+        .filter(|it| it.replicas > 1)?;
+    missing_service(context, logged).or_else(|| former_pod_ips(context, logged?))
+}
+
+/// Open connections outlive the Service's DNS records, so nothing fails until a server restarts.
+fn missing_service(context: Context<'_>, logged: Option<&Membership>) -> Option<Problem> {
+    let Context { observed, evidence } = context;
+    let (cluster, services) = (observed.cluster.known()?, evidence.services.known()?);
+    let name = (cluster.chart.as_ref()).map_or(&cluster.reference.name, |it| &it.headless_service);
+    let listed = observed
+        .membership
+        .known()
+        .into_iter()
+        .chain(logged)
+        .flat_map(|it| &it.peers)
+        .map(|it| &it.address);
+    let named = observed
+        .nodes
+        .values()
+        .filter_map(|it| it.leader.known()?.leader_cluster_address.as_ref());
+    // The host is POD.SERVICE, possibly followed by a domain.
+    listed
+        .chain(named)
+        .find(|it| it.trim_start_matches("https://").split(['.', ':']).nth(1) == Some(name))?;
+    let fault = match services.iter().find(|it| it.name == *name) {
+        None => "does not exist".to_owned(),
+        Some(service) => {
+            // A selector can change together with the template, and the new pods then match it.
+            let set = observed.voters.known()?;
+            let current = set
+                .pods
+                .iter()
+                .filter(|it| it.revision == set.update_revision);
+            let omitted: Vec<&PodName> = current
+                .filter(|it| !service.selects(&it.labels))
+                .map(|it| &it.pod.name)
+                .collect();
+            omitted.first()?;
+            format!("does not select {}", joined(&omitted))
+        }
+    };
+    let message = format!(
+        "the headless Service {name} {fault}, so the others cannot reach a server that restarts"
+    );
+    let restore = if cluster.platform().has_user_template() {
+        context.apply_values(
+            "Restart no pod. To restore the Service, take the current values of the Helm release",
+        )
+    } else {
+        NextStep::note(
+            "Restart no pod. The operator restores the Service, unless it is stopped or paused. \
+             During a run, create the Service again yourself",
+        )
+    };
+    Some(Problem::new(ProblemId::ServiceMissing, message).steps([restore]))
+}
+
+/// Without a leader, nothing can update the addresses, so only a recovery helps.
+fn former_pod_ips(context: Context<'_>, logged: &Membership) -> Option<Problem> {
+    let observed = context.observed;
+    let (cluster, set) = (observed.cluster.known()?, observed.voters.known()?);
+    // An address that no pod has could belong to a Service, unless the servers advertise their pod IPs.
+    context.evidence.servers().iter().find(|server| {
+        let address = server
+            .running
+            .as_ref()
+            .and_then(|it| it.cluster_address.as_deref());
+        address.is_some_and(|it| it.contains("//POD_IP:"))
+    })?;
+    let addresses = logged.voters().map(|it| it.address.as_str());
+    let former: Vec<&str> = addresses
+        .filter(|it| {
+            members::ip_of(it).is_some() && !set.pods.iter().any(|pod| members::has_ip(pod, it))
+        })
+        .collect();
+    let voters = logged.voters().count();
+    let all_respond = set.pod_names().all(|it| context.responds(&it));
+    (all_respond && !leadership::is_claimed(observed) && voters - former.len() < quorum(voters))
+        .then(|| {
+            let message = format!(
+                "Raft lists its voters at pod IPs that they no longer have: {}",
+                former.join(", ")
+            );
+            Problem::new(ProblemId::StaleAddress, message).steps([
+                context.apply_values(
+                    "To use the pods' DNS names, remove server.ha.clusterAddr from your values",
+                ),
+                NextStep::run(
+                    "Then rebuild the list of members. To see what each server has",
+                    Command::baoctl("repair quorum", &cluster.reference),
+                ),
+            ])
+        })
+}

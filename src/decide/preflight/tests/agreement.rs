@@ -1,0 +1,92 @@
+//! Compares what each command does with each kind of problem.
+
+use super::Healthy;
+use crate::{
+    decide::{
+        assessment::{Context, assess},
+        diagnosis::{halt_cause::diagnose, stall::Causes},
+        fleet,
+        preflight::{check_assessed, without_change},
+    },
+    model::{
+        assessment::{Problem, ProblemId, Severity},
+        finding::Finding,
+        halt::{Halt, HaltReason},
+        next_step::NextStep,
+    },
+};
+
+#[test]
+fn every_problem_reaches_every_command_except_as_listed() {
+    let (remedy, mut passed) = (NextStep::note("the remedy"), Vec::new());
+    for &id in ProblemId::ALL {
+        let mut case = Healthy::new();
+        let mut assessment = assess(&case.world.observed, &case.evidence);
+        assessment.problems.push(
+            Problem::new(id, "the cause")
+                .evidence(["a line".to_owned()])
+                .steps([remedy.clone()]),
+        );
+        let stops = |findings: Vec<Finding>| {
+            findings.iter().any(|it| {
+                it.verdict.stops() && it.message == "the cause" && it.next_steps.contains(&remedy)
+            })
+        };
+        let refuses = |case: &Healthy| {
+            stops(check_assessed(
+                &case.preflight(),
+                &case.supplement,
+                &case.evidence,
+                &assessment,
+            ))
+        };
+        let upgrade = refuses(&case);
+        case.run.target.version = case.run.from.clone();
+        let context = Context {
+            observed: &case.world.observed,
+            evidence: &case.evidence,
+        };
+        let halt = diagnose(
+            &mut Halt::new(HaltReason::NoLeader, ""),
+            None,
+            context,
+            &assessment,
+        );
+        let mut causes = Causes::default();
+        let commands = [
+            ("upgrade", upgrade),
+            ("new values", refuses(&case)),
+            ("no change", stops(without_change(&assessment))),
+            (
+                "fleet",
+                fleet::healthy(&assessment).is_err_and(|it| it.next_steps.contains(&remedy)),
+            ),
+            ("halt", halt.remedies.contains(&remedy)),
+            (
+                "wait",
+                (0..3).flat_map(|_| causes.news(assessment.clone())).count() == 1,
+            ),
+        ];
+        if id.entry().severity == Severity::Warning {
+            assert!(commands[..4].iter().all(|it| !it.1), "{id:?}");
+        } else {
+            passed.extend(
+                commands
+                    .iter()
+                    .filter(|it| !it.1)
+                    .map(|it| (id.name(), it.0)),
+            );
+        }
+    }
+    assert_eq!(
+        passed,
+        [
+            ("no-endpoint", "new values"),
+            ("restarting", "new values"),
+            ("cannot-lead", "upgrade"),
+            ("cannot-lead", "new values"),
+            ("withheld", "wait"),
+            ("unavailable", "no change"),
+        ]
+    );
+}

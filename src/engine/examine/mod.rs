@@ -1,0 +1,161 @@
+//! Examines a cluster. This is the only place that reads the evidence of an assessment, so every
+//! command finds the same problems.
+
+mod inventory;
+mod objects;
+mod seals;
+mod servers;
+
+use std::time::Duration;
+
+use futures::{FutureExt as _, future::LocalBoxFuture};
+
+use super::{Kube, Ports};
+use crate::{
+    decide::assessment::Context,
+    model::{
+        evidence::Evidence, fact::Fact, names::PodName, observation::Observation, repair::Repair,
+        survey::Survey,
+    },
+    ports::{
+        BaoNodes, Clock, Inspection, PortError, Workloads as _, examine::ExamineNodes,
+        repair::RepairKube, within,
+    },
+};
+
+/// The time limit for one read from Kubernetes.
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Why a cluster is examined. This selects what is reused, and whether the token is sent.
+#[derive(Clone, Copy)]
+pub(crate) enum Occasion<'a> {
+    /// A report on the cluster as it is.
+    Report,
+    /// Preflight has read the Services and the configuration, which can be a proposed one.
+    Preflight(&'a Survey),
+    /// A run waits or has halted, possibly for this pod. The run can see a symptom that one
+    /// observation does not show, such as an ignored step-down. No token is sent.
+    Run(Option<&'a PodName>),
+    /// A repair has its own record, and decides itself which server may receive the token.
+    Repair(Option<&'a Repair>, Inspection),
+}
+
+impl<'a> Occasion<'a> {
+    const fn suspect(self) -> Option<&'a PodName> {
+        match self {
+            Self::Run(pod) => pod,
+            Self::Report | Self::Preflight(_) | Self::Repair(..) => None,
+        }
+    }
+}
+
+/// The public `Engine` cannot require the traits that an [`Examiner`] needs, so it gets this one.
+pub(crate) trait Examine {
+    fn examine<'a>(
+        &'a self,
+        observed: &'a Observation,
+        occasion: Occasion<'a>,
+    ) -> LocalBoxFuture<'a, Evidence>;
+}
+
+pub(crate) struct Examiner<'a, K, B, C> {
+    kube: &'a K,
+    nodes: &'a B,
+    ports: Ports<'a, K, B, C>,
+}
+
+impl<'a, K, B, C: Clock> Examiner<'a, K, B, C> {
+    pub(crate) const fn new(kube: &'a K, nodes: &'a B, clock: &'a C, request: Duration) -> Self {
+        Self {
+            kube,
+            nodes,
+            ports: Ports::new(kube, nodes, clock, request),
+        }
+    }
+
+    fn read<T>(
+        &self,
+        call: impl Future<Output = Result<T, PortError>>,
+    ) -> impl Future<Output = Result<T, PortError>> {
+        within(self.ports.clock, TIMEOUT, call)
+    }
+}
+
+impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K, B, C> {
+    async fn evidence(&self, observed: &Observation, occasion: Occasion<'_>) -> Evidence {
+        let Some(set) = observed.voters.known() else {
+            return Evidence::unread();
+        };
+        let repair = Box::pin(self.unfinished_repair(observed, occasion)).await;
+        let (tested, configuration, services, pods, nodes, inventory, mounted) = futures::join!(
+            Box::pin(servers::test(self.ports, observed)),
+            Box::pin(self.configuration(observed, occasion)),
+            Box::pin(self.services(occasion)),
+            self.read(self.kube.pod_details()),
+            Box::pin(self.kube_nodes(observed, occasion)),
+            Box::pin(self.inventory(observed, repair.as_ref())),
+            Box::pin(objects::mounted(self.ports, observed, occasion)),
+        );
+        let mut evidence = Evidence {
+            hold: Fact::Known(self.kube.rollout_hold()),
+            pods: pods.unwrap_or_default(),
+            configuration,
+            services,
+            nodes,
+            inventory,
+            mounted,
+            repair,
+            ..tested
+        };
+        Box::pin(servers::read_logs(
+            self.ports,
+            observed,
+            occasion.suspect(),
+            &mut evidence,
+        ))
+        .await;
+        Box::pin(self.read_seals(observed, &mut evidence)).await;
+        evidence.markers = Box::pin(self.markers(observed, evidence.repair.as_ref())).await;
+        if evidence.inventory.deleting().next().is_some() {
+            evidence.replaced_key = Box::pin(self.replaced_key(observed)).await;
+        }
+        let context = Context {
+            observed,
+            evidence: &evidence,
+        };
+        if context.newer_leader().is_some() {
+            evidence.revisions = self.read(self.kube.template_history(set)).await.into();
+        }
+        if matches!(occasion, Occasion::Report | Occasion::Preflight(_)) {
+            evidence.namespaces = Box::pin(self.namespace_seals(observed)).await;
+        }
+        evidence
+    }
+}
+
+impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examine for Examiner<'_, K, B, C> {
+    fn examine<'a>(
+        &'a self,
+        observed: &'a Observation,
+        occasion: Occasion<'a>,
+    ) -> LocalBoxFuture<'a, Evidence> {
+        self.evidence(observed, occasion).boxed_local()
+    }
+}
+
+/// Another program that calls `Engine::run` has only the public ports. The rest stays unknown.
+impl<K: Kube, B: BaoNodes, C: Clock> Examine for Ports<'_, K, B, C> {
+    fn examine<'a>(
+        &'a self,
+        observed: &'a Observation,
+        occasion: Occasion<'a>,
+    ) -> LocalBoxFuture<'a, Evidence> {
+        Box::pin(async move {
+            let mut evidence = servers::test(*self, observed).await;
+            evidence.services = self.kube.services().await.into();
+            evidence.mounted = objects::mounted(*self, observed, occasion).await;
+            servers::read_logs(*self, observed, occasion.suspect(), &mut evidence).await;
+            evidence
+        })
+    }
+}

@@ -1,0 +1,111 @@
+//! Reads the Kubernetes objects around the pods: the configuration, the Services and the nodes.
+
+use std::collections::BTreeSet;
+
+use futures::future::join_all;
+
+use super::{Examiner, Occasion, TIMEOUT};
+use crate::{
+    engine::{Kube, Ports},
+    model::{
+        claim::MountedClaim,
+        evidence::{Configuration, unread},
+        fact::Fact,
+        names::PodName,
+        observation::Observation,
+        placement::Nodes,
+        repair::Repair,
+        service::Service,
+    },
+    ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
+};
+
+impl<K: Kube + RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
+    pub(super) async fn unfinished_repair(
+        &self,
+        observed: &Observation,
+        occasion: Occasion<'_>,
+    ) -> Option<Repair> {
+        if let Occasion::Repair(repair, _) = occasion {
+            return repair.cloned();
+        }
+        observed
+            .cluster
+            .known()
+            .filter(|it| it.has_unfinished_repair())?;
+        self.read(self.kube.recorded()).await.ok()?.repair
+    }
+
+    pub(super) async fn configuration(
+        &self,
+        observed: &Observation,
+        occasion: Occasion<'_>,
+    ) -> Fact<Configuration> {
+        let with_details = |servers| Configuration {
+            servers,
+            details: self.kube.details(),
+        };
+        let inspection = match occasion {
+            Occasion::Preflight(survey) => return survey.servers.clone().map(with_details),
+            Occasion::Repair(_, inspection) => inspection,
+            // The operator applies a configuration at once, so no change is pending.
+            _ if observed.user_managed().is_none() => return unread(),
+            // Only the container knows the directory that it used before the ConfigMap changed. If a
+            // server does not respond, its node may be down, and the read would only delay the diagnosis.
+            _ if observed
+                .nodes
+                .values()
+                .all(|it| it.health.known().is_some()) =>
+            {
+                Inspection::Containers
+            }
+            _ => Inspection::Objects,
+        };
+        let Some((cluster, set)) = observed.cluster.known().zip(observed.voters.known()) else {
+            return unread();
+        };
+        Fact::from(self.ports.kube.servers(cluster, set, inspection).await).map(with_details)
+    }
+
+    pub(super) async fn services(&self, occasion: Occasion<'_>) -> Fact<Vec<Service>> {
+        match occasion {
+            Occasion::Preflight(survey) => survey.services.clone(),
+            _ => self.read(self.kube.services()).await.into(),
+        }
+    }
+
+    /// Reads the nodes of the pods that are not Ready, and for a report those of all pods. Other nodes
+    /// matter only if a server needs one, or if all servers are in the same place.
+    pub(super) async fn kube_nodes(&self, observed: &Observation, occasion: Occasion<'_>) -> Nodes {
+        let is_report = matches!(occasion, Occasion::Report);
+        let pods = || observed.workloads().flat_map(|set| &set.pods);
+        let wanted = pods().filter(|it| is_report || !it.ready);
+        let names: BTreeSet<&String> = wanted.filter_map(|it| it.node.as_ref()).collect();
+        let own = join_all(names.iter().map(|it| self.read(self.kube.node(it)))).await;
+        let own: Vec<_> = own.into_iter().flatten().collect();
+        let zones: BTreeSet<&String> = own.iter().filter_map(|it| it.zone.as_ref()).collect();
+        let are_together = is_report && pods().count() > 1 && (own.len() == 1 || zones.len() == 1);
+        let is_planned = matches!(occasion, Occasion::Repair(Some(_), _));
+        let mut nodes = if are_together || !is_planned && own.iter().any(|it| !it.state.ready) {
+            self.read(self.kube.some_nodes()).await.unwrap_or_default()
+        } else {
+            Nodes::default()
+        };
+        nodes.extend(own);
+        nodes
+    }
+}
+
+pub(super) async fn mounted<K: Kube, B, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+    occasion: Occasion<'_>,
+) -> Fact<Vec<MountedClaim>> {
+    let Occasion::Run(_) = occasion else {
+        return unread();
+    };
+    let pods: Vec<PodName> = observed.possible_voters().collect();
+    within(ports.clock, TIMEOUT, ports.kube.claims(&pods))
+        .await
+        .into()
+}

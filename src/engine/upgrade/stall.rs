@@ -1,0 +1,98 @@
+//! Examines the cluster while a wait makes no progress, and shows the cause and its remedy.
+
+use std::{pin::pin, time::Duration};
+
+use futures::future::select;
+
+use super::{
+    reconcile::{Engine, Inspectors},
+    run_state::RunState,
+};
+use crate::{
+    decide::{
+        assessment::assess,
+        diagnosis::stall::{Causes, INTERVAL, is_stalled},
+    },
+    engine::{Kube, examine::Occasion, stop::unless},
+    event::EventKind,
+    model::{assessment::Problem, command::Command, next_step::NextStep, observation::Observation},
+    ports::{BaoNodes, Checkpoints as _, Clock, Freshness, Workloads as _},
+};
+
+/// The time limit for an examination that delays a run. Finding that a server hangs takes 10 s.
+pub(super) const EXAMINATION: Duration = Duration::from_secs(15);
+
+#[derive(Debug, Default)]
+pub(super) struct Stall {
+    next: Duration,
+    causes: Causes,
+}
+
+impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+    /// Returns whether an examination has taken the place of the wait's pause.
+    pub(super) async fn examine_stall(
+        &self,
+        run_state: &mut RunState,
+        inspectors: Inspectors<'_>,
+        observed: &Observation,
+        left: Option<Duration>,
+    ) -> bool {
+        let clock = self.ports.clock;
+        if clock.monotonic() < run_state.stall.next
+            || !is_stalled(&self.world(run_state, observed), left)
+        {
+            return false;
+        }
+        let (edited, stopped) = (
+            pin!(self.edited(observed)),
+            pin!(self.stop.other_than(self.stop.requested())),
+        );
+        let timeout = pin!(clock.sleep(EXAMINATION));
+        let examined = inspectors.examiner.examine(observed, Occasion::Run(None));
+        let evidence = unless(examined, select(select(edited, stopped), timeout)).await;
+        run_state.stall.next = clock.monotonic() + INTERVAL;
+        if let Some(evidence) = evidence {
+            for problem in run_state.stall.causes.news(assess(observed, &evidence)) {
+                let message = warning(&problem, inspectors.complete);
+                run_state.warnings.push(problem.message);
+                self.emit(EventKind::Warning { message }).await;
+            }
+        }
+        true
+    }
+
+    /// Resolves when the cluster's spec changes. The run must react at once if the operator is unpaused.
+    async fn edited(&self, observed: &Observation) {
+        let before = observed.cluster.known().map(|it| it.generation);
+        loop {
+            self.ports.kube.changed().await;
+            let now = self.ports.kube.cluster(Freshness::Watched).await;
+            if now.ok().map(|it| it.generation) != before {
+                return;
+            }
+        }
+    }
+}
+
+/// A problem as text, with each piece of evidence and each command on a line of its own.
+fn warning(problem: &Problem, complete: &dyn Fn(Command) -> Command) -> String {
+    let mut commands = problem
+        .next_steps
+        .iter()
+        .filter_map(|it| it.command.as_ref());
+    let stop = commands
+        .any(|it| it.program == Command::BAOCTL)
+        .then(|| NextStep::note("Stop this run before you start a repair"));
+    let mut lines = vec![problem.message.clone()];
+    for NextStep {
+        description,
+        command,
+    } in problem.advice().chain(stop)
+    {
+        lines.push(match command {
+            Some(command) => format!("{description}:\n  {}", complete(command)),
+            None => description,
+        });
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,177 @@
+//! What an examination reads besides the observation.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::{
+    backends::NamespaceSeals,
+    chart_hold::ChartHold,
+    claim::MountedClaim,
+    fact::Fact,
+    inventory::Inventory,
+    names::PodName,
+    node::LeaderAnswer,
+    placement::Nodes,
+    raft::Membership,
+    repair::Repair,
+    server_config::{SealStatus, Server},
+    server_details::ServerDetails,
+    service::Service,
+    template_revision::TemplateRevision,
+    warning::Warning,
+};
+
+/// The inputs of an assessment. Only `engine::examine` reads them. A pod without an entry in a map
+/// is unknown, and a rule reports nothing from an unknown fact.
+#[derive(Debug, Clone)]
+pub(crate) struct Evidence {
+    /// The logs of the servers that show a symptom, or of the container that keeps one from starting.
+    pub(crate) logs: BTreeMap<PodName, Vec<String>>,
+    /// What Kubernetes has reported about those pods, newest first.
+    pub(crate) warnings: BTreeMap<PodName, Vec<Warning>>,
+    /// The log lines that list Raft members, if the servers belong to several clusters or no
+    /// majority of the pods confirms a leader.
+    pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
+    pub(crate) reads: BTreeMap<PodName, TestRead>,
+    /// For each standby that was behind, its applied index a few seconds later.
+    pub(crate) applied_later: BTreeMap<PodName, u64>,
+    /// For each standby that named another leader than the majority, its response a moment later.
+    pub(crate) named_later: BTreeMap<PodName, LeaderAnswer>,
+    /// The end of the leader's log, read again after a standby seemed to be ahead of it.
+    pub(crate) leader_later: Option<u64>,
+    /// The last Raft configuration that a run read. It determines the quorum if no leader reports
+    /// the current one.
+    pub(crate) last_members: Option<Membership>,
+    /// The type of an external seal. It is read only if the elected leader does not respond.
+    pub(crate) external_seal: Option<String>,
+    /// Whether each server that is sealed or fails its health check is in a seal migration.
+    pub(crate) seal_migrations: BTreeMap<PodName, bool>,
+    /// Whether each unsealed server has the marker of the unfinished repair.
+    pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
+    /// Whether a server reports the key shares of the temporary cluster of a cancelled
+    /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
+    pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
+    pub(crate) namespaces: NamespaceSeals,
+    pub(crate) configuration: Fact<Configuration>,
+    /// The history of the voters' pod template. It is read only if a newer version has led.
+    pub(crate) revisions: Fact<Vec<TemplateRevision>>,
+    pub(crate) hold: Fact<ChartHold>,
+    /// The Services of the namespace.
+    pub(crate) services: Fact<Vec<Service>>,
+    pub(crate) pods: BTreeMap<PodName, PodDetails>,
+    pub(crate) nodes: Nodes,
+    pub(crate) inventory: Inventory,
+    /// The claims that the voters' pods mount. Only a run reads them, because it can have a second
+    /// StatefulSet, which the inventory lacks.
+    pub(crate) mounted: Fact<Vec<MountedClaim>>,
+    /// The Secret with the seal's key, if it has changed since the servers started. It is read only
+    /// if a claim is being deleted.
+    pub(crate) replaced_key: Option<String>,
+    /// The record of an unfinished repair.
+    pub(crate) repair: Option<Repair>,
+}
+
+/// The fact that a skipped read leaves.
+pub(crate) fn unread<T>() -> Fact<T> {
+    Fact::Unknown("not read".to_owned())
+}
+
+impl Evidence {
+    /// The evidence before any read, in which everything is unknown.
+    pub(crate) fn unread() -> Self {
+        Self {
+            logs: BTreeMap::new(),
+            warnings: BTreeMap::new(),
+            member_lists: BTreeMap::new(),
+            reads: BTreeMap::new(),
+            applied_later: BTreeMap::new(),
+            named_later: BTreeMap::new(),
+            leader_later: None,
+            last_members: None,
+            external_seal: None,
+            seal_migrations: BTreeMap::new(),
+            markers: BTreeMap::new(),
+            temporary: BTreeMap::new(),
+            namespaces: NamespaceSeals::default(),
+            configuration: unread(),
+            revisions: unread(),
+            hold: unread(),
+            services: unread(),
+            pods: BTreeMap::new(),
+            nodes: Nodes::default(),
+            inventory: Inventory::default(),
+            mounted: unread(),
+            replaced_key: None,
+            repair: None,
+        }
+    }
+
+    /// The servers whose configuration is known.
+    pub(crate) fn servers(&self) -> &[Server] {
+        self.configuration.known().map_or(&[], |it| &it.servers)
+    }
+
+    /// The details of [`Self::servers`], in the same order.
+    pub(crate) fn details(&self) -> &[ServerDetails] {
+        self.configuration.known().map_or(&[], |it| &it.details)
+    }
+}
+
+/// The voters' configuration, which also shows the storage of those that are empty or down.
+#[derive(Debug, Clone)]
+pub(crate) struct Configuration {
+    pub(crate) servers: Vec<Server>,
+    pub(crate) details: Vec<ServerDetails>,
+}
+
+/// What an unsealed server did with a read that takes the path of a client's request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum TestRead {
+    Served,
+    /// A standby that redirects reads to the leader may have failed its setup.
+    Redirected,
+    /// Two reads timed out, although the server kept reporting its health.
+    Hung,
+    /// The server returned this error, or the connection failed.
+    Failed(String),
+}
+
+impl TestRead {
+    pub(crate) const fn is_complete(&self) -> bool {
+        matches!(self, Self::Served | Self::Redirected)
+    }
+}
+
+/// A response of `sys/seal-status`.
+#[derive(Debug, Clone)]
+pub(crate) struct SealReport {
+    pub(crate) status: SealStatus,
+    /// The number of unseal or recovery keys.
+    pub(crate) shares: u32,
+    pub(crate) is_migrating: bool,
+}
+
+/// The properties of a pod that the public `Pod` has no fields for.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PodDetails {
+    pub(crate) exits: Vec<LastExit>,
+    /// Whether a required anti-affinity keeps the pod away from the other servers.
+    pub(crate) needs_own_node: bool,
+}
+
+/// The latest finished run of a container that should keep running.
+#[derive(Debug, Clone)]
+pub(crate) struct LastExit {
+    pub(crate) container: String,
+    /// How often the container has exited in this pod.
+    pub(crate) count: u32,
+    pub(crate) code: i32,
+    pub(crate) is_out_of_memory: bool,
+    pub(crate) started: Timestamp,
+    pub(crate) ended: Timestamp,
+    /// When the container started again, unless it is still down.
+    pub(crate) running_since: Option<Timestamp>,
+    /// What its liveness probe does, if it has one.
+    pub(crate) probe: Option<String>,
+}
