@@ -32,7 +32,8 @@ class Scenario:
 
     `ci`: runs when nothing is named, too. `alone`: it measures times for --bench, nothing runs
     beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `needs_operator`: it
-    runs beside the real operator instead of the stand-in.
+    runs beside the real operator instead of the stand-in. `nodes`: it requires exactly this many
+    worker nodes, at least two.
     """
 
     name: str
@@ -44,11 +45,14 @@ class Scenario:
     needs_chart: bool = False
     needs_operator: bool = False
     needs_plugins: bool = False
+    nodes: int = 0
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""
         if self.needs_chart and not helm.chart():
             raise NotAvailable("the real Helm chart is required; pass --chart DIR")
+        if self.nodes and len(ctx.stack.workers) != self.nodes:
+            raise NotAvailable(f"{self.nodes} nodes of the harness's own cluster are required")
         if self.needs_operator:
             require_operator()
         try:

@@ -22,6 +22,7 @@ _VARIANTS: list[dict[str, Any]] = [
     {"replicas": 4},
     {"replicas": 5, "policy": "Parallel"},
     {"retry_join": (0, 1), "http_readiness": True, "liveness_probe": True, "log_format": "json"},
+    {"anti_affinity": True, "liveness_probe": True, "liveness_path": "/v1/sys/leader", "liveness_delay": 5},
     {"budget": False, "set_node_id": True, "api_addr": "https://bao.example:8200"},
     {"name": "keys", "release": "openbao", "config_annotation": True, "service_registration": False},
 ]

@@ -46,8 +46,8 @@ def _texts(ctx, cluster):
     if ctx.stack.audit_log:
         yield "the audit log", ctx.stack.audit_log.read_text(errors="replace")
     if ctx.stack.local:
-        folder = ctx.stack.logs / "var-log" / "pods"
-        for path in sorted(folder.glob(f"{cluster.namespace}_*/*/*.log*")):
+        pods = "worker-*/var-log/pods" if ctx.stack.workers else "var-log/pods"
+        for path in sorted(ctx.stack.logs.glob(f"{pods}/{cluster.namespace}_*/*/*.log*")):
             with contextlib.suppress(FileNotFoundError):
                 yield f"log {path.parent.parent.name}", path.read_text(errors="replace")
     else:

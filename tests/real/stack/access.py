@@ -24,6 +24,8 @@ class Access:
         self.server = server
         self.authority = authority
         self.kubeconfig = admin_config
+        # The nodes that a test can kill, by name. Empty for a single node or an external cluster.
+        self.workers = {}
         self._clients = {None: admin_client}
         self._identities = workdir / "identities"
         self._identities.mkdir(parents=True, exist_ok=True)

@@ -78,13 +78,15 @@ def apiserver(state, logs, certificates, audit_log):
     return Component("kube-apiserver", arguments, logs)
 
 
-def controller_manager(logs, certificates, config):
+def controller_manager(logs, certificates, config, node_grace_seconds=None):
     arguments = [
         "kube-controller-manager", f"--kubeconfig={config}", "--leader-elect=false", "--bind-address=127.0.0.1",
         "--use-service-account-credentials=true", f"--root-ca-file={certificates.authority}",
         f"--service-account-private-key-file={certificates.service_accounts[0]}",
         f"--authentication-kubeconfig={config}", f"--authorization-kubeconfig={config}",
     ]
+    if node_grace_seconds:
+        arguments.append(f"--node-monitor-grace-period={node_grace_seconds}s")
     return Component("kube-controller-manager", arguments, logs, restarts=True)
 
 

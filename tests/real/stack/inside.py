@@ -10,7 +10,7 @@ import sys
 import traceback
 from pathlib import Path
 
-from . import cluster, gateway, kubeconfig, privacy, program, scenarios_run
+from . import cluster, gateway, kubeconfig, privacy, program, scenarios_run, workers
 from .board import Board
 from .errors import StackError
 from .progress import long_part, say
@@ -28,9 +28,10 @@ def main(plan_path):
             stack = cluster.up(folder)
         if plan["script"]:
             runpy.run_path(plan["script"], init_globals={"stack": stack}, run_name="__main__")
-            return 0
         if plan["gateway"] is not None:
-            return _keep(stack, folder, plan["gateway"])
+            return _keep(stack, folder, plan["gateway"], with_demo=not plan["script"])
+        if plan["script"]:
+            return 0
         scenarios = [scenario for scenario in scenarios_run.registered(plan["conformance"])
                      if scenario.name in plan["scenarios"]]
         return scenarios_run.run(scenarios, stack, folder, Board(plan["board"]))
@@ -46,13 +47,13 @@ def main(plan_path):
         return 1
 
 
-def _keep(stack, folder, descriptor):
+def _keep(stack, folder, descriptor, with_demo):
     listener = socket.socket(fileno=descriptor)
     port = listener.getsockname()[1]
     gateway.serve(listener)
     admin = stack.admin_certificate
     config = kubeconfig.write(folder / "kubeconfig", f"https://127.0.0.1:{port}", stack.authority, "admin", *admin)
-    built = _demo(stack)
+    built = with_demo and _demo(stack)
     programs = f"{program.path().parent}:{Path(os.environ['BAOCTL_REAL_KUBECTL']).parent}"
     lines = [f"export PATH={programs}:$PATH", f"export KUBECONFIG={config}", "kubectl get pods -A"]
     if built:
@@ -61,11 +62,18 @@ def _keep(stack, folder, descriptor):
             "baoctl upgrade rolling prod -n vault --to 2.7.2 --dry-run",
             "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap",
         ]
+    pipe = folder / "nodes"
+    if stack.workers:
+        os.mkfifo(pipe, 0o600)
+        lines.append(f"echo kill worker-2 >{pipe}  # or start, cut, connect")
     print("\nThe cluster is up. In another terminal:\n")
     print("\n".join("    " + line for line in lines))
     print(f"\nLogs: {stack.logs}\nCtrl-C here takes everything down.", flush=True)
     try:
-        signal.pause()
+        if stack.workers:
+            workers.obey(pipe, stack.workers)
+        else:
+            signal.pause()
     except KeyboardInterrupt:
         pass
     return 0

@@ -6,7 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, servers, tools
+from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, servers, tools, workers
 from .board import Board
 from .errors import StackError
 from .external import ExternalStack
@@ -28,6 +28,7 @@ def main(arguments):
             chart=options.chart is not None, operator=options.operator is not None)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
+        nodes = workers.requested_nodes()
         operator.prepare(options.operator)
         helm.prepare(options.chart)
         servers.prepare(options.servers)
@@ -41,7 +42,7 @@ def main(arguments):
             return 0
         if options.keep or options.exec:
             return _one(options, environment)
-        return _all(scenarios, options, environment)
+        return _all(scenarios, options, environment, nodes)
     except StackError as error:
         print(f"tests/real/run: {error}", file=sys.stderr)
         return 1
@@ -104,7 +105,9 @@ def _parse(arguments):
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
     parser.add_argument(
-        "--exec", metavar="FILE", help="run a Python file beside the cluster, with the variable `stack`"
+        "--exec", metavar="FILE",
+        help="run a Python file beside the cluster, with the variable `stack`; with --keep, it replaces the "
+        "demonstration cluster",
     )
     options = parser.parse_args(arguments)
     if (options.explore or options.replay) and (options.scenarios or options.conformance or options.kubeconfig):
@@ -147,6 +150,7 @@ def _list(conformance):
         marks = f"{'ci' if scenario.ci else '':2} {'bench' if scenario.alone else '':5}"
         note = " (requires --chart)" if scenario.needs_chart else ""
         note += " (requires --operator)" if scenario.needs_operator else ""
+        note += f" ({scenario.nodes} nodes)" if scenario.nodes else ""
         print(f"{scenario.name:40} {marks}  {scenario.summary}{note}")
     return 0
 
@@ -192,7 +196,7 @@ def _one(options, environment):
         say(f"everything is down; logs: {run.folder / 'logs'}")
 
 
-def _all(scenarios, options, environment):
+def _all(scenarios, options, environment, nodes):
     """First what measures, with nothing beside it; then the rest, in several clusters at once."""
     holder = sandbox.Run()
     try:
@@ -203,10 +207,14 @@ def _all(scenarios, options, environment):
         alone = [scenario.name for scenario in rest if scenario.alone or options.bench]
         others = [scenario.name for scenario in rest if scenario.name not in alone]
         plan = {"board": str(board.folder), "conformance": options.conformance, "script": None, "gateway": None}
-        code = _lanes(alone, 1, plan, environment)
-        for names in (others, operated):
-            if code != 130:
-                code = _lanes(names, 1 if options.bench else min(options.lanes, len(names)), plan, environment) or code
+        sizes = {scenario.name: scenario.nodes or nodes for scenario in scenarios}
+        code, lanes = 0, 1 if options.bench else options.lanes
+        for group, most in ((alone, 1), (others, lanes), (operated, lanes)):
+            for size in sorted({sizes[name] for name in group}):
+                names = [name for name in group if sizes[name] == size]
+                sized = {**environment, workers.VARIABLE: str(size)}
+                if code != 130:
+                    code = _lanes(names, min(most, len(names)), plan, sized) or code
         concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
         return code or concluded
     finally:

@@ -83,7 +83,7 @@ def write_archive(stream, reference, layers, entrypoint, user, environment=(_PAT
     ).encode()
     index = _descriptor("application/vnd.oci.image.manifest.v1+json", manifest)
     index["annotations"] = {"io.containerd.image.name": reference}
-    with tarfile.open(fileobj=stream, mode="w|", format=tarfile.USTAR_FORMAT, bufsize=1 << 20) as tar:
+    with tarfile.open(fileobj=stream, mode="w|", format=tarfile.USTAR_FORMAT, bufsize=1 << 20, copybufsize=1 << 20) as tar:
         _add(tar, "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}).encode())
         _add(tar, "index.json", json.dumps({"schemaVersion": 2, "manifests": [index]}).encode())
         for blob in (manifest, configuration):
