@@ -21,6 +21,8 @@ _UPLOAD_GAP_RATIO = 1
 _SILENCE_SECONDS = 5
 _DOWNTIME_RATIO = 1.5
 _TRIAL_SECONDS = 20
+_STATUS_SECONDS = 10
+_RECOVERY_SECONDS = 20
 # Allows for the noise of the allocator.
 _MEMORY_RATIO = 1.05
 
@@ -56,6 +58,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     elections = [_client_gap(entry) for entry in blue_green if entry.get("leader_killed")]
     pinned = [entry["pinned"] for entry in passed if "pinned" in entry]
     quorum = [entry["quorum"] for entry in passed if "quorum" in entry]
+    lost_nodes = [entry["lost_nodes"] for entry in passed if "lost_nodes" in entry]
     restore = [entry["restore"] for entry in passed if "restore" in entry]
     migrate = [entry["migrate"] for entry in passed if "migrate" in entry]
     trial = [entry["trial"] for entry in passed if "trial" in entry]
@@ -82,6 +85,13 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("repair quorum: total time of the bare steps (s)", median, _samples(quorum, "bare_total_s"), None),
         ("repair quorum: total time / bare steps", median, _samples(quorum, "total_ratio"), None),
         ("repair quorum: longest silence (s)", max, _samples(quorum, "silence_s"), _SILENCE_SECONDS),
+        ("two nodes killed: status (s)", max, _samples(lost_nodes, "status_s"), _STATUS_SECONDS),
+        (
+            "two nodes killed: first write of a repair (s)",
+            max,
+            _samples(lost_nodes, "first_write_s"),
+            _RECOVERY_SECONDS,
+        ),
         ("restore: write gap (ms)", median, _samples(restore, "gap_ms"), None),
         ("restore: write gap of a bare upload (ms)", median, _samples(restore, "bare_gap_ms"), None),
         ("restore: write gap / bare upload", median, _samples(restore, "gap_ratio"), _UPLOAD_GAP_RATIO),

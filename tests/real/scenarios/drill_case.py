@@ -26,7 +26,8 @@ _ANY_CODE = tuple(range(11))
 _COMMAND_SECONDS = 180
 
 
-def _status(case: Case) -> Document:
+def read_status(case: Case) -> Document:
+    """Run `status`, and return its result."""
     result: Document = case.start("status", *case.on, *case.flags).finish(_ANY_CODE, seconds=60).result
     return result
 
@@ -46,7 +47,7 @@ def diagnosed(case: Case, *expected: str, tolerated: tuple[str, ...] = ()) -> Do
     """Return the result of `status`, once it reports exactly these kinds of problems."""
 
     def reported() -> Document:
-        status = _status(case)
+        status = read_status(case)
         found = {it["id"]: it["message"] for it in problems(status) if it["id"] not in tolerated}
         check(set(found) == set(expected), f"{case.runs[-1].name} reports {found}")
         return status
@@ -115,6 +116,11 @@ class Incident:
             if not problems(result):
                 return self
 
+    def resolve_remaining(self) -> None:
+        """Follow the printed commands if the cluster does not recover without them."""
+        if problems(status := self._settled()):
+            self.resolve(status)
+
     def check_used(self, word: str) -> None:
         """Check that one of the commands had this word."""
         check(any(word in " ".join(it) for it in self.commands), f"{word} is not in {self.commands}")
@@ -124,7 +130,7 @@ class Incident:
         first_seen: dict[str, float] = {}
 
         def settled() -> Document | None:
-            status = _status(self.case)
+            status = read_status(self.case)
             if not problems(status):
                 return status
             check(remedies(status), f"no command is printed for {problems(status)}")

@@ -152,10 +152,9 @@ def network_volumes(ctx: Context) -> Entry:
     return healthy(case)
 
 
-def backups_of_different_ages(ctx: Context) -> Entry:
-    """The volumes are restored from backups, and that of prod-2 is the newest."""
-    case, cluster = self_joining(ctx)
-    case.store(TEXT)
+def _restore_older_backups(case: Case) -> None:
+    """Restart the cluster with volumes of prod-0 and prod-1 that lack the last 80 writes."""
+    ctx, cluster = case.ctx, case.cluster
     time.sleep(1)
     directories = [_directory(case, ordinal) for ordinal in (0, 1)]
     backups = [shutil.copytree(it, ctx.stack.workdir / f"backup-{it.name}") for it in directories]
@@ -172,6 +171,12 @@ def backups_of_different_ages(ctx: Context) -> Entry:
     cluster.step_down()
     _scale(case, 3)
 
+
+def backups_of_different_ages(ctx: Context) -> Entry:
+    """The volumes are restored from backups, and that of prod-2 is the newest."""
+    case, _ = self_joining(ctx)
+    case.store(TEXT)
+    _restore_older_backups(case)
     status = diagnosed(case, "ahead-of-leader")
     check(affected(status, "ahead-of-leader") == ["prod-2"], f"status reports {problems(status)}")
     _check_exits(case, 6)
@@ -183,9 +188,26 @@ def backups_of_different_ages(ctx: Context) -> Entry:
     return healthy(case)
 
 
+def backups_overtaken(ctx: Context) -> Entry:
+    """After that restore, new writes pass the index of prod-2, which skips some and then appears to be in sync."""
+    case, _ = self_joining(ctx)
+    case.store(TEXT)
+    _restore_older_backups(case)
+    diagnosed(case, "ahead-of-leader")
+    keys = [f"after-{number}" for number in range(120)]
+    _write_keys(case, keys)
+    until(case.cluster.caught_up, 20, "the standbys catch up")
+    status = case.start("status", *case.on, *case.flags, "--check").finish(HALTED, seconds=60).result
+    check(any("prod-2" in it["pods"] for it in problems(status)), f"status reports {problems(status)}")
+    Incident(case).resolve(status)
+    _check_keys(case, keys)
+    return healthy(case)
+
+
 SCENARIOS = [
     Scenario("drill-scaled-down", GROUP, "a scale-down from three servers to one, and back", scaled_down),
     Scenario("drill-reused-directories", GROUP, "new claims get the old directories", reused_directories),
     Scenario("drill-network-volumes", GROUP, "two nodes are off, and their volumes can move", network_volumes),
     Scenario("drill-volume-backups", GROUP, "volumes from backups of different ages", backups_of_different_ages),
+    Scenario("drill-backups-overtaken", GROUP, "new writes hide that one backup was newer", backups_overtaken),
 ]

@@ -5,7 +5,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                chart_rolling_update, chart_unsafe, chart_versions,
                claim_retention, claims, colours_killed, configurations, disturbed, drills, drills_configuration,
                drills_diagnosis, drills_inventory, drills_migrate, drills_operator, drills_postgresql, drills_storage, first_upgrade,
-               fleet_jobs, fleet_terminal, going_back,
+               drills_network, drills_service, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, guided, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, manual, migrate, migrate_speed,
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
@@ -38,4 +38,5 @@ def all_scenarios():
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
             *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS,
-            *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS]
+            *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *drills_network.SCENARIOS,
+            *drills_service.SCENARIOS]

@@ -1,0 +1,181 @@
+"""Drills in which nodes or connections fall silent."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import socketserver
+import threading
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+
+from fixture import Writer
+from fixture.lost_nodes import lost_nodes
+from fixture.waiting import until
+from stack.errors import NotAvailable
+from stack.network import NODE_IP
+from stack.relay import Relay
+from stack.scenarios_run import Context
+from stack.workers import Worker
+
+from .base import PLAIN_ADMIN, Scenario, check
+from .chart_case import GROUP, Entry
+from .drill_case import Incident, affected, healthy, problems, read_status, remedies
+from .events import done
+from .repair_case import HALTED
+from .rest import pod_uids
+from .restarted import renewed
+from .service_case import (
+    check_exit,
+    check_mentions,
+    check_services,
+    commands,
+    first_command,
+    reported,
+    restart,
+    serves_every_request,
+    serving,
+)
+
+_API_SERVER_PORT = 6443
+
+
+def leader_node_lost(ctx: Context, fault: Callable[[Worker], None]) -> Entry:
+    """The lost leader keeps its labels, so the Services keep sending clients to it. No node is spare."""
+    case, cluster = serving(ctx)
+    lost = cluster.leader()
+    with lost_nodes(cluster, lost, fault=fault):
+        until(cluster.leader, 60, "another server leads")
+        check(not serves_every_request(cluster, "prod-active"), "no request reaches the lost pod")
+        problem = reported(case, "dead-endpoint")
+        found = problems(case.runs[-1].result)
+        check(found[0] == problem, f"status lists {found[0]} first")
+        check((problem["severity"], problem["pods"]) == ("critical", [lost]), f"status reports {problem}")
+        check_mentions(problem["message"], "prod-active")
+        check_mentions([it["nextSteps"] for it in found if it["id"] == "node-lost"], "another node")
+        incident = Incident(case)
+        for command in commands(problem):
+            incident.run(command)
+        check_services(cluster)
+        status = read_status(case)
+        check(not affected(status, "dead-endpoint"), f"status still reports {problems(status)}")
+    Incident(case, settle_seconds=20).resolve_remaining()
+    result = healthy(case)
+    check_services(cluster)
+    check_exit(case, 0)
+    return result
+
+
+def two_nodes_killed(ctx: Context) -> Entry:
+    """Both standbys are lost with their local volumes. Their nodes are replaced only after the first write."""
+    case, cluster = serving(ctx, storage_class="node-local", leader=0)
+    lost = ["prod-1", "prod-2"]
+
+    def writes() -> bool:
+        return bool(cluster.node(0).ask("POST", "kv/data/first", {"data": {"n": 1}}, cluster.token()).status == 200)
+
+    with lost_nodes(cluster, *lost):
+        printed = read_status(case)
+        figures = {"status_s": case.runs[-1].seconds}
+        check(affected(printed, "node-lost") == lost, f"status reports {problems(printed)}")
+        incident, command = Incident(case), first_command({"nextSteps": remedies(printed)}, "repair quorum")
+        while "--survivor" not in command:
+            incident.run(command)
+            command = incident.chosen(incident.result)
+        check("--node-off" in command, f"{command} does not state that the nodes are off")
+        repair = case.start(*command[1:], "--yes", output="ndjson")
+        until(lambda: not repair.running or writes(), 240, "the survivor accepts a write", every=0.2)
+        figures["first_write_s"] = round(time.monotonic() - repair.began, 1)
+    repair.finish(seconds=180)
+    check(cluster.admin("GET", "kv/data/first").data["data"] == {"n": 1}, "the first write is lost")
+    return {**healthy(case), "lost_nodes": figures}
+
+
+def silent_connections(ctx: Context) -> Entry:
+    """baoctl's connections fall silent after its first eviction, so its watches miss the replacement."""
+    if not ctx.stack.local:
+        raise NotAvailable("the connections to an external cluster cannot be relayed")
+    case, cluster = serving(ctx)
+    before = pod_uids(cluster)
+    with Relay((NODE_IP, _API_SERVER_PORT), round_trip_ms=50) as relay, Writer(cluster, period=0.2) as writer:
+        config = json.loads(ctx.stack.kubeconfig_for(PLAIN_ADMIN).read_text())
+        config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{relay.port}"
+        case.kubeconfig = ctx.stack.workdir / "relayed.kubeconfig"
+        case.kubeconfig.write_text(json.dumps(config))
+        # A watch expires after five minutes, so the run times out unless baoctl replaces the dead ones.
+        run = restart(case, "--timeout", "4m")
+        evicted = run.until(done("release")).pod
+        # By then, the watch has reported a budget that allows no eviction.
+        until(lambda: pod_uids(cluster)[evicted] != before[evicted], 60, f"{evicted} is recreated")
+        relay.silence()
+        run.finish()
+    renewed(before, cluster)
+    return {**healthy(case), "lost": writer.report["lost"], "baoctl_seconds": [run.seconds]}
+
+
+class _Discard(socketserver.BaseRequestHandler):
+    def handle(self) -> None:
+        with contextlib.suppress(OSError):
+            while self.request.recv(65536):
+                pass
+
+
+@contextlib.contextmanager
+def _audit_collector() -> Iterator[str]:
+    """Yield the stanza of a socket audit device whose collector runs outside the pods."""
+    with socketserver.ThreadingTCPServer((NODE_IP, 0), _Discard) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        options = f'address = "{NODE_IP}:{server.server_address[1]}" socket_type = "tcp"'
+        try:
+            yield f'audit "socket" "siem" {{ options {{ {options} }} }}\n'
+        finally:
+            server.shutdown()
+
+
+def audit_blocked(ctx: Context) -> Entry:
+    """The only server restarts with a new audit device, whose packets a NetworkPolicy drops."""
+    case, cluster = serving(ctx, replicas=1, retry_join=())
+    policies = f"/apis/networking.k8s.io/v1/namespaces/{cluster.namespace}/networkpolicies"
+    allowed = {"ports": [{"port": _API_SERVER_PORT}, {"port": 53, "protocol": "UDP"}]}
+    spec = {"podSelector": {"matchLabels": {"component": "server"}}, "policyTypes": ["Egress"], "egress": [allowed]}
+    cluster.api.create(policies, {"metadata": {"name": "servers"}, "spec": spec})
+    with _audit_collector() as stanza:
+        cluster.helm_upgrade(extra_config=stanza)
+        run = restart(case, "--allow-downtime", "--no-trial", "--start-timeout", "60s").finish(HALTED, seconds=240)
+        # Preflight lists the new stanza, so its findings prove nothing.
+        check_mentions({**run.result, "findings": None, "warnings": None}, "audit", "siem")
+        cluster.api.delete(f"{policies}/servers")
+        cluster.wait(90)
+        case.follow(run.result, "resume")
+        check("siem/" in cluster.admin("GET", "sys/audit").data, "the audit device is not enabled")
+        return healthy(case)
+
+
+SCENARIOS = [
+    Scenario(
+        "drill-two-nodes-killed",
+        GROUP,
+        "a quorum recovery beside two silent nodes",
+        two_nodes_killed,
+        alone=True,
+        nodes=3,
+    ),
+    Scenario("drill-audit-blocked", GROUP, "a NetworkPolicy blocks a new audit device", audit_blocked, nodes=3),
+    Scenario(
+        "drill-leader-node-killed",
+        GROUP,
+        "the Services lead to a node that is off",
+        partial(leader_node_lost, fault=Worker.kill),
+        nodes=3,
+    ),
+    Scenario(
+        "drill-leader-node-cut",
+        GROUP,
+        "the Services lead to a node that is cut off",
+        partial(leader_node_lost, fault=Worker.cut),
+        nodes=3,
+    ),
+    Scenario("drill-silent-connections", GROUP, "baoctl's connections fall silent during a run", silent_connections),
+]

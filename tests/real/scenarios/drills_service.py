@@ -1,0 +1,246 @@
+"""Drills in which clients lose service, or soon will, although the data is intact."""
+
+from __future__ import annotations
+
+from fixture import Writer, names
+from fixture.chart import ChartCluster
+from fixture.chart_values import PROBE_PATH
+from fixture.key_holder import KeyHolder
+from fixture.outages import delete_all_pods
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, check
+from .chart_case import GROUP, Entry
+from .drill_case import Document, Incident, diagnosed, healthy, problems, read_status
+from .events import done
+from .repair_case import HALTED, advice
+from .rest import pod_uids
+from .restarted import renewed
+from .service_case import (
+    check_exit,
+    check_mentions,
+    check_services,
+    commands,
+    first_command,
+    reported,
+    restart,
+    serves_every_request,
+    serving,
+)
+from .trial_case import audit_file
+
+# On an emptyDir, so the fault ends with the pod.
+_AUDIT_LOG = "/home/openbao/audit.log"
+_MISTYPED_PATH = "/v1/sys/healthz"
+_MISSING_SERVICE = ("Service", "prod-internal", "Helm release")
+
+
+def _restarts(cluster: ChartCluster) -> int:
+    """Return the highest restart count of a server."""
+    pods = cluster.api.get(cluster.shape.path("pods"))["items"]
+    return int(max(it["restartCount"] for pod in pods for it in pod["status"]["containerStatuses"]))
+
+
+def requests_hang(ctx: Context) -> Entry:
+    """The leader's audit log is a pipe that is never read, which blocks like a hung NFS mount."""
+    case, cluster = serving(ctx, extra_config=audit_file("log", _AUDIT_LOG), leader=0)
+    case.shell(0, f"rm {_AUDIT_LOG}; busybox mkfifo {_AUDIT_LOG}; sleep 3600 <>{_AUDIT_LOG} >/dev/null 2>&1 &")
+    case.shell(0, "kill -HUP $(pidof bao)")
+    until(lambda: not serves_every_request(cluster, "prod-active"), 60, "the pipe is full")
+    problem = reported(case, "requests-hang")
+    check((problem["severity"], problem["pods"]) == ("critical", ["prod-0"]), f"status reports {problem}")
+    check_exit(case, 6)
+    Incident(case).run(first_command(problem))
+    check_services(cluster)
+    diagnosed(case)
+    return healthy(case)
+
+
+def liveness_kills(ctx: Context) -> Entry:
+    """Every pod gets a liveness probe with a mistyped path."""
+    case, cluster = serving(ctx)
+    case.token = cluster.token()
+    # The delay leaves time for an election between two kills.
+    cluster.helm_upgrade(liveness_probe=True, liveness_path=_MISTYPED_PATH, liveness_delay=25)
+    delete_all_pods(cluster)
+    until(lambda: _restarts(cluster) >= 2, 180, "a server restarts twice", every=1)
+    problem = reported(case, "restarting", seconds=90)
+    check_mentions(problem["message"], "liveness probe")
+    check_mentions(problem["evidence"], "Liveness probe failed")
+    check_mentions(problem["nextSteps"], "values")
+    check_exit(case, *HALTED)
+    before, incident = pod_uids(cluster), Incident(case)
+    cluster.helm_upgrade(liveness_path=PROBE_PATH, liveness_delay=60)
+    while not incident.run(first_command(problem, "baoctl upgrade")):
+        # Preflight can meet the election that follows a kill.
+        error = incident.result.get("error")
+        check(incident.result["exitCode"] == 3 and "raft.one-leader" in str(error), f"the rollout failed: {error}")
+        cluster.wait(90)
+    renewed(before, cluster)
+    diagnosed(case)
+    return healthy(case)
+
+
+def _enter_keys(cluster: ChartCluster, command: list[str]) -> None:
+    """Run a printed unseal command once for each key."""
+    separator = command.index("--")
+    kubectl = ["-i" if it == "-it" else it for it in command[1:separator]]
+    for key in cluster.keys:
+        # `bao` prompts only on a terminal, and an argument of kubectl would reach the API server's audit log.
+        # After a migration's last key, the command can fail although the server is unsealed.
+        script = ("sh", "-c", '"$@" "$(cat)"', "sh", *command[separator + 1 :])
+        cluster.stack.kubectl(*kubectl, "--", *script, input=key, check=False)
+
+
+def liveness_seals(ctx: Context) -> Entry:
+    """That probe kills a server with a Shamir seal, so unsealing alone would not last."""
+    case, cluster = serving(ctx, replicas=1, retry_join=(), shamir=True)
+    cluster.helm_upgrade(liveness_probe=True, liveness_path=_MISTYPED_PATH, liveness_delay=20)
+    delete_all_pods(cluster)
+    with KeyHolder(cluster):
+        cluster.wait(60)
+    until(lambda: _restarts(cluster), 90, "the probe kills the server", every=1)
+    reported(case, "sealed")
+    check_mentions(problems(case.runs[-1].result), "liveness probe")
+    cluster.helm_upgrade(liveness_probe=False)
+    delete_all_pods(cluster)
+    _enter_keys(cluster, first_command(reported(case, "sealed"), "operator unseal"))
+    diagnosed(case)
+    return healthy(case)
+
+
+def service_deleted(ctx: Context) -> Entry:
+    """The headless Service is deleted. Open Raft connections hide that until a server restarts."""
+    case, cluster = serving(ctx)
+    cluster.api.delete(cluster.shape.path("services", "prod-internal"))
+    check_mentions(reported(case, "service-missing", seconds=0), *_MISSING_SERVICE)
+    check_exit(case, *HALTED)
+    before = pod_uids(cluster)
+    check_mentions(restart(case).finish(expect=3, seconds=60).result, "prod-internal")
+    check(pod_uids(cluster) == before, "the refused run replaced a pod")
+    cluster.helm_upgrade()
+    diagnosed(case)
+    return healthy(case)
+
+
+def service_deleted_in_run(ctx: Context) -> Entry:
+    """The headless Service is deleted during a run, so the leader cannot find the first new pod."""
+    case, cluster = serving(ctx)
+    before = pod_uids(cluster)
+    run = restart(case, "--timeout", "60s")
+    eviction = run.until(done("release"))
+    cluster.api.delete(cluster.shape.path("services", "prod-internal"))
+    run.finish(expect=124, seconds=180)
+    # The explanation must come while the run still waits, not only as part of its ending.
+    waiting = [it.body for it in run.events[eviction.seq :] if it.emitted < run.events[-1].emitted - 1]
+    check_mentions(waiting, *_MISSING_SERVICE)
+    check_mentions({**run.result, "findings": None}, *_MISSING_SERVICE)
+    cluster.helm_upgrade()
+    resume = first_command({"nextSteps": advice(run.result)}, "resume")
+    # The printed command repeats the timeout, which is too short for the remaining pods.
+    if "--timeout" in resume:
+        resume[resume.index("--timeout") + 1] = "5m"
+    case.start(*resume[1:], "--yes").finish()
+    renewed(before, cluster)
+    return healthy(case)
+
+
+def seal_added(ctx: Context) -> Entry:
+    """A Shamir cluster gets a seal stanza, and all pods restart. The first one then does not stay Ready."""
+    case, cluster = serving(ctx, shamir=True, policy="OrderedReady")
+    cluster.helm_upgrade(shamir=False)
+    reported(case, "seal-change")
+    check_exit(case, *HALTED)
+    delete_all_pods(cluster)
+    _enter_keys(cluster, first_command(reported(case, "seal-migration"), "unseal -migrate"))
+    start = case.start(*first_command(reported(case, "withheld"), "repair start")[1:], "--yes")
+
+    def migrated() -> bool:
+        found: list[Document] = problems(read_status(case))
+        for command in {tuple(it) for problem in found for it in commands(problem, "unseal -migrate")}:
+            _enter_keys(cluster, list(command))
+        check(not found, f"status reports {found}")
+        return True
+
+    until(migrated, 120, "the seal is migrated", every=2)
+    start.finish(seconds=60)
+    seal = cluster.admin("GET", "sys/seal-status").body
+    check((seal["type"], seal["migration"]) == ("static", False), f"the leader reports {seal}")
+    return healthy(case)
+
+
+def pod_addresses(ctx: Context) -> Entry:
+    """Raft lists pod IPs under random node IDs, and then every pod gets another IP."""
+    case, cluster = serving(ctx, cluster_addr="https://$(POD_IP):8201")
+    check_mentions(case.start("status", *case.on, *case.flags, output="human").finish().stdout, "3 of 3 voters")
+    result = healthy(case)
+    delete_all_pods(cluster)
+    until(lambda: not any(cluster.node(it).health()["sealed"] for it in range(3)), 60, "the servers start", every=1)
+    reported(case, "stale-address")
+    check_exit(case, 6)
+    return result
+
+
+def _rename(cluster: ChartCluster, name: str) -> None:
+    old = cluster.values.name
+    cluster.helm_upgrade(name=name)
+    # Unlike Helm, the imitation deletes nothing.
+    cluster.api.delete(names.path("clusterrolebindings", name=f"{old}-server-binding"))
+    cluster.api.delete(cluster.shape.path("statefulsets", old))
+    until(lambda: not cluster.object("pods", f"{old}-0"), 60, "the old pod is deleted", every=0.5)
+
+
+def release_renamed(ctx: Context) -> Entry:
+    """`fullnameOverride` changes, so an empty server starts beside the intact claim."""
+    case, cluster = serving(ctx, replicas=1, retry_join=(), shamir=True)
+    _rename(cluster, "renamed")
+    status = case.start("status", "renamed", "-n", cluster.namespace, *case.flags).finish().result
+    _rename(cluster, "prod")
+    check_mentions([it for it in problems(status) if it["id"] == "unused-claims"], "data-prod-0")
+    _enter_keys(cluster, first_command(reported(case, "sealed"), "operator unseal"))
+    cluster.wait(60)
+    return healthy(case)
+
+
+def unschedulable(ctx: Context) -> Entry:
+    """The only pod has no node, which is a known outage although no server responds."""
+    case, cluster = serving(ctx, replicas=1, retry_join=())
+    cluster.cordon(True)
+    try:
+        old = cluster.delete_pod(0)
+        until(lambda: cluster.node(0).uid != old, 60, "the pod is recreated", every=0.5)
+        reported(case, "no-leader")
+        check_exit(case, 6)
+    finally:
+        cluster.cordon(False)
+    diagnosed(case)
+    return healthy(case)
+
+
+def no_false_alarm(ctx: Context) -> Entry:
+    """Neither write load nor one earlier restart is a problem."""
+    case, cluster = serving(ctx, liveness_probe=True)
+    case.shell(2, "kill $(pidof bao)")
+    until(lambda: _restarts(cluster), 60, "the container restarts", every=0.5)
+    cluster.wait()
+    diagnosed(case)
+    with Writer(cluster, period=0.005) as writer:
+        for _ in range(10):
+            check_exit(case, 0)
+            check(not (found := problems(case.runs[-1].result)), f"status reports {found}")
+    return {**healthy(case), "lost": writer.report["lost"]}
+
+
+SCENARIOS = [
+    Scenario("drill-liveness-kills", GROUP, "a mistyped liveness probe keeps killing the servers", liveness_kills),
+    Scenario("drill-liveness-seals", GROUP, "a liveness probe kills a server with a Shamir seal", liveness_seals),
+    Scenario("drill-requests-hang", GROUP, "the leader's audit log blocks every request", requests_hang),
+    Scenario("drill-service-deleted", GROUP, "the headless Service is deleted", service_deleted),
+    Scenario("drill-service-deleted-in-run", GROUP, "that Service is deleted during a run", service_deleted_in_run),
+    Scenario("drill-seal-added", GROUP, "a Shamir cluster restarts with a seal stanza", seal_added),
+    Scenario("drill-pod-addresses", GROUP, "Raft lists pod IPs, and all pods restart", pod_addresses),
+    Scenario("drill-release-renamed", GROUP, "a new fullnameOverride leaves the data behind", release_renamed),
+    Scenario("drill-unschedulable", GROUP, "the only pod is unschedulable", unschedulable),
+    Scenario("drill-no-false-alarm", GROUP, "write load and one earlier restart", no_false_alarm),
+]
