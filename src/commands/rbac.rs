@@ -3,7 +3,10 @@
 use std::io::{self, Write};
 
 use super::{
-    connect::session::KubeSession, output::suggestions::Suggestions, platform::Conventions, shown,
+    connect::{Destinations, session::KubeSession},
+    output::suggestions::Suggestions,
+    platform::Conventions,
+    shown,
 };
 use crate::{
     cli::{
@@ -36,6 +39,7 @@ pub(super) async fn run(
     rolling_update: bool,
     trial: TrialArgs,
 ) -> Result<ExitCode, Error> {
+    let destinations = &Destinations::default();
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
     if arguments.openbao_policy {
@@ -73,14 +77,14 @@ pub(super) async fn run(
             .or(target.kind);
         let declared = ClusterKind::declared(kind.map(Into::into), arguments.set_image);
         let (reference, live, hold) = match declared {
-            ClusterKind::OpenBaoCluster => read(target, screen, arguments).await?,
+            ClusterKind::OpenBaoCluster => read(destinations, target, screen, arguments).await?,
             _ if purpose == Purpose::BlueGreen => {
                 return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
                     .hint("Omit --kind and --set-image"));
             }
             // Do not read a chart cluster, because its Role depends only on its name and the flags.
             _ => (
-                reference(target, arguments).await?,
+                reference(destinations, target, arguments).await?,
                 None,
                 ChartHold::default(),
             ),
@@ -90,7 +94,9 @@ pub(super) async fn run(
             .map_or(declared, |it| Conventions::of(it).kind);
         check_flags(kind, &reference, arguments)?;
         let storage = match recovery {
-            Some(RecoveryPurpose::NewVolume) => storage(target, screen, &reference).await,
+            Some(RecoveryPurpose::NewVolume) => {
+                storage(destinations, target, screen, &reference).await
+            }
             _ => None,
         };
         // Of the recovery commands, only a migration needs a hold.
@@ -145,7 +151,7 @@ pub(super) async fn self_init(
         return Err(usage("--self-init applies only to an OpenBaoCluster")
             .hint("For the Helm chart, pass --for repair --openbao-policy instead"));
     }
-    let cluster = reference(target, arguments).await?;
+    let cluster = reference(&Destinations::default(), target, arguments).await?;
     let account =
         service_account(arguments)?.unwrap_or_else(|| format!("baoctl-{}-repair", cluster.name));
     let login = self_init::Login {
@@ -324,23 +330,32 @@ fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>
 }
 
 /// Identifies the cluster. Connects to Kubernetes only if the name or the namespace is missing.
-async fn reference(target: &TargetArgs, arguments: &RbacArgs) -> Result<ClusterRef, Error> {
+async fn reference(
+    destinations: &Destinations,
+    target: &TargetArgs,
+    arguments: &RbacArgs,
+) -> Result<ClusterRef, Error> {
     if let Some(reference) = named(target, arguments)? {
         return Ok(reference);
     }
-    let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
+    let kubernetes =
+        KubeSession::open_to_read(destinations, target, arguments.cluster.as_deref()).await?;
     Ok(kubernetes.kube.reference().clone())
 }
 
 /// Returns the cluster's namespace and name, and its current state. If the state cannot be read,
 /// prints a warning and omits it.
 async fn read(
+    destinations: &Destinations,
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
 ) -> Result<(ClusterRef, Option<Cluster>, ChartHold), Error> {
     let (typed, name) = (named(target, arguments)?, arguments.cluster.as_deref());
-    let (reference, live, hold) = match (KubeSession::open_to_read(target, name).await, typed) {
+    let (reference, live, hold) = match (
+        KubeSession::open_to_read(destinations, target, name).await,
+        typed,
+    ) {
         (Ok(kubernetes), _) => (
             kubernetes.kube.reference().clone(),
             kubernetes.cluster().await,
@@ -361,12 +376,14 @@ async fn read(
 
 /// Reads the storage that a repair may replace. If that fails, warns that the Roles are not limited.
 async fn storage(
+    destinations: &Destinations,
     target: &TargetArgs,
     screen: Screen,
     cluster: &ClusterRef,
 ) -> Option<ReplaceableStorage> {
     let read = async {
-        let kubernetes = KubeSession::open_to_read(target, Some(&cluster.name)).await?;
+        let kubernetes =
+            KubeSession::open_to_read(destinations, target, Some(&cluster.name)).await?;
         let (kube, live) = (kubernetes.with_deadlines(), kubernetes.cluster().await?);
         let set = kube.workload(&live, Pool::Voters, Freshness::Fresh).await?;
         let set = set.ok_or_else(|| PortError::NotFound(format!("statefulset {cluster}")))?;

@@ -10,7 +10,9 @@ use std::{
 use serde_json::Value;
 
 use super::{
-    connect::session::KubeSession, output::suggestions::Suggestions, process::clock::SystemClock,
+    connect::{Destinations, session::KubeSession},
+    output::suggestions::Suggestions,
+    process::clock::SystemClock,
     shown,
 };
 use crate::{
@@ -31,7 +33,12 @@ pub(super) async fn write(
     arguments: &MigrateArgs,
     file: &Path,
 ) -> Result<ExitCode, Error> {
-    let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
+    let kubernetes = KubeSession::open_to_read(
+        &Destinations::default(),
+        target,
+        arguments.cluster.as_deref(),
+    )
+    .await?;
     let (cluster, kube) = (kubernetes.cluster().await?, kubernetes.with_deadlines());
     let refused = |why: &str| refused(&cluster, why);
     let servers = match kube

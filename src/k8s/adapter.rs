@@ -11,7 +11,9 @@ use k8s_openapi::api::{
 };
 use kube::{Api, Client, core::DynamicObject, runtime::watcher};
 
-use super::{client::impersonation::OperatorAccount, layout::Layout, names};
+use super::{
+    client::impersonation::OperatorAccount, identity::ClusterIdentity, layout::Layout, names,
+};
 use crate::{
     k8s::{
         chart::run_store::Notes,
@@ -65,6 +67,8 @@ pub struct Kube<C> {
     pub(super) as_operator: bool,
     pub(super) maintenance_override: bool,
     pub(super) reference: ClusterRef,
+    /// Shared by the adapters that one command creates for this cluster.
+    pub(crate) identity: Rc<ClusterIdentity>,
     pub(super) clock: Rc<C>,
     pub(super) watches: Watches,
     pub(super) may_create_account: Cell<bool>,
@@ -115,6 +119,7 @@ impl<C: Clock + 'static> Kube<C> {
             own: access.own,
             maintenance_override: access.maintenance_override,
             reference,
+            identity: Rc::default(),
             clock,
             watches: Watches::default(),
             may_create_account: Cell::new(false),
@@ -368,6 +373,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(cluster.clone());
         }
         let cluster = cluster::parse(object, self.profile_of(object))?;
+        self.identity.saw(&cluster.uid);
         let read = (Rc::clone(object), cluster.clone());
         self.read.replace(Some(read));
         Ok(cluster)

@@ -7,7 +7,7 @@ use clap::{CommandFactory, FromArgMatches};
 
 use crate::{
     cli::{Cli, target::TargetArgs},
-    commands::{connect::api_server::connection, status::all_namespaces::filter, wait_for},
+    commands::{connect::Destinations, status::all_namespaces::filter, wait_for},
     k8s::{self, ClusterFilter},
     model::names::ClusterRef,
     ports::PortError,
@@ -78,7 +78,9 @@ fn read<A: AsyncFn(k8s::Client, ClusterFilter<'_>) -> Result<Vec<String>, PortEr
         return Vec::new();
     };
     let names = wait_for(async {
-        let connection = connection(&target).await?.without_asking();
+        let connection = Destinations::default()
+            .connection(&target)?
+            .without_asking();
         let client = connection
             .client()
             .map_err(crate::commands::connect::api_server::unconfigured)?;

@@ -1,11 +1,10 @@
 //! Connects to the API server, and turns connection failures into errors with next steps.
 
-use std::{fmt, time::Duration};
+use std::fmt;
 
 use crate::{
-    cli::target::TargetArgs,
     error::Error,
-    k8s::{self, ConnectError, Connection, LoginError, RequestDeadline},
+    k8s::{ConnectError, Connection},
     model::{command::Command, exit_code::ExitCode, names::ClusterRef, nearest::nearest},
     ports::PortError,
 };
@@ -75,42 +74,6 @@ impl fmt::Display for ApiServer {
             None => Ok(()),
         }
     }
-}
-
-/// Configures the connection to the API server that `target` selects. Sends no request.
-pub(crate) async fn connection(target: &TargetArgs) -> Result<Connection, Error> {
-    let deadline = RequestDeadline::new(target.request_timeout, |limit| {
-        Box::pin(tokio::time::sleep(limit))
-    });
-    let target = k8s::Target {
-        kubeconfig: target.kubeconfig.clone(),
-        context: target.context.clone(),
-        user: target.as_user.clone(),
-        groups: target.as_group.clone(),
-    };
-    let opened = Connection::open(&target, deadline).await;
-    opened.map_err(unconfigured)
-}
-
-/// Opens the connection and logs in to Kubernetes. `timeout`, the command's `--timeout`, limits the
-/// login.
-pub(crate) async fn logged_in(
-    target: &TargetArgs,
-    timeout: Option<Duration>,
-) -> Result<Connection, Error> {
-    let connection = connection(target).await?;
-    let limit = timeout.unwrap_or(Duration::MAX);
-    let (code, error) = match tokio::time::timeout(limit, connection.log_in()).await {
-        Ok(Ok(())) => return Ok(connection),
-        Ok(Err(error)) => (ExitCode::Unreachable, error),
-        Err(_) => (ExitCode::TimedOut, LoginError::still_running(limit)),
-    };
-    Err(Error::new(code, error.to_string())
-        .hint("Nothing was changed")
-        .run(
-            "To check your login",
-            Command::new(Command::KUBECTL, "auth whoami"),
-        ))
 }
 
 /// Converts an error in the kubeconfig or the connection flags into an error with hints.

@@ -5,6 +5,7 @@ mod bao_cli;
 mod ca_reload;
 mod credential;
 mod deleted;
+mod destinations;
 pub(super) mod elsewhere;
 pub(super) mod first_reads;
 mod implicit_token;
@@ -15,13 +16,16 @@ pub(super) mod session;
 
 use std::rc::Rc;
 
-pub(super) use self::credential::{GivenToken, Use};
 use self::{
-    api_server::{ApiServer, logged_in, unconfigured},
+    api_server::{ApiServer, unconfigured},
     first_reads::FirstReads,
     listeners::CaSource,
     only_cluster::only_cluster,
     session::{ConnectOptions, KubeSession, Session},
+};
+pub(super) use self::{
+    credential::{GivenToken, Use},
+    destinations::Destinations,
 };
 use super::{
     platform::{CaLookup, Conventions},
@@ -35,7 +39,7 @@ use crate::{
         target::TargetArgs,
     },
     error::Error,
-    k8s::{self, Direct, Kube, OperatorAccount, PortForward},
+    k8s::{self, ClusterIdentity, Direct, Kube, OperatorAccount, PortForward},
     model::{
         cluster::Cluster,
         endpoint::{DEFAULT_PORT, Endpoints, Route},
@@ -75,8 +79,24 @@ impl Streams {
     }
 }
 
+/// Contacts no server of a cluster that has replaced the command's own, so none receives its token.
+pub(super) struct OwnServers {
+    streams: Streams,
+    identity: Rc<ClusterIdentity>,
+}
+
+impl Dial for OwnServers {
+    async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
+        if self.identity.is_replaced() {
+            let why = "it was not contacted, because the cluster has a new UID";
+            return Err(PortError::Other(why.to_owned()));
+        }
+        self.streams.dial(pod).await
+    }
+}
+
 /// The transport to real OpenBao servers.
-pub(super) type Tls = TlsTransport<Streams, SystemClock>;
+pub(super) type Tls = TlsTransport<OwnServers, SystemClock>;
 
 impl KubeSession<SystemClock> {
     /// Connects to Kubernetes and selects the named cluster, or else the namespace's only one.
@@ -86,7 +106,20 @@ impl KubeSession<SystemClock> {
         lock: Option<&LockArgs>,
         first_reads: FirstReads,
     ) -> Result<Self, Error> {
-        let connection = logged_in(target, first_reads.login_timeout).await?;
+        Self::open_in(&Destinations::default(), target, name, lock, first_reads).await
+    }
+
+    /// Like `open`, for a command that connects more than once.
+    pub(super) async fn open_in(
+        destinations: &Destinations,
+        target: &TargetArgs,
+        name: Option<&str>,
+        lock: Option<&LockArgs>,
+        first_reads: FirstReads,
+    ) -> Result<Self, Error> {
+        let connection = destinations
+            .logged_in(target, first_reads.login_timeout)
+            .await?;
         let client = connection.client().map_err(unconfigured)?;
         let clock = SystemClock::start();
         let server = ApiServer::of(&connection);
@@ -131,7 +164,7 @@ impl KubeSession<SystemClock> {
             .transpose()
             .map_err(unconfigured)?;
         let maintenance = lock.is_some_and(|lock| lock.maintenance_override);
-        let kube = Kube::new(
+        let mut kube = Kube::new(
             ClusterRef { namespace, name },
             k8s::Access {
                 own: client.clone(),
@@ -141,6 +174,9 @@ impl KubeSession<SystemClock> {
             Rc::new(clock),
         )
         .map_err(|error| Error::new(ExitCode::Usage, error.to_string()))?;
+        let cluster = kube.reference().clone();
+        kube.identity =
+            destinations.identity((cluster, server.clone(), target.kind, target.api_group));
         if let Some(account) = &operator {
             kube.trust_operator(account.clone());
         }
@@ -162,10 +198,18 @@ impl KubeSession<SystemClock> {
 
     /// Opens a session for a read-only command, which does not retry its initial reads.
     pub(super) async fn open_to_read(
+        destinations: &Destinations,
         target: &TargetArgs,
         name: Option<&str>,
     ) -> Result<Self, Error> {
-        Self::open(target, name, None, FirstReads::once(target.request_timeout)).await
+        Self::open_in(
+            destinations,
+            target,
+            name,
+            None,
+            FirstReads::once(target.request_timeout),
+        )
+        .await
     }
 
     /// Sets up the connection to the OpenBao servers.
@@ -196,6 +240,7 @@ impl KubeSession<SystemClock> {
         } else {
             Route::Direct
         };
+        Box::pin(self.kube.remember_claims(&cluster)).await;
         let found = Box::pin(listeners::endpoints(&self, &mut cluster, route)).await;
         let endpoints = found.clone().ok();
         let (streams, (security, ca), no_trust) =
@@ -214,8 +259,10 @@ impl KubeSession<SystemClock> {
                 }
             };
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
+        let identity = Rc::clone(&self.kube.identity);
+        let servers = OwnServers { streams, identity };
         let transport =
-            TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
+            TlsTransport::new(servers, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential =
             Box::pin(credential::choose((access, used), token, &self, &cluster)).await?;
         let scope = credential.scope.as_ref();

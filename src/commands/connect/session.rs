@@ -4,7 +4,13 @@ use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
-use super::{api_server::ApiServer, deleted, elsewhere, first_reads::FirstReads};
+use super::{
+    api_server::ApiServer,
+    deleted,
+    destinations::{check_identity, while_ok},
+    elsewhere,
+    first_reads::FirstReads,
+};
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{operator::migration, planning::permissions::Access},
@@ -124,9 +130,24 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         WithDeadlines::new(&self.kube, &self.clock, self.request_timeout)
     }
 
+    /// Runs work that can be abandoned at any point, until it finds that the cluster was replaced.
+    pub(crate) fn unless_replaced<T>(
+        &self,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> impl Future<Output = Result<T, Error>> {
+        while_ok(
+            || check_identity(self.kube.reference(), &self.kube.identity),
+            work,
+        )
+    }
+
     /// Reads the OpenBaoCluster. If it is missing or forbidden, tries the Helm chart's StatefulSet
     /// of that name, unless `--kind` or `--api-group` rules that out.
     pub(crate) async fn cluster(&self) -> Result<Cluster, Error> {
+        self.unless_replaced(self.find_cluster()).await
+    }
+
+    async fn find_cluster(&self) -> Result<Cluster, Error> {
         if self.kind == Some(ClusterKind::StatefulSet) {
             return self.statefulset().await;
         }

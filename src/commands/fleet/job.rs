@@ -21,7 +21,8 @@ use crate::{
     cli::{fleet::FleetJobArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::{
-            api_server::{ApiServer, connection, unconfigured},
+            Destinations,
+            api_server::{ApiServer, unconfigured},
             first_reads::FirstReads,
         },
         output::suggestions::Suggestions,
@@ -72,7 +73,7 @@ pub(super) async fn run(
     let at = at.ok_or_else(|| usage(format!("the wave has no index {}", arguments.index)))?;
 
     let (progress, output) = Progress::show(FleetView::new(screen))?;
-    let read_job = async |name: &str| read_job(target, name).await;
+    let read_job = async |name: &str| read_job(&clusters.destinations, target, name).await;
     let ended = Box::pin(run_index(&mut schedule, at, &read_job, &progress)).await;
     drop(progress);
     let view = output
@@ -108,8 +109,12 @@ fn end_stream(
 }
 
 /// Reads a Job in the namespace that `target` selects, which defaults to this pod's own.
-async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Error> {
-    let connection = connection(target).await?;
+async fn read_job(
+    destinations: &Destinations,
+    target: &TargetArgs,
+    name: &str,
+) -> Result<Option<WaveJob>, Error> {
+    let connection = destinations.connection(target)?;
     let client = connection.client().map_err(unconfigured)?;
     let namespace = target.namespace.as_deref();
     let namespace = namespace.unwrap_or_else(|| connection.default_namespace());

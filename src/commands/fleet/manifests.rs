@@ -18,13 +18,11 @@ use super::{
     member::{self, Member, Scope},
     real::RealClusters,
     values::{AsOperator, Connect},
-    with_current_context,
 };
 use crate::{
     cli::trial::TrialArgs,
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        connect::api_server::connection,
         platform::{CHART, Conventions, LoginDefaults, OPERATOR},
         preflight::strategy_of,
         rbac::{self, Account},
@@ -198,12 +196,14 @@ pub(super) async fn run(
     if let Some(wrong) = names.find(|name| !is_name(name)) {
         return Err(usage(format!("{wrong:?} is not a valid name")));
     }
-    let target = &with_current_context(target).await;
+    let clusters = run
+        .real_clusters(target, Path::new("."))?
+        .with_current_context();
+    let target = &clusters.shared.target;
     let scope = Scope {
         context: target.context.clone(),
         namespace: None,
     };
-    let clusters = run.real_clusters(target, Path::new("."))?;
     let mut members = member::resolve(&run.fleet, &run.file, &scope, &clusters).await?;
     if arguments.snapshot_claim.is_none()
         && let Some(member) = members.iter().find(|it| it.takes_snapshot())
@@ -229,7 +229,11 @@ pub(super) async fn run(
         context: scope.context,
         namespace: match &target.namespace {
             Some(namespace) => namespace.clone(),
-            None => connection(target).await?.default_namespace().to_owned(),
+            None => clusters
+                .destinations
+                .connection(target)?
+                .default_namespace()
+                .to_owned(),
         },
         arguments,
         versions,
@@ -322,7 +326,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     let request = clusters
         .shared
         .request(&member, FleetStrategy::Rolling, clusters.now())?;
-    let kubernetes = upgrade::open(&request).await?;
+    let kubernetes = upgrade::open(&clusters.destinations, &request).await?;
     let cluster = kubernetes.cluster().await?;
     // Write the name of the operator's ServiceAccount into the entry. The Jobs cannot discover it
     // themselves, because they lack permission to read the admission policies.

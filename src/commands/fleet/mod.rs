@@ -33,7 +33,7 @@ use self::{
     schedule::{Schedule, unless_stopped},
 };
 use super::{
-    connect::api_server::connection,
+    connect::Destinations,
     output::{reports, show::peak_rss_kib},
     process::signals,
     shown,
@@ -105,12 +105,14 @@ pub(super) async fn run(
         ..
     } = arguments;
     let run = FleetRun::read(file, screen, reports.files(), versions)?;
-    let target = with_current_context(target).await;
+    let clusters = run
+        .real_clusters(target, snapshot_dir)?
+        .with_current_context();
+    let target = &clusters.shared.target;
     let scope = Scope {
         context: target.context.clone(),
         namespace: target.namespace.clone(),
     };
-    let clusters = run.real_clusters(&target, snapshot_dir)?;
     let started = Arc::new(Notify::new());
     let stop = signals::listen_from(Arc::clone(&started), timeout)?;
     let begin = || {
@@ -118,19 +120,6 @@ pub(super) async fn run(
         Ok(())
     };
     Box::pin(run.execute(&clusters, &scope, extent, &stop, begin)).await
-}
-
-/// Pins the current context, so that the plan can name it and `kubectl config use-context` cannot
-/// redirect a later wave.
-async fn with_current_context(target: &TargetArgs) -> TargetArgs {
-    let mut target = target.clone();
-    // If this fails, preflight reports the error for each cluster that needs the current context.
-    if target.context.is_none()
-        && let Ok(connection) = connection(&target).await
-    {
-        target.context = connection.context().map(str::to_owned);
-    }
-    target
 }
 
 /// The confirmation prompt, which names each API server and context in which a cluster will change.
@@ -186,6 +175,7 @@ impl FleetRun {
         })?;
         Ok(RealClusters {
             shared: self.shared(target, snapshot_dir),
+            destinations: Destinations::default(),
             tokens: RefCell::default(),
         })
     }

@@ -14,8 +14,8 @@ use crate::{
     cli::target::TargetArgs,
     commands::{
         connect::{
-            Tls,
-            api_server::{ApiServer, logged_in, unconfigured},
+            Destinations, Tls,
+            api_server::{ApiServer, unconfigured},
             session::{KubeSession, Session},
         },
         output::recording::Recording,
@@ -36,10 +36,21 @@ use crate::{
 
 pub(super) struct RealClusters {
     pub(super) shared: Shared,
+    pub(super) destinations: Destinations,
     pub(super) tokens: RefCell<BTreeMap<ClusterId, KeptToken>>,
 }
 
 impl RealClusters {
+    /// Selects the current context by its name, so that the plan and printed commands have it.
+    pub(super) fn with_current_context(mut self) -> Self {
+        let target = &mut self.shared.target;
+        // If this fails, preflight reports the error for each cluster that needs the current context.
+        if let Ok(connection) = self.destinations.connection(target) {
+            target.context = connection.context().map(str::to_owned);
+        }
+        self
+    }
+
     const fn on<'a>(&'a self, member: &'a Member) -> Operations<'a, Self> {
         Operations {
             connector: self,
@@ -62,15 +73,20 @@ impl Connector for RealClusters {
         target: &TargetArgs,
         name: &str,
     ) -> Result<KubeSession<SystemClock>, Error> {
-        KubeSession::open_to_read(target, Some(name)).await
+        KubeSession::open_to_read(&self.destinations, target, Some(name)).await
     }
 
     async fn connect(&self, request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
-        Box::pin(upgrade::connect(request)).await
+        Box::pin(upgrade::connect(&self.destinations, request)).await
     }
 
     async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error> {
-        let token = logged_in(target, None).await?.bearer_token().await;
+        let token = self
+            .destinations
+            .logged_in(target, None)
+            .await?
+            .bearer_token()
+            .await;
         token.map_err(|error| Error::new(ExitCode::Unreachable, error.to_string()))
     }
 
@@ -91,7 +107,7 @@ impl Clusters for RealClusters {
     async fn select(&self, selection: &Selection<'_>, _: usize) -> Result<Vec<Selected>, Error> {
         let entry = selection.0;
         let target = self.shared.target_of(entry);
-        let connection = logged_in(&target, None).await?;
+        let connection = self.destinations.logged_in(&target, None).await?;
         let client = connection.client().map_err(unconfigured)?;
         let selector = entry.selector.as_ref().map(ToString::to_string);
         let filter = filter(&target, target.namespace.as_deref(), selector.as_deref());

@@ -5,7 +5,7 @@ use crate::{
     cli::guide::GuideCli,
     commands::{
         connect::{
-            api_server::{ApiServer, logged_in, unconfigured},
+            api_server::{ApiServer, unconfigured},
             elsewhere::{self, Found},
             session::KubeSession,
         },
@@ -29,7 +29,7 @@ pub(super) struct Selection {
 
 pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Error> {
     let (target, name) = (&cli.target, cli.arguments.cluster.as_deref());
-    let connection = logged_in(target, None).await?;
+    let connection = user.destinations.logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
     let own = target.namespace.as_deref();
     let own = own.unwrap_or_else(|| connection.default_namespace());
@@ -46,7 +46,7 @@ pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Er
     let (chosen, is_confirmed) = match &found[..] {
         // The user may be allowed to read a cluster without listing it. Otherwise this explains the failure.
         [] => {
-            let kubernetes = KubeSession::open_to_read(target, name).await?;
+            let kubernetes = KubeSession::open_to_read(&user.destinations, target, name).await?;
             return Ok(Selection {
                 cluster: kubernetes.cluster().await?.reference,
                 needs_kind: false,

@@ -138,7 +138,10 @@ impl Guide<'_> {
                 |why| format!("{} baoctl needs another token.", sentence(why))
             )
         ));
-        let question = format!("Token for {}:", self.cluster);
+        let question = match &self.context {
+            Some(context) => format!("Token for {} (context {context}):", self.cluster),
+            None => format!("Token for {}:", self.cluster),
+        };
         let token = self
             .user
             .ask(move |look| questions::secret(look, &question));

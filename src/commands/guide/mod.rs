@@ -14,7 +14,7 @@ use std::{cell::Cell, ffi::OsString, time::Duration};
 
 use self::{login::Token, user::User};
 use super::{
-    connect::{GivenToken, Tls, session::Session},
+    connect::{Destinations, GivenToken, Tls, session::Session},
     output::suggestions::Suggestions,
     preflight::strategy_of,
     process::{clock::SystemClock, signals},
@@ -57,6 +57,8 @@ struct Guide<'a> {
     versions: &'a VersionData,
     user: User,
     cluster: ClusterRef,
+    /// `None` for the in-cluster configuration.
+    context: Option<String>,
     /// See [`choices::Selection::is_confirmed`].
     is_confirmed: bool,
     subcommand: &'static str,
@@ -105,6 +107,7 @@ pub(super) async fn run(
     let mut user = User {
         screen,
         stop: signals::listen(None)?,
+        destinations: Destinations::default(),
         suggestions: Suggestions::of(&cli.typed),
     };
     let selection = user.unless_stopped(choices::cluster(cli, &user)).await?;
@@ -112,12 +115,22 @@ pub(super) async fn run(
     if selection.needs_kind {
         typed = typed.with("--kind statefulset");
     }
+    let context = user
+        .destinations
+        .connection(&cli.target)?
+        .context()
+        .map(str::to_owned);
+    // The user runs the printed commands later, when another context may be the current one.
+    if let Some(context) = &context {
+        typed = typed.with(format!("--context {context}"));
+    }
     user.suggestions = Suggestions::of(&typed);
     let mut guide = Guide {
         cli,
         versions,
         user,
         cluster: selection.cluster,
+        context,
         is_confirmed: selection.is_confirmed,
         subcommand: RESUME,
         to: None,
@@ -128,7 +141,11 @@ pub(super) async fn run(
         risk: None,
     };
     let ended = Box::pin(guide.upgrade()).await;
-    Box::pin(guide.end(ended)).await
+    Box::pin(guide.end(ended)).await.map_err(|error| {
+        let body = error.body();
+        let steps = guide.user.suggestions.steps(&body.next_steps);
+        Error::new(error.exit_code(), body.message).steps(steps)
+    })
 }
 
 fn parsed(command: &Command) -> Result<Parsed, Error> {
@@ -260,7 +277,12 @@ impl Guide<'_> {
     }
 
     async fn open(&self, token: Option<GivenToken>) -> Result<RealSession, Error> {
-        let session = Box::pin(upgrade::connect_with(&self.request()?, token)).await?;
+        let session = Box::pin(upgrade::connect_with(
+            &self.user.destinations,
+            &self.request()?,
+            token,
+        ))
+        .await?;
         match &session.no_trust {
             Some(error) => Err(error.repeated()),
             None => Ok(session),
@@ -298,7 +320,7 @@ impl Guide<'_> {
     }
 
     /// Revokes the token. If the upgrade has not finished, names what remains, and how to continue.
-    async fn end(mut self, ended: Result<ExitCode, Error>) -> Result<ExitCode, Error> {
+    async fn end(&mut self, ended: Result<ExitCode, Error>) -> Result<ExitCode, Error> {
         let had_token = matches!(self.token, Token::Temporary(_));
         self.revoke_token().await;
         if matches!(ended, Ok(ExitCode::Ok)) {

@@ -8,7 +8,7 @@ use std::{
 use futures::future::{Either, select};
 
 use crate::{
-    commands::{output::suggestions::Suggestions, process::input},
+    commands::{connect::Destinations, output::suggestions::Suggestions, process::input},
     engine::{Stop, StopReason},
     error::Error,
     model::{exit_code::ExitCode, next_step::NextStep},
@@ -24,6 +24,8 @@ use crate::{
 pub(super) struct User {
     pub(super) screen: Screen,
     pub(super) stop: Stop,
+    /// The context and the cluster that the user started with.
+    pub(super) destinations: Destinations,
     /// Adds the flags that the user typed to printed commands.
     pub(super) suggestions: Suggestions,
 }
@@ -37,11 +39,12 @@ pub(super) fn declined() -> Error {
 }
 
 impl User {
-    /// Runs work that can be abandoned at any point, until a signal arrives.
+    /// Runs work that can be abandoned at any point, until a signal arrives or the cluster is replaced.
     pub(super) async fn unless_stopped<T>(
         &self,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
+        let work = self.destinations.unless_replaced(Box::pin(work));
         match select(pin!(self.stop.asked()), Box::pin(work)).await {
             Either::Left((why, _)) => Err(stopped(why)),
             Either::Right((result, _)) => result,

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
-    commands::connect::{Use, session::KubeSession},
+    commands::connect::{Destinations, Use, session::KubeSession},
     decide::facts::leadership,
     engine,
     error::Error,
@@ -24,7 +24,8 @@ use crate::{
 
 /// Reads a real cluster's version, size, leader and other settings.
 pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error> {
-    let kubernetes = KubeSession::open_to_read(target, Some(name)).await?;
+    let kubernetes =
+        KubeSession::open_to_read(&Destinations::default(), target, Some(name)).await?;
     // Use the default access flags of `status`, which is also read-only.
     let typed = Cli::of(&["baoctl", "status"].map(OsString::from))
         .map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;

@@ -7,7 +7,10 @@ use futures::{StreamExt as _, stream};
 use crate::{
     cli::{status::StatusArgs, target::TargetArgs},
     commands::{
-        connect::api_server::{ApiServer, logged_in, unconfigured},
+        connect::{
+            Destinations,
+            api_server::{ApiServer, unconfigured},
+        },
         shown,
     },
     error::Error,
@@ -150,7 +153,7 @@ async fn of_context(
     selector: Option<&str>,
     context: Option<&str>,
 ) -> Result<Listed, Error> {
-    let connection = logged_in(target, None).await?;
+    let connection = Destinations::default().logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
     let mut clusters = Vec::new();
     let mut warnings = Vec::new();

@@ -9,7 +9,7 @@ use serde_json::json;
 use self::archive::{Archive, Contents};
 use super::{
     connect::{
-        Use,
+        Destinations, Use,
         session::{KubeSession, Session},
     },
     output::recording,
@@ -54,7 +54,12 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &SupportBundleArgs,
 ) -> Result<ExitCode, Error> {
-    let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
+    let kubernetes = KubeSession::open_to_read(
+        &Destinations::default(),
+        target,
+        arguments.cluster.as_deref(),
+    )
+    .await?;
     let (reference, now) = (kubernetes.kube.reference().clone(), kubernetes.clock.wall());
     let path = arguments.file.clone().unwrap_or_else(|| {
         let time = now.strftime("%Y%m%dT%H%M%SZ");

@@ -17,7 +17,7 @@ use self::{
 };
 use super::{
     connect::{
-        GivenToken, Tls, Use,
+        Destinations, GivenToken, Tls, Use,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
@@ -44,7 +44,7 @@ use crate::{
 
 /// Runs a request on a real cluster, with this process's screen and signals.
 pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
-    let kubernetes = open(&request).await?;
+    let kubernetes = open(&Destinations::default(), &request).await?;
     if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
         return Ok(code);
     }
@@ -75,21 +75,28 @@ pub(super) async fn run_on(
 }
 
 /// Connects to the request's cluster. The caller handles output and signals itself.
-pub(super) async fn connect(request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
-    let session = connect_with(request, None).await?;
+pub(super) async fn connect(
+    destinations: &Destinations,
+    request: &Request,
+) -> Result<Session<Tls, SystemClock>, Error> {
+    let session = connect_with(destinations, request, None).await?;
     session.announce_credentials(request.screen);
     Ok(session)
 }
 
 /// Connects without a message. `token` replaces the credential that the request would select.
 pub(super) async fn connect_with(
+    destinations: &Destinations,
     request: &Request,
     token: Option<GivenToken>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
-    open_session(request, open(request).await?, token).await
+    open_session(request, open(destinations, request).await?, token).await
 }
 
-pub(super) async fn open(request: &Request) -> Result<KubeSession<SystemClock>, Error> {
+pub(super) async fn open(
+    destinations: &Destinations,
+    request: &Request,
+) -> Result<KubeSession<SystemClock>, Error> {
     let timeout = request.target.request_timeout;
     let first_reads = if request.dry_run {
         FirstReads::once(timeout)
@@ -98,7 +105,8 @@ pub(super) async fn open(request: &Request) -> Result<KubeSession<SystemClock>, 
     };
     let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
     let lock = Some(&request.change.lock);
-    KubeSession::open(
+    KubeSession::open_in(
+        destinations,
         &request.target,
         request.cluster.as_deref(),
         lock,

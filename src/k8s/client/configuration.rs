@@ -1,6 +1,8 @@
 //! Selects the API server and the user from a kubeconfig, or from the pod's ServiceAccount.
 
 use std::{
+    cell::RefCell,
+    collections::BTreeMap,
     env,
     ffi::OsString,
     path::{Path, PathBuf},
@@ -23,6 +25,7 @@ use crate::input::{self, Limit};
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /// A configuration, and where it came from.
+#[derive(Clone)]
 pub(super) struct Found {
     pub(super) config: Config,
     /// The kubeconfig context, or `None` for the in-cluster configuration.
@@ -32,10 +35,63 @@ pub(super) struct Found {
 
 /// The kubeconfig user's name and the files that may define it, so that refreshed OIDC tokens can
 /// be written back.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct UserOrigin {
     pub(super) name: String,
     pub(super) files: Vec<PathBuf>,
+}
+
+/// The values of `--kubeconfig` and `--context`.
+type Selection = (Option<PathBuf>, Option<String>);
+
+/// The contexts that one command has resolved. All terminals share a kubeconfig, so it can lead to
+/// another cluster by the time that the command connects again.
+#[derive(Default)]
+pub(crate) struct ResolvedContexts(RefCell<BTreeMap<Selection, Found>>);
+
+impl ResolvedContexts {
+    pub(super) fn find(&self, target: &Target) -> Result<Found, ConnectError> {
+        let mut resolved = self.0.borrow_mut();
+        if let Some(found) = resolved.get_mut(&(target.kubeconfig.clone(), target.context.clone()))
+        {
+            found.renew_credentials(target);
+            return Ok(found.clone());
+        }
+        let found = find(target)?;
+        for context in [&target.context, &found.context] {
+            let selection = (target.kubeconfig.clone(), context.clone());
+            resolved.entry(selection).or_insert_with(|| found.clone());
+        }
+        Ok(found)
+    }
+}
+
+impl Found {
+    /// Tools such as `oc login` store short-lived credentials in the kubeconfig. Takes those, unless
+    /// the context now has another API server.
+    fn renew_credentials(&mut self, target: &Target) {
+        let read = || {
+            let context = self.context.as_ref()?;
+            // A pipe cannot be read twice.
+            self.origin
+                .files
+                .iter()
+                .all(|it| it.is_file())
+                .then_some(())?;
+            select(
+                &kubeconfig::load(target.kubeconfig.as_deref()).ok()?,
+                context,
+            )
+            .ok()
+        };
+        if let Some(Self { config, origin, .. }) = read()
+            && config.cluster_url == self.config.cluster_url
+            && config.root_cert == self.config.root_cert
+            && config.tls_server_name == self.config.tls_server_name
+        {
+            (self.config.auth_info, self.origin) = (config.auth_info, origin);
+        }
+    }
 }
 
 /// The names of a kubeconfig's contexts; none if it cannot be read.
@@ -50,7 +106,7 @@ fn context_names(kubeconfig: &Kubeconfig) -> Vec<String> {
 }
 
 /// Finds the configuration in the same places as kubectl, in the same order.
-pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
+fn find(target: &Target) -> Result<Found, ConnectError> {
     // If the user named a kubeconfig or a context, never fall back to the in-cluster configuration,
     // which may be for another cluster.
     let is_named = target.kubeconfig.is_some()
@@ -204,6 +260,41 @@ mod tests {
     use std::{fs, process};
 
     use super::*;
+
+    #[test]
+    fn a_changed_kubeconfig_renews_the_credentials_but_never_selects_another_server() {
+        let file = env::temp_dir().join(format!("baoctl-resolved-{}", process::id()));
+        let resolved = ResolvedContexts::default();
+        for (current, host, user, expected) in [
+            ("a", "a", "first", "first"),
+            ("b", "a", "renewed", "renewed"),
+            ("a", "b", "foreign", "renewed"),
+            ("[", "a", "invalid", "renewed"),
+        ] {
+            let text = [
+                &format!("current-context: {current}"),
+                "contexts:",
+                "- {name: a, context: {cluster: a, user: a}}",
+                "- {name: b, context: {cluster: b}}",
+                "clusters:",
+                &format!("- {{name: a, cluster: {{server: {host}.invalid}}}}"),
+                "- {name: b, cluster: {server: b.invalid}}",
+                &format!("users: [{{name: a, user: {{username: {user}}}}}]"),
+            ];
+            fs::write(&file, text.join("\n")).expect("written");
+            for context in [None, Some("a".to_owned())] {
+                let target = Target {
+                    kubeconfig: Some(file.clone()),
+                    context,
+                    ..Target::default()
+                };
+                let config = resolved.find(&target).expect(user).config;
+                assert_eq!(config.cluster_url.host(), Some("a.invalid"), "{user}");
+                assert_eq!(config.auth_info.username.as_deref(), Some(expected));
+            }
+        }
+        fs::remove_file(file).expect("removed");
+    }
 
     #[test]
     fn only_a_missing_or_empty_kubeconfig_falls_back_to_the_pod() {

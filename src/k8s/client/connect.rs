@@ -6,7 +6,7 @@ use kube::{Client, Config};
 use secrecy::SecretString;
 
 use super::{
-    configuration::{self, Found},
+    configuration::{Found, ResolvedContexts},
     connector::Connector,
     count::RequestCounts,
     errors::chain,
@@ -81,6 +81,15 @@ impl Connection {
     /// There is no usable configuration, or baoctl refuses it.
     #[expect(clippy::unused_async, reason = "the signature is released")]
     pub async fn open(target: &Target, deadline: RequestDeadline) -> Result<Self, ConnectError> {
+        Self::open_in(&ResolvedContexts::default(), target, deadline)
+    }
+
+    /// Like `open`, but a context that is among `contexts` keeps its API server.
+    pub(crate) fn open_in(
+        contexts: &ResolvedContexts,
+        target: &Target,
+        deadline: RequestDeadline,
+    ) -> Result<Self, ConnectError> {
         // This is the only crypto provider in the process. An error means that it is already
         // installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
@@ -91,7 +100,7 @@ impl Connection {
             mut config,
             context,
             origin,
-        } = configuration::find(target)?;
+        } = contexts.find(target)?;
         if config.cluster_url.scheme_str() == Some("http") && !is_local(&config.cluster_url) {
             return Err(ConnectError::Plain(config.cluster_url.to_string()));
         }

@@ -300,6 +300,29 @@ def lost_hold(ctx: Context) -> Entry:
     return entry(FROM, FROM, replicas=1, exit_code=_DECLINED)
 
 
+def switched_context(ctx: Context) -> Entry:
+    """While baoctl waits, the user selects another context, and recreates the StatefulSet without its pods."""
+    user = _User(ctx, replicas=1)
+    file = user.folder / "kubeconfig"
+    config = json.loads(Path(user.environment["KUBECONFIG"]).read_text())
+    own = config["current-context"]
+    # Any use of this context fails, because its cluster is not defined.
+    config["contexts"].append({"name": "other", "context": {"cluster": "other"}})
+    file.write_text(json.dumps(config))
+    flags = f"--to {TO} --allow-plain-http --allow-downtime --snapshot prod.snap"
+    dialogue = user.start(f"baoctl upgrade -n vault {flags}", KUBECONFIG=str(file))
+    dialogue.answer(f"Token for vault/prod (context {own})", user.root)
+    request = dialogue.read_to("waiting until your values are applied")
+    check(all(own in it for it in commands(request)), f"a command lacks the context: {request}")
+    file.write_text(json.dumps({**config, "current-context": "other"}))
+    ctx.stack.kubectl("delete", "statefulset", "prod", "-n", "vault", "--cascade=orphan")
+    dialogue.apply_values(user.cluster, request)
+    dialogue.answer(_CONFIRMATION, TO)
+    user.finish(dialogue)
+    user.check_ordinary_work()
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
 def late_restart(ctx: Context) -> Entry:
     """The only server restarts with the new version at the last question. The early snapshot undoes that."""
     user = _User(ctx, replicas=1)
@@ -368,6 +391,7 @@ SCENARIOS = [
     Scenario("guided-stopped", GROUP, "the guide is stopped at each question, and continued", stopped),
     Scenario("guided-first-commands", GROUP, "each first command leads to the next", first_commands),
     Scenario("guided-lost-hold", GROUP, "the hold is removed while the guide waits", lost_hold),
+    Scenario("guided-switched-context", GROUP, "the context changes while the guide waits", switched_context),
     Scenario("guided-late-restart", GROUP, "the only server restarts at the last question", late_restart),
     Scenario("guided-held-migration", GROUP, "a migration under a hold", partial(disturbed_migration, is_held=True)),
     Scenario(

@@ -72,7 +72,10 @@ impl Store {
             let mut users = kubeconfig::read(file).ok()?.auth_infos.into_iter();
             Some((file, users.find(|user| user.name == self.origin.name)?))
         })?;
-        Some((file, user.auth_info?.auth_provider?.config))
+        let settings = user.auth_info?.auth_provider?.config;
+        // The kubeconfig of another cluster can replace the file, and have a user of the same name.
+        let is_kept = |key: &str| settings.get(key) == self.stored.get(key);
+        (is_kept("idp-issuer-url") && is_kept("client-id")).then_some((file, settings))
     }
 }
 
