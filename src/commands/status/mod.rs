@@ -130,6 +130,7 @@ pub(super) async fn run(
             &suggestions,
             &stop,
         );
+        let watched = session.kubernetes.unless_replaced(watched);
         return session.leaving_no_token(watched).await;
     }
     let once = async {

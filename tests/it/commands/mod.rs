@@ -9,6 +9,7 @@ mod fleet;
 pub(crate) mod idle_cluster;
 pub(crate) mod input_files;
 mod rbac;
+mod replaced_cluster;
 pub(crate) mod signals;
 mod snapshot;
 mod support_bundle;
