@@ -8,11 +8,15 @@ use std::{
     io,
     pin::Pin,
     rc::Rc,
-    task::{Context, Poll},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    task::{Context, Poll, Wake, Waker},
     time::Duration,
 };
 
-use futures::{FutureExt, channel::mpsc, future::LocalBoxFuture};
+use futures::{FutureExt, channel::mpsc, future::LocalBoxFuture, task::AtomicWaker};
 use http_body_util::{Either, Full, StreamBody};
 use hyper::{
     body::{Bytes, Frame},
@@ -193,10 +197,29 @@ pub(super) const SLOW: Duration = Duration::from_secs(2);
 /// engine polls every pod on each pass, and one hung server must not slow down every pass.
 pub(super) const AGAIN: Duration = Duration::from_millis(300);
 
+/// No caller waits for a dial to a lost node that has made no progress for this long.
+const SILENT: Duration = Duration::from_secs(1);
+
+/// Records that a dial can make progress, even while no caller is waiting for it.
+#[derive(Default)]
+struct Activity {
+    has_woken: AtomicBool,
+    caller: AtomicWaker,
+}
+
+impl Wake for Activity {
+    fn wake(self: Arc<Self>) {
+        self.has_woken.store(true, Ordering::Relaxed);
+        self.caller.wake();
+    }
+}
+
 /// A connection that is being opened. The attempt makes progress only while it is polled. Between
 /// polls, data from the server stays in the socket's buffer.
 pub(super) struct Dialling {
     began: Duration,
+    activity: Arc<Activity>,
+    active_at: Duration,
     connected: LocalBoxFuture<'static, Result<Connection, PortError>>,
 }
 
@@ -208,16 +231,30 @@ impl Dialling {
     ) -> Self {
         Self {
             began,
+            activity: Arc::default(),
+            active_at: began,
             connected: connect.boxed_local(),
         }
     }
 
     /// Waits for the result and keeps it for the next caller. Returns true if the dial succeeded.
     pub(super) async fn finish(&mut self) -> bool {
-        let result = (&mut self.connected).await;
+        let result = (&mut *self).await;
         let is_open = result.is_ok();
         self.connected = std::future::ready(result).boxed_local();
         is_open
+    }
+
+    /// How long to wait for this pending dial to a lost node.
+    pub(super) fn patience(&mut self, now: Duration) -> Duration {
+        if self.activity.has_woken.swap(false, Ordering::Relaxed) {
+            self.active_at = now;
+        }
+        if now.saturating_sub(self.active_at) < SILENT {
+            AGAIN
+        } else {
+            Duration::ZERO
+        }
     }
 
     /// The time since the dial began.
@@ -230,6 +267,27 @@ impl Future for Dialling {
     type Output = Result<Connection, PortError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        self.connected.poll_unpin(context)
+        self.activity.caller.register(context.waker());
+        let waker = Waker::from(Arc::clone(&self.activity));
+        self.connected.poll_unpin(&mut Context::from_waker(&waker))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::channel::oneshot;
+
+    use super::*;
+
+    #[test]
+    fn a_silent_dial_gets_no_wait_until_the_server_responds() {
+        let (server, response) = oneshot::channel();
+        let connect = response.map(|_| Err(PortError::unsupported()));
+        let mut dial = Dialling::begin(Duration::ZERO, connect);
+        assert_eq!(dial.finish().now_or_never(), None);
+        assert_eq!(dial.patience(SILENT / 2), AGAIN);
+        assert_eq!(dial.patience(SILENT), Duration::ZERO);
+        server.send(()).expect("the dial is open");
+        assert_eq!(dial.patience(SILENT * 5), AGAIN);
     }
 }

@@ -151,8 +151,13 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
             return Err(PortError::NoAnswer(format!("waiting to reconnect: {why}")));
         }
-        let earlier = self.connections.take_dialling(&pod.pod);
-        let patience = earlier.as_ref().map(|_| connections::AGAIN);
+        let mut earlier = self.connections.take_dialling(&pod.pod);
+        // A lost node must not slow down every observation.
+        let patience = match (&mut earlier, pod.has_silent_kubelet()) {
+            (None, false) => None,
+            (Some(dialling), true) => Some(dialling.patience(now)),
+            _ => Some(connections::AGAIN),
+        };
         let mut attempt = Attempt {
             connections: &self.connections,
             pod: &pod.pod,

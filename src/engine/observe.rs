@@ -32,7 +32,17 @@ pub async fn observe<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
 ) -> Observation {
+    observe_with_nodes_off(ports, freshness, &[]).await
+}
+
+/// Like [`observe`], but waits only briefly for the nodes that the user has declared off.
+pub(super) async fn observe_with_nodes_off<K: Kube, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    freshness: Freshness,
+    nodes_off: &[String],
+) -> Observation {
     let known = Known {
+        nodes_off,
         waits_for_connections: true,
         ..Known::default()
     };
@@ -62,6 +72,8 @@ pub(super) struct Known<'a> {
     /// probing them. Upgrades set this to false, because they must not wait for a server that
     /// hangs. A connection that is slow to open is then used by a later observation.
     pub waits_for_connections: bool,
+    /// The value of `--node-off`.
+    pub nodes_off: &'a [String],
 }
 
 /// Observes the cluster, but skips the reads and waits that `known` makes unnecessary.
@@ -97,7 +109,8 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         .flat_map(|workload| &workload.pods)
         .collect();
     if known.waits_for_connections {
-        Box::pin(connect(&nodes, &pods)).await;
+        let dial = async |pod: &Pod| nodes.connect(pod).await;
+        Box::pin(connect(dial, clock, &pods, known.nodes_off)).await;
     }
     let answers = answers(&nodes, &pods, known.steps_down).await;
     let names: Vec<PodName> = pods.iter().map(|pod| pod.pod.name.clone()).collect();

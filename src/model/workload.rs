@@ -202,6 +202,15 @@ pub struct Pod {
 }
 
 impl Pod {
+    /// Whether the pod's node appears to be lost. The node controller marks a pod as not Ready, but
+    /// only the kubelet updates its containers.
+    pub(crate) const fn has_silent_kubelet(&self) -> bool {
+        !self.ready
+            && self.container_ready
+            && self.other_containers.is_empty()
+            && self.unmet_gates.is_empty()
+    }
+
     /// Returns a pod in its initial state: not scheduled, and with no container started.
     #[must_use]
     pub const fn made(pod: PodRef, ordinal: u32) -> Self {

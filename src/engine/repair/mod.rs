@@ -20,7 +20,7 @@ use futures::future::{Either, select};
 pub(crate) use self::prepare::Prepared;
 use super::{
     Events, Kube, Ports, Stop, StopReason, deletion_gate::DeletionGate, lease::Ownership,
-    lease_state::Fence, stop::unless,
+    lease_state::Fence, observe::observe_with_nodes_off, stop::unless,
 };
 use crate::{
     decide::{
@@ -34,11 +34,12 @@ use crate::{
         fact::Fact,
         halt::Halt,
         next_step::NextStep,
+        observation::Observation,
         record::RunRecord,
         repair::{Event, FileOperation, Goal, Repair, Request, Step},
     },
     ports::{
-        BaoNodes, Clock, PortError, of_requests,
+        BaoNodes, Clock, Freshness, PortError, of_requests,
         repair::{RecordWrite, RepairKube, RepairNodes, TRANSFER, TemporaryRoot},
         within,
     },
@@ -154,6 +155,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             self.clock,
             self.settings.request_timeout,
         )
+    }
+
+    async fn observe(&self) -> Observation {
+        let nodes_off = &self.settings.request.options.nodes_off;
+        observe_with_nodes_off(self.ports(), Freshness::Fresh, nodes_off).await
     }
 
     fn api<T>(

@@ -13,7 +13,6 @@ use crate::{
     engine::{
         Kube,
         examine::{Examine as _, Examiner, Occasion},
-        observe,
     },
     model::{
         fact::Fact,
@@ -28,7 +27,7 @@ use crate::{
         workload::{Pod, Workload},
     },
     ports::{
-        BaoNodes, Clock, Freshness, Inspection, Workloads as _,
+        BaoNodes, Clock, Inspection, Workloads as _,
         repair::{RepairKube, RepairNodes},
         within,
     },
@@ -83,8 +82,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         repair: Option<&Repair>,
         inspection: Inspection,
     ) -> (View, Option<String>) {
-        let ports = self.ports();
-        let mut all = Box::pin(observe(ports, Freshness::Fresh)).await;
+        let mut all = Box::pin(self.observe()).await;
         if let Fact::Known(cluster) = &mut all.cluster
             && cluster.has_unfinished_repair()
         {

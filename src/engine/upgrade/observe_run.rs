@@ -57,6 +57,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 })
                 .map(|step_down| &step_down.node.name),
             waits_for_connections: false,
+            nodes_off: &[],
         };
         let read = Box::pin(observe_but(self.ports, freshness, known));
         let mut observed = run_state.gate.observe(clock, read).await;
