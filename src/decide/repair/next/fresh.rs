@@ -137,8 +137,24 @@ impl Pass<'_> {
             return Some(decision);
         };
         let why = format!("the new volume of {pod} must be shown to be empty, but {why}");
-        if !is_minority && !unproven.iter().all(|it| self.has_left_its_volume(it)) {
+        let have_left = unproven.iter().all(|it| self.has_left_its_volume(it));
+        if !is_minority && !have_left {
             return Some(Decision::Wait(why));
+        }
+        // A missing pod, or one that waits for its claim, can start soon. One without a node cannot.
+        let has_no_node = |name: &PodName| {
+            let why = view
+                .observed
+                .pod(name)
+                .and_then(|it| it.unschedulable.as_ref());
+            why.is_some_and(|it| !it.to_lowercase().contains("persistentvolumeclaim"))
+        };
+        if have_left
+            && unproven
+                .iter()
+                .all(|it| is_withheld(&it) || has_no_node(it))
+        {
+            return None;
         }
         match self.after(Grace::Reconnection, why, || Decision::Done) {
             Decision::Done => None,

@@ -390,7 +390,13 @@ fn a_scale_up_is_not_suggested_while_the_only_server_is_sealed() {
 
 #[test]
 fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dead_ones() {
-    for reach in [Reach::OneNode, Reach::Network] {
+    let (no_node, no_claim) = ("0/3 nodes are available", "persistentvolumeclaim not found");
+    for (reach, why, waited, recovers) in [
+        (Reach::OneNode, no_node, 0, true),
+        (Reach::OneNode, no_claim, 0, false),
+        (Reach::OneNode, no_claim, 30, true),
+        (Reach::Network, no_node, 30, false),
+    ] {
         let mut case = quorum();
         case.loses_node(0);
         case.loses_node(1);
@@ -401,19 +407,19 @@ fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dea
             case.world.down(ordinal);
             let pod = &mut case.world.voters_mut().pods[ordinal as usize];
             (pod.node, pod.container_ready) = (None, false);
-            pod.unschedulable = Some("0/3 nodes are available".to_owned());
+            pod.unschedulable = Some(why.to_owned());
         }
         for volume in case.inventory.volumes.values_mut() {
             volume.reach = reach;
         }
         let memory = Memory {
-            grace: Some((Grace::Reconnection, Duration::from_secs(30))),
+            grace: Some((Grace::Reconnection, Duration::from_secs(waited))),
             ..Memory::default()
         };
         let decision = case.next(&repair, &memory);
         assert_eq!(
             matches!(decision, Decision::Finish(_)),
-            reach == Reach::OneNode,
+            recovers,
             "{decision:?}"
         );
     }
