@@ -10,7 +10,7 @@ use kube::{
     client::{Body, ConfigExt},
 };
 use tokio::time::{sleep, timeout};
-use tower::{BoxError, Layer as _, Service as _, ServiceBuilder, service_fn};
+use tower::{BoxError, ServiceBuilder, service_fn};
 
 use super::{
     count::RequestCounts,
@@ -107,9 +107,7 @@ impl Sender {
         if let Some(header) = login.authorization() {
             request.headers_mut().insert(AUTHORIZATION, header.clone());
         }
-        // The connection pool accepts a request at any time, so `poll_ready` is not needed.
-        let response = self.deadline.layer(login.pool()).call(request);
-        let response = response.await?;
+        let response = login.pool().send(request, &self.deadline).await?;
         if response.status() != StatusCode::UNAUTHORIZED {
             login.mark_accepted();
         }

@@ -48,6 +48,10 @@ impl RequestDeadline {
         }
     }
 
+    pub(super) fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
+        (self.sleep)(duration)
+    }
+
     /// The time limit, which also applies to setting up a connection.
     pub(crate) const fn limit(&self) -> Duration {
         self.limit

@@ -6,4 +6,5 @@ mod kubeconfigs;
 pub(crate) mod login;
 mod proxies;
 mod responses;
+mod silence;
 pub(crate) mod wire;

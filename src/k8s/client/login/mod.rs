@@ -20,7 +20,7 @@ use tokio::{sync::Mutex, time::Instant};
 
 use self::credential::Credential;
 pub(super) use self::source::Source;
-use super::connector::{Connector, Pool};
+use super::{connector::Connector, silence::RenewingPool};
 
 /// The minimum time between logins if the last one failed, or returned a credential that was
 /// rejected or already expired. Without this limit, every request would start the login plugin.
@@ -44,7 +44,7 @@ impl LoginError {
 /// A credential with the connections that may use it.
 pub(super) struct Login {
     credential: Credential,
-    pool: Pool,
+    pool: Arc<RenewingPool>,
     obtained: Instant,
     /// True for a credential from a plugin or an auth provider that replaced a rejected one, until
     /// the server accepts it. If this credential is also rejected, it is not renewed until
@@ -57,8 +57,8 @@ impl Login {
         self.credential.authorization.as_ref()
     }
 
-    pub(super) fn pool(&self) -> Pool {
-        self.pool.clone()
+    pub(super) fn pool(&self) -> Arc<RenewingPool> {
+        Arc::clone(&self.pool)
     }
 
     pub(super) fn mark_accepted(&self) {
@@ -85,7 +85,7 @@ pub(super) struct Session(Arc<Mutex<State>>);
 
 struct State {
     source: Source,
-    connector: Connector,
+    connector: Arc<Connector>,
     current: Option<Arc<Login>>,
     failure: Option<(Instant, LoginError)>,
 }
@@ -94,7 +94,7 @@ impl Session {
     pub(super) fn new(source: Source, connector: Connector) -> Self {
         Self(Arc::new(Mutex::new(State {
             source,
-            connector,
+            connector: Arc::new(connector),
             current: None,
             failure: None,
         })))
@@ -146,7 +146,11 @@ impl State {
         // reads it once per connection.
         let pool = match previous {
             Some(previous) if previous.credential.has_identity_of(&credential) => previous.pool(),
-            _ => self.connector.pool(credential.identity.clone()),
+            _ => {
+                let (connector, identity) =
+                    (Arc::clone(&self.connector), credential.identity.clone());
+                Arc::new(RenewingPool::new(move || connector.pool(identity.clone())))
+            }
         };
         let login = Arc::new(Login {
             credential,
