@@ -9,7 +9,7 @@ use crate::k8s::client::yaml_limits;
 
 /// An umbrella chart with the CRDs of several operators has about half as many values. The limit
 /// bounds the time and the memory that a dense input takes.
-const MOST_VALUES: usize = 400_000;
+pub(super) const MOST_VALUES: usize = 400_000;
 const MOST_DOCUMENTS: usize = 20_000;
 
 /// Returns the documents of a YAML or JSON stream, or of the output of `helm upgrade --dry-run`.

@@ -12,10 +12,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::{
-    manifest_text,
+    manifest_text::{self, MOST_VALUES},
     sources::{Source, decoded},
 };
 use crate::{
+    input::Limit,
     k8s::{
         client::errors::clean,
         workload::{quotas::thousandths, statefulsets},
@@ -27,8 +28,47 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct Manifests {
     objects: Vec<Value>,
+    size: Size,
     has_document: bool,
     has_object: bool,
+}
+
+/// What the kept objects of all inputs contain. Dense text and aliases take far more memory than the
+/// size of their file suggests.
+#[derive(Default)]
+struct Size {
+    values: usize,
+    bytes: usize,
+}
+
+impl Size {
+    fn add(&mut self, value: &Value) {
+        self.values += 1;
+        match value {
+            Value::String(text) => self.bytes += text.len(),
+            Value::Array(items) => items.iter().for_each(|it| self.add(it)),
+            Value::Object(fields) => {
+                for (key, field) in fields {
+                    self.values += 1;
+                    self.bytes += key.len();
+                    self.add(field);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn check(&self) -> Result<(), String> {
+        let most_bytes = Limit::MANIFESTS.bytes();
+        if self.values <= MOST_VALUES && self.bytes <= most_bytes {
+            return Ok(());
+        }
+        Err(format!(
+            "the StatefulSets, ConfigMaps and Secrets of all files have more than {MOST_VALUES} \
+             values or {} MiB",
+            most_bytes >> 20
+        ))
+    }
 }
 
 /// The objects that would replace those of one cluster.
@@ -55,7 +95,11 @@ impl Manifests {
                     .iter()
                     .any(|kind| it["kind"] == *kind)
             };
-            self.objects.extend(objects.into_iter().filter(is_used));
+            for object in objects.into_iter().filter(is_used) {
+                self.size.add(&object);
+                self.size.check()?;
+                self.objects.push(object);
+            }
         }
         Ok(())
     }
@@ -105,10 +149,19 @@ impl Manifests {
         let mut sources = BTreeMap::new();
         let spec = serde_json::to_string(&set.spec).unwrap_or_default();
         for object in local("ConfigMap").chain(local("Secret")) {
+            let is_used = || spec.contains(&format!("\"{}\"", name_of(object)));
             match source(object) {
+                // The order of the files does not show which one will be applied.
+                Ok((source, data))
+                    if sources.get(&source).is_some_and(|it| *it != data) && is_used() =>
+                {
+                    let (kind, name) =
+                        (object["kind"].as_str().unwrap_or_default(), name_of(object));
+                    return Err(format!("it has {kind} {name} twice, with different data"));
+                }
                 Ok((source, data)) => drop(sources.insert(source, data)),
                 // An object that the pods do not use can hold placeholders, as SOPS leaves them.
-                Err(why) if spec.contains(&format!("\"{}\"", name_of(object))) => return Err(why),
+                Err(why) if is_used() => return Err(why),
                 Err(_) => {}
             }
         }
@@ -281,6 +334,36 @@ mod tests {
                 .unwrap_or_else(|why| panic!("{why}: {text}"))
                 .sources;
             assert_eq!(sources[&Source::ConfigMap("c".to_owned())]["a"], "b");
+        }
+    }
+
+    #[test]
+    fn a_repeated_object_is_refused_only_if_the_pods_use_it_and_its_data_differs() {
+        for kind in ["ConfigMap", "Secret"] {
+            for (name, second, is_refused) in [
+                ("s", "eQ==", true),
+                ("s", "eA==", false),
+                ("unused", "eQ==", false),
+            ] {
+                let object = |data| {
+                    format!("---\nkind: {kind}\nmetadata: {{name: {name}}}\ndata: {{a: {data}}}\n")
+                };
+                let error = select(&[SET, &object("eA=="), &object(second)].concat()).err();
+                let expected = format!("it has {kind} s twice, with different data");
+                assert_eq!(error, is_refused.then_some(expected));
+            }
+        }
+    }
+
+    #[test]
+    fn the_objects_that_are_kept_from_all_files_share_one_limit() {
+        let dense = "- 1\n".repeat(MOST_VALUES / 2);
+        let aliased = format!("- &a {}\n{}", "x".repeat(1 << 18), "- *a\n".repeat(32));
+        for data in [dense, aliased] {
+            let mut manifests = Manifests::default();
+            let mut add = |kind| manifests.add(&format!("kind: {kind}\ndata:\n{data}"));
+            assert_eq!((add("ConfigMap"), add("Service")), (Ok(()), Ok(())));
+            assert!(add("Secret").is_err_and(|it| it.contains("of all files")));
         }
     }
 
