@@ -27,7 +27,7 @@ use crate::{
     },
     engine::{
         Stop,
-        repair::{Prepared, Repairer},
+        repair::{Failure, Prepared, Repairer},
     },
     error::Error,
     k8s::Kube,
@@ -74,6 +74,11 @@ async fn unless_stopped<T>(work: impl Future<Output = T>, stop: &Stop) -> Result
 
 impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     pub(super) async fn execute(&self, has_goal: bool) -> Result<Ending, Error> {
+        Box::pin(self.execute_until(has_goal, None)).await
+    }
+
+    /// `stop` is set if an earlier plan has already begun to listen for signals.
+    async fn execute_until(&self, has_goal: bool, stop: Option<Stop>) -> Result<Ending, Error> {
         let cluster = &self.session.cluster.reference;
         let Prepared {
             view,
@@ -129,7 +134,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let target = self.session.kubernetes.server.describe(cluster);
         let question = format!("{verb} this {} on {target}?", plan.repair.goal.noun());
-        let stop = (self.process.listen)()?;
+        let stop = stop.map_or_else(self.process.listen, Ok)?;
         let consent = input::consent(question, None, self.arguments.yes, screen.err);
         if unless_stopped(consent, &stop).await?? == Consent::Declined {
             return Err(Error::new(
@@ -152,6 +157,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                     result.message = Some(message);
                     result.advise(steps);
                     (result, Some(repair))
+                }
+                Err(Failure::Refused(_)) if self.engine.has_found_migration() => {
+                    return Box::pin(self.execute_until(has_goal, Some(stop))).await;
                 }
                 Err(failure) => Box::pin(self.halted(failure, &[])).await,
             };

@@ -51,6 +51,8 @@ pub(crate) fn check_unchanged(confirmed: &Repair, now: &Repair) -> Result<(), Re
         "the cluster ID that the servers report"
     } else if now.pins != confirmed.pins {
         "the StatefulSet or the configuration"
+    } else if now.volumes.len() != confirmed.volumes.len() {
+        "the list of affected volumes"
     } else if claims(now) != claims(confirmed) {
         "a volume claim"
     } else if sources.any(|(a, b)| a.source != b.source) {

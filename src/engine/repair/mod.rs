@@ -36,7 +36,7 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
-        repair::{Event, FileOperation, Goal, Repair, Request, Step},
+        repair::{Event, FileOperation, Goal, Repair, Request, Scan, Step},
     },
     ports::{
         BaoNodes, Clock, Freshness, PortError, of_requests,
@@ -105,6 +105,8 @@ pub(crate) struct Repairer<'a, K, B, C> {
     stored: RefCell<Option<Repair>>,
     /// The record of the upgrade that this repair interrupts, if any.
     run: RefCell<Fact<Option<RunRecord>>>,
+    /// What a search of the volume has found, until the next plan uses it.
+    found: RefCell<Option<Scan>>,
     root: RefCell<Option<TemporaryRoot>>,
     /// The last write of the repair record was not confirmed, so `stored` may be outdated.
     is_unsure: Cell<bool>,
@@ -125,6 +127,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             gate: DeletionGate::default(),
             stored: RefCell::default(),
             run: RefCell::new(Fact::Known(None)),
+            found: RefCell::default(),
             root: RefCell::default(),
             is_unsure: Cell::new(false),
             has_saved: Cell::new(false),
@@ -142,6 +145,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             return recorded.repair;
         }
         self.stored.borrow().clone()
+    }
+
+    /// Whether `run` has only searched the volume, and found a migration that the user must confirm.
+    pub(crate) fn has_found_migration(&self) -> bool {
+        self.found.borrow().is_some()
     }
 
     pub(crate) fn interrupted_run(&self) -> Option<RunRecord> {

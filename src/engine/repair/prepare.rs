@@ -61,7 +61,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
         let began = self.clock.monotonic();
         let (view, mut proposal) = loop {
-            let (view, proposal) = Box::pin(self.propose(None, None)).await?;
+            let (view, proposal) = Box::pin(self.propose(self.found.take(), None)).await?;
             let is_new_recovery = matches!(self.settings.request.goal, Goal::Quorum { .. })
                 && self.stored.borrow().is_none();
             if !is_new_recovery || !has_restarting_voter(&view) || self.since(began) > RESTART {
@@ -392,6 +392,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (view, proposal) = Box::pin(self.propose(scan, Some(confirmed))).await?;
         let is_resumed = self.stored.borrow().is_some();
         let mut repair = proposal?.accepted()?.repair;
+        if confirmed.has_stage(Stage::Search) {
+            self.found.replace(view.scan.clone());
+        }
         check_unchanged(confirmed, &repair)?;
         if !is_resumed && !is_new_migration {
             check_standstill(confirmed, &view)?;

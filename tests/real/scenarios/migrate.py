@@ -114,6 +114,24 @@ def returned(ctx: Context) -> Entry:
         return case.serves("raft", VERSION, _LATER)
 
 
+def again_from_lock(ctx: Context) -> Entry:
+    """After a return, the server exits on the lock of the first copy. One command then migrates it again."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    with KeyHolder(cluster):
+        result = case.complete([["baoctl", *case.words("migrate")]])
+        first = cluster.values.standalone_config
+        case.execute_all(case.return_steps(result))
+        case.serves("file", VERSION)
+        case.write(_LATER)
+        cluster.helm_upgrade(standalone_config=first)
+        case.restart_on_lock()
+        cluster.helm_upgrade(standalone_config=first.replace("/data/raft", "/data/raft-2"))
+        case.run("migrate", "--from", "file:/openbao/data")
+        check("Search the volume" in case.runs[-1].stderr, "the server had left the lock before the migration")
+        return case.serves("raft", VERSION, _LATER)
+
+
 def return_abandoned(ctx: Context) -> Entry:
     """The user begins a return to the old storage, goes back to Raft instead, and later applies the old values."""
     case = Migration(ctx)
@@ -283,6 +301,7 @@ SCENARIOS = [
     Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
     Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
+    Scenario("migrate-again-from-lock", GROUP, "a second migration of a server that exits on a lock", again_from_lock),
     Scenario("migrate-return-abandoned", GROUP, "a return to the old storage is abandoned", return_abandoned),
     Scenario("migrate-claim-saved", GROUP, "the claim is deleted and saved during a migration", claim_saved),
     Scenario("migrate-back-to-newer", GROUP, "a return, and then Raft with a newer version", back_to_newer),

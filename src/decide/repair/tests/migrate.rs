@@ -470,6 +470,11 @@ fn a_server_that_exits_on_the_lock_gets_a_search_before_any_other_advice() {
             .and_then(Proposal::accepted)
             .expect("a plan");
         assert!(matches!(&plan.repair.steps[..], [it] if it.is_stage(Stage::Search)));
+        // Consent to the search is not consent to the migration that it finds.
+        let mut found = standalone().plan(None).expect("a migration");
+        found.cluster_id = None;
+        let refusal = check_unchanged(&plan.repair, &found).expect_err("another plan");
+        assert!(refusal.message.contains("affected volumes"), "{refusal:?}");
         case.request.goal = Goal::Start;
         let refusal = propose(&case.request, None, None, &view)
             .err()
