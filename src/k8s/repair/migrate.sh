@@ -41,14 +41,26 @@ unlock() {
 
 lock_unless_kept() {
 	# No server can use a directory that its user cannot change.
-	[ "$(cd "$2" && pwd -P)" = "$kept" ] || [ ! -w "$2" ] || lock "$@"
+	[ "$1 $(cd "$2" && pwd -P)" = "$kept" ] || [ ! -w "$2" ] || lock "$@"
+}
+
+# Locks a path that may have no store yet. An unrelated file in its way also keeps a server from it.
+lock_default() {
+	parent=$(lock_file "$@")
+	parent=${parent%/*}
+	[ -e "$parent" ] || [ -L "$parent" ] || [ ! -w . ] || mkdir "$parent"
+	[ ! -d "$parent" ] || [ ! -w "$parent" ] || lock_unless_kept "$@"
 }
 
 # Leaves one store on the volume that a server can start on.
 lock_all_but() (
-	kept=$(cd "$1" && pwd -P)
+	kept="$1 $(cd "$2" && pwd -P)"
 	cd "$root"
 	each_store lock_unless_kept
+	# The chart's own storage stanzas would start an empty server, which a job could initialize.
+	lock_default file .
+	lock_default raft .
+	lock_default pebbledb pebbledb
 )
 
 # Runs a command on the entries of a store. Its directory can also hold other stores and logs.
@@ -177,7 +189,7 @@ convert() {
 	[ "$(with_entries "$kind" "$source" describe)" = "$before" ] || fail "the old files changed during the copy, so a server still uses them"
 	# Raft must take no write while the source can start, even if its lock was removed meanwhile.
 	lock "$kind" "$source"
-	lock_all_but .
+	lock_all_but raft .
 	echo "$before" >"$checksum"
 	for name in raft node-id; do
 		keep $name
@@ -205,7 +217,7 @@ lock)
 	;;
 select)
 	cd "$path"
-	lock_all_but "$source"
+	lock_all_but "$kind" "$source"
 	echo "$aside" >"$source/.baoctl-selected"
 	unlock "$kind" "$source"
 	;;
@@ -235,7 +247,7 @@ check-source)
 	before=$(cat "$checksum")
 	for method in describe describe_all; do
 		[ "$(with_entries "$kind" "$source" $method || true)" = "$before" ] || continue
-		lock_all_but .
+		lock_all_but raft .
 		report unchanged
 		break
 	done

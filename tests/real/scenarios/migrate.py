@@ -132,6 +132,22 @@ def again_from_lock(ctx: Context) -> Entry:
         return case.serves("raft", VERSION, _LATER)
 
 
+def default_paths(ctx: Context) -> Entry:
+    """Values without the user's stanza start no empty server after a migration."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    with KeyHolder(cluster):
+        case.complete([["baoctl", *case.words("migrate")]])
+        cluster.helm_upgrade(image_of(NEWER))
+        case.restart()
+        result = case.serves("raft", NEWER)
+        for config in (standalone_config("pebbledb"), cluster.values.standalone_config.replace("/data/raft", "/data")):
+            cluster.helm_upgrade(standalone_config=config)
+            case.execute_all(printed(case.restart_on_lock(), "current"))
+            case.serves("raft", NEWER)
+        return result
+
+
 def return_abandoned(ctx: Context) -> Entry:
     """The user begins a return to the old storage, goes back to Raft instead, and later applies the old values."""
     case = Migration(ctx)
@@ -302,6 +318,7 @@ SCENARIOS = [
     Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
     Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
     Scenario("migrate-again-from-lock", GROUP, "a second migration of a server that exits on a lock", again_from_lock),
+    Scenario("migrate-default-paths", GROUP, "the chart's default storage after a migration", default_paths),
     Scenario("migrate-return-abandoned", GROUP, "a return to the old storage is abandoned", return_abandoned),
     Scenario("migrate-claim-saved", GROUP, "the claim is deleted and saved during a migration", claim_saved),
     Scenario("migrate-back-to-newer", GROUP, "a return, and then Raft with a newer version", back_to_newer),

@@ -22,7 +22,7 @@ bao() {
 }
 "#;
 /// More than the changes that a migration makes to the files.
-const CHANGES: u32 = 22;
+const CHANGES: u32 = 30;
 const SUCCESS: &str = "echo Success";
 const KEYS: &str = "./core/_keyring\n./core/versions/_2.10.0\n./core/versions/_2.6.2\n./logical/a \
                     b/_c\n./other/_key\n";
@@ -319,6 +319,39 @@ fn a_migration_locks_every_other_store() {
     assert_eq!(unlocked(&root), ["raft:/data/raft"]);
     let check = FileOperation::CheckSource(locked(source()));
     assert_eq!(run(&root, &check, 99, "").as_deref(), Some("unchanged"));
+}
+
+#[test]
+fn the_default_paths_of_the_chart_are_locked_unless_they_hold_the_current_store() {
+    let root = blocked("defaults");
+    let locks = || {
+        [
+            "core/_migration",
+            "raft/snapshots",
+            "pebbledb/marker.locked-by-baoctl",
+        ]
+        .map(|it| root.0.join(it).is_file())
+    };
+    let remove = |directory| fs::remove_dir_all(root.0.join(directory)).expect(directory);
+    let select = |store: &str| {
+        let operation = FileOperation::Select(locked(store.parse().expect("a store")));
+        run(&root, &operation, 99, "").expect(store);
+    };
+    remove("pebbledb");
+    assert!(migrate(&root, 99, SUCCESS));
+    assert_eq!(locks(), [true; 3]);
+    assert_eq!(scan(&root).stores.len(), 2, "a lock alone is not a store");
+    select("raft:/data");
+    assert_eq!(locks(), [true, false, true]);
+    select("file:/data");
+    assert_eq!(locks(), [false, true, true]);
+    remove("core");
+    select("pebbledb:/data/pebbledb");
+    assert_eq!(locks(), [true, true, false]);
+    remove("core");
+    write(&root, "core", "a core dump");
+    select("raft:/data/raft");
+    assert_eq!(locks(), [false, true, true]);
 }
 
 #[test]
