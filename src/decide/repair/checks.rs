@@ -199,14 +199,15 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
 /// the repair removes them temporarily. Also refuses a configuration that cannot be read in full,
 /// unless `--allow-unread-config` is set.
 pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Result<(), Refusal> {
+    let model = &view.configured_like(pod);
     if view
-        .details(pod)
+        .details(model)
         .is_some_and(|it| it.next.initializes_itself)
     {
         return Err(initializes_itself(pod));
     }
     let mut scripts = view
-        .details(pod)
+        .details(model)
         .into_iter()
         .flat_map(|it| &it.next.scripts);
     if let Some(script) = scripts.find(|it| it.initializes && !request.options.allows_init_script) {
@@ -225,7 +226,7 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
             "cannot read the operator's initialize stanzas: {why}"
         )));
     }
-    match &server(pod, view)?.next.gap {
+    match &server(model, view)?.next.gap {
         Some(gap) if !request.options.allows_unread_config => Err(Refusal::new(format!(
             "baoctl cannot rule out that {pod} has initialize stanzas, with which it would create \
              a cluster of its own: {gap}"

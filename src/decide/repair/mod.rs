@@ -226,6 +226,17 @@ impl View {
         sets.flat_map(Workload::pod_names).collect()
     }
 
+    /// The pod whose next configuration this server gets. A scale-up uses that of the last voter.
+    fn configured_like(&self, pod: &PodName) -> PodName {
+        let last = self
+            .observed
+            .voters
+            .known()
+            .and_then(|it| it.pod_names().last());
+        last.filter(|_| !self.all_pods().contains(pod))
+            .unwrap_or_else(|| pod.clone())
+    }
+
     fn server(&self, pod: &PodName) -> Option<&Server> {
         self.servers.known()?.iter().find(|it| it.pod == *pod)
     }

@@ -191,9 +191,7 @@ fn continuation(
     }
     if stored.pins != repair.pins {
         for step in stored.remaining() {
-            if let Step::Unblock { pod } | Step::Renew { pod, .. } = step
-                && !stored.is_absent(pod)
-            {
+            if let Step::Unblock { pod } | Step::Renew { pod, .. } = step {
                 checks::starts_empty(pod, view, request)?;
             }
         }

@@ -20,6 +20,7 @@ from .drill_case import TEXT, Document, Incident, affected, diagnosed, healthy, 
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
 _LATER = "written after the repair"
+_INITIALIZE = 'initialize "a" {\n request "b" {\n operation = "read"\n path = "sys/mounts"\n }\n}\n'
 
 
 def _kubectl(case: Case, *words: str) -> None:
@@ -87,7 +88,12 @@ def scaled_down(ctx: Context) -> Entry:
 
     _scale(case, 1)
     diagnosed(case, "no-leader")
-    result = case.start(*_recovery(case), "--yes").finish().result
+    recovery, config = _recovery(case), cluster.object("configmaps", "prod-config")["data"]
+    cluster.patch("configmaps", "prod-config", {"data": {key: f"{it}\n{_INITIALIZE}" for key, it in config.items()}})
+    refusal = case.start(*recovery, "--yes").finish(expect=3).result
+    check("has initialize stanzas" in str(refusal["error"]), f"the refusal is {refusal['error']}")
+    cluster.patch("configmaps", "prod-config", {"data": config})
+    result = case.start(*recovery, "--yes").finish().result
     kept = sorted(it["pod"] for it in result["repair"]["setAside"])
     check(kept == ["prod-0", "prod-1", "prod-2"], f"the result names the old data of {kept}")
     case.paste(advice(result), "rm")

@@ -20,7 +20,7 @@ impl Pass<'_> {
             )));
         }
         if view
-            .details(name)
+            .details(&view.configured_like(name))
             .is_some_and(|it| it.next.initializes_itself)
         {
             return Some(Decision::Fail(checks::initializes_itself(name)));
@@ -38,7 +38,9 @@ impl Pass<'_> {
     pub(super) fn unblock(self, name: &PodName) -> Decision {
         let view = self.view;
         if self.repair.is_absent(name) {
-            return files(name, FileOperation::Unblock);
+            return self
+                .may_start_empty(name, &[])
+                .unwrap_or_else(|| files(name, FileOperation::Unblock));
         }
         if let Some(decision) = self.may_start_empty(name, &[Step::replace(name)]) {
             return decision;

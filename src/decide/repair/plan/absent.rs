@@ -76,7 +76,8 @@ impl Draft<'_> {
                 pods.push(pod);
             }
         }
-        if !pods.is_empty() {
+        if let Some(pod) = pods.first() {
+            self.check(checks::starts_empty(pod, view, self.request));
             self.warnings.push(format!(
                 "The claims of {} are not in use. Their data is set aside, so that these servers \
                  start empty after a scale-up",

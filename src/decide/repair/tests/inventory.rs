@@ -99,6 +99,25 @@ fn claims_beyond_the_replica_count_are_blocked_before_the_new_history_begins() {
 }
 
 #[test]
+fn an_absent_voter_is_not_emptied_if_it_would_initialize_itself() {
+    let mut case = quorum();
+    case.has_claim(4, ClaimState::Bound);
+    case.request.options.accepts_data_loss = true;
+    case.world.observed.membership = Fact::Unknown("no token".to_owned());
+    let repair = case.at(|it| *it == Step::Unblock { pod: pod(4) });
+    let decide = |case: &Case| format!("{:?}", case.next(&repair, &Memory::default()));
+    assert!(decide(&case).contains("Unblock"), "{}", decide(&case));
+    // No other check reads this from the survivor, which is the only server after a scale-down to one.
+    case.details[2].next.initializes_itself = true;
+    let (planned, decided) = (case.refusal(), decide(&case));
+    case.world.voters_mut().update_revision = "next".to_owned();
+    let resumed = format!("{:?}", case.plan(Some(&repair)));
+    for text in [planned, decided, resumed] {
+        assert!(text.contains("prod-4 has initialize stanzas"), "{text}");
+    }
+}
+
+#[test]
 fn a_voter_that_was_scaled_away_needs_consent_but_a_removed_one_does_not() {
     let mut case = quorum();
     case.has_claim(3, ClaimState::Bound);
