@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE=1
 unset BLESS BAOCTL
 timings=()
 # The latest release. The library must keep its public API.
-release=ba9711787d0860191ea39f1fda40e73f62a852b1
+release=651894f526910b2170459934d241639179c968c4
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {

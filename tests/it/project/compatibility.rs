@@ -27,11 +27,11 @@ use crate::{
 };
 
 /// The releases whose commands, check ids, exit codes and event schema are recorded.
-const RELEASES: [&str; 4] = ["d775ce9", "a8f8254", "dbdf47b", "ba97117"];
+const RELEASES: [&str; 5] = ["d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f"];
 /// The releases that have fleet commands.
-const FLEET_RELEASES: [&str; 3] = ["a8f8254", "dbdf47b", "ba97117"];
+const FLEET_RELEASES: [&str; 4] = ["a8f8254", "dbdf47b", "ba97117", "651894f"];
 /// The releases that have a version data file.
-const VERSION_DATA_RELEASES: [&str; 2] = ["dbdf47b", "ba97117"];
+const VERSION_DATA_RELEASES: [&str; 3] = ["dbdf47b", "ba97117", "651894f"];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -221,7 +221,7 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") for each release that can safely ignore it, or if every
     // record that has it is written with a higher `v`.
     const REVIEWED: [&[&str]; RELEASES.len()] =
-        [&[".services", ".superseded", ".verify"], &[], &[], &[]];
+        [&[".services", ".superseded", ".verify"], &[], &[], &[], &[]];
     for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
         let [released, now] = schemas(release, "event")
             .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));

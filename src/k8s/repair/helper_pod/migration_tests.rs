@@ -1,6 +1,6 @@
 //! Runs the migration's script on a directory. The real scenarios run it with the real `bao`.
 
-use std::{fs, process::Command};
+use std::{collections::BTreeMap, fs, process::Command};
 
 use super::{
     tests::{KILLER, Scratch},
@@ -388,4 +388,26 @@ fn a_repair_does_not_move_the_lock_of_a_raft_directory() {
     run(&root, &FileOperation::Select(locked(source())), 99, "").expect("a selection");
     assert_eq!(run(&root, &FileOperation::SetAside, 99, ""), None);
     assert_eq!(unlocked(&root), ["file:/data"]);
+}
+
+#[test]
+fn the_locks_of_a_released_migration_are_recognized_and_removed() {
+    let released = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/released");
+    let text = fs::read_to_string(format!("{released}/651894f/locked-volume.json"));
+    let files: BTreeMap<String, String> =
+        serde_json::from_str(&text.expect("a fixture")).expect("JSON");
+    for store in ["file:/data", "raft:/data/raft-2", "pebbledb:/data/pebbledb"] {
+        let root = Scratch(
+            std::env::temp_dir().join(format!("baoctl-released-locks-{}", std::process::id())),
+        );
+        for (file, text) in &files {
+            write(&root, file, text);
+        }
+        let current = scan(&root).current().map(|it| it.store.argument());
+        assert_eq!(current.as_deref(), Some("raft:/data/raft"));
+        assert_eq!(unlocked(&root), ["raft:/data/raft"]);
+        let select = FileOperation::Select(locked(store.parse().expect("a store")));
+        run(&root, &select, 99, "").expect(store);
+        assert_eq!(unlocked(&root), [store]);
+    }
 }
