@@ -209,7 +209,7 @@ impl Guide<'_> {
     ) -> Result<(), Error> {
         let (mut busy, mut unread) = (None, None);
         let (mut causes, mut problems) = (Causes::default(), Vec::<Problem>::new());
-        let mut examined = seen.session.kubernetes.clock.monotonic();
+        let mut checked_at = seen.session.kubernetes.clock.monotonic();
         loop {
             // A sync or another user can end the hold, or switch to RollingUpdate, at any time.
             if seen.partition().is_some_and(|it| it < ALL_PODS) {
@@ -242,7 +242,7 @@ impl Guide<'_> {
             }
             let text = format!("waiting until {condition}; press Ctrl-C to stop");
             busy.get_or_insert_with(|| self.user.busy(&text));
-            if seen.session.kubernetes.clock.monotonic() >= examined + stall::INTERVAL {
+            if seen.session.kubernetes.clock.monotonic() >= checked_at + stall::INTERVAL {
                 let examiner = seen.session.examiner();
                 let evidence =
                     async { Ok(examiner.examine(&seen.observed, Occasion::Run(None)).await) };
@@ -250,7 +250,7 @@ impl Guide<'_> {
                     &seen.observed,
                     &self.user.unless_stopped(evidence).await?,
                 ));
-                examined = seen.session.kubernetes.clock.monotonic();
+                checked_at = seen.session.kubernetes.clock.monotonic();
             }
             self.user.unless_stopped(seen.refresh()).await?;
         }

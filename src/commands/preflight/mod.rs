@@ -168,34 +168,17 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
     let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
-    let mut other_change = None;
+    let (kube, mut other_change) = (&session.kubernetes.kube, None);
     if let Some(proposal) = &proposal {
-        other_change = proposal
-            .other_change(&session.kubernetes.kube, &first.observed)
-            .await;
+        other_change = proposal.other_change(kube, &first.observed).await;
         proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }
     let trial_screen = extras.screen.filter(|_| extras.trial == TrialArgs::Forced);
     let has_trial = trial_screen.is_some();
-    let is_current = first
-        .observed
-        .workloads()
-        .all(|set| set.pods.iter().all(|it| it.revision == set.update_revision));
-    let mut evidence = None;
-    if is_current && first.observed.user_managed().is_some() {
-        evidence = Some(
-            session
-                .examiner()
-                .examine(&first.observed, Occasion::Report)
-                .await,
-        );
-    }
-    if proposal.is_none()
-        && evidence
-            .as_ref()
-            .is_some_and(|it| has_change_to_check(it, &first.observed, has_trial))
-    {
+    let evidence = Box::pin(examine_if_current(session, &first.observed)).await;
+    let has_change = |it| has_change_to_check(it, &first.observed, has_trial);
+    if proposal.is_none() && evidence.as_ref().is_some_and(has_change) {
         proposal = Proposal::of_restart(&first.observed);
         if let Some(restart) = &proposal {
             restart.apply(&mut first.observed);
@@ -222,14 +205,9 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     let waivers = trial::waivers(&arguments.waivers, extras.trial);
     let RunChoice::Run { mut run, resumed } = choice else {
-        let findings = Box::pin(without_change(
-            session,
-            cluster,
-            (&observed, evidence),
-            &waivers,
-            trial_screen,
-        ))
-        .await?;
+        let seen = (&observed, evidence);
+        let findings = without_change(session, cluster, seen, &waivers, trial_screen);
+        let findings = Box::pin(findings).await?;
         // The cluster already runs the target.
         let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
         return Ok(document(findings, version.clone(), version));
@@ -334,6 +312,18 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
     // There is no plan that could name the init containers and the audit sinks.
     let _ = screen.note(&format!("trial: baoctl will {}", planned.step()));
     Box::pin(planned.announced(screen, session, observed, access)).await
+}
+
+/// Examines a chart cluster whose pods all match the template. Its ConfigMap can still have changed.
+async fn examine_if_current<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<Evidence> {
+    let is_current = observed
+        .workloads()
+        .all(|set| set.pods.iter().all(|it| it.revision == set.update_revision));
+    observed.user_managed().filter(|_| is_current)?;
+    Some(session.examiner().examine(observed, Occasion::Report).await)
 }
 
 /// Whether the checks must run although every pod matches the template.

@@ -106,7 +106,8 @@ fn former_pod_ips(context: Context<'_>, logged: &Membership) -> Option<Problem> 
                     "To use the pods' DNS names, remove server.ha.clusterAddr from your values",
                 ),
                 NextStep::run(
-                    "Then rebuild the list of members. To see what each server has",
+                    "Then rebuild the list of members, which needs --accept-data-loss because \
+                     they all run. To see what each server has",
                     Command::baoctl("repair quorum", &cluster.reference),
                 ),
             ])

@@ -40,7 +40,6 @@ impl Context<'_> {
             ProblemId::ServiceMissing,
             ProblemId::UnusedClaims,
             ProblemId::StaleAddress,
-            ProblemId::Restarting,
         ];
         if let Some(cause) = causes
             .into_iter()

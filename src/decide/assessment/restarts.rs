@@ -74,6 +74,8 @@ impl<'a> Context<'a> {
             _ if exit.count < 2 => None,
             Some(probe) => Some(Killer::Probe(probe)),
             None if exit.is_out_of_memory => Some(Killer::MemoryLimit),
+            // Some sidecars finish their work and start again.
+            None if exit.code == 0 && exit.probe.is_none() => None,
             // A server exits with code 1 if it cannot start, and a rebooted node leaves 255.
             None => (exit.count > 2 && ![1, 255].contains(&exit.code))
                 .then_some(Killer::Unknown { code: exit.code }),
@@ -83,37 +85,32 @@ impl<'a> Context<'a> {
     /// The step that gives the pods a corrected template. A run needs every pod Ready, but deleting a
     /// pod that is down takes nothing away.
     fn roll_out(self, pods: &[PodName]) -> Option<NextStep> {
-        let cluster = self
-            .observed
-            .user_managed()
-            .filter(|it| it.run == Fact::Known(None))?;
-        let set = self.observed.voters.known()?;
-        if set.outdated().next().is_none() {
-            return Some(NextStep::run(
-                "Then see how to roll that change out",
-                Command::baoctl("status", &cluster.reference),
-            ));
-        }
+        let (cluster, set) = (self.observed.user_managed()?, self.observed.voters.known()?);
         let down = set.outdated().find(|it| {
             let name = &it.pod.name;
             pods.contains(name)
                 && !it.ready
                 && !self.observed.node(name).is_some_and(NodeView::is_unsealed)
                 && set.held_up_by(name).is_none()
+                && set.partition().is_none_or(|held| it.ordinal >= held)
         });
-        Some(match down {
-            Some(pod) => pending_change::of_image(self.observed).unwrap_or_else(|| {
-                NextStep::run(
-                    "If the template has the correction, recreate this pod, which is down. Then \
-                     run baoctl status again",
-                    self.kubectl("delete pod").arg(&pod.pod.name),
-                )
-            }),
-            None => NextStep::run(
-                "If the template has the correction, roll it out",
+        match down {
+            Some(pod) if pod.image != set.image => pending_change::of_image(self.observed),
+            Some(pod) => Some(NextStep::run(
+                "If the template has the correction, recreate this pod, which is down. Then run \
+                 baoctl status again",
+                self.kubectl("delete pod").arg(&pod.pod.name),
+            )),
+            None if cluster.run != Fact::Known(None) => None,
+            None if set.outdated().next().is_none() => Some(NextStep::run(
+                "Then see how to roll that change out",
+                Command::baoctl("status", &cluster.reference),
+            )),
+            None => Some(NextStep::run(
+                "If the template has the correction, roll it out while every pod is Ready",
                 Command::baoctl("upgrade rolling", &cluster.reference),
-            ),
-        })
+            )),
+        }
     }
 }
 

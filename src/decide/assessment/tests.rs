@@ -197,7 +197,7 @@ fn a_longer_log_alone_does_not_make_a_cluster_the_original() {
     without_logs.evidence = Evidence::unread();
     let mut busy = two_volumes_lost();
     busy.raft(0).applied_index = Some(5000);
-    for case in [without_logs, busy] {
+    for case in [&without_logs, &busy] {
         let (ids, text) = case.problems();
         assert_eq!(ids[0], "several-clusters");
         assert!(

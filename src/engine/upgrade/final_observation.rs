@@ -41,7 +41,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let began = clock.monotonic();
         loop {
             let last = self.last_observation(end, run_state).await;
-            let examined = match end {
+            let evidence = match end {
                 End::Stopped {
                     why: StopReason::TimedOut,
                     ..
@@ -54,7 +54,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 }
                 _ => None,
             };
-            let assessment = final_assessment(&last, examined, run_state);
+            let assessment = final_assessment(&last, evidence, run_state);
             let waited = clock.monotonic().saturating_sub(began);
             if !may_be_electing(end, &assessment.health) || waited > ELECTION {
                 return (assessment, last);

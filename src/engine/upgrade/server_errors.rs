@@ -27,6 +27,13 @@ pub(super) struct ServerErrors {
     shown: BTreeSet<(String, &'static str)>,
 }
 
+impl ServerErrors {
+    /// Notes that a logged cause is shown, and returns whether this is the first time.
+    pub(super) fn is_new(&mut self, pod: &Pod, cause: &'static str) -> bool {
+        self.shown.insert((pod.pod.uid.clone(), cause))
+    }
+}
+
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn read_server_errors(
         &self,
@@ -56,11 +63,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let Some(cause) = run_state.history.stranded.read_failure(pod, &log) else {
                 continue;
             };
-            if run_state
-                .errors
-                .shown
-                .insert((pod.pod.uid.clone(), cause.what))
-            {
+            if run_state.errors.is_new(pod, cause.what) {
                 let lines = server_log::quotable(&log, cause).join(" ");
                 let message = format!("{} logs that {}: {lines}", pod.pod.name, cause.what);
                 self.warn_once(run_state, message).await;

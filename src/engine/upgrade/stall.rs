@@ -52,7 +52,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let evidence = unless(examined, select(select(edited, stopped), timeout)).await;
         run_state.stall.next = clock.monotonic() + INTERVAL;
         if let Some(evidence) = evidence {
-            for problem in run_state.stall.causes.news(assess(observed, &evidence)) {
+            for mut problem in run_state.stall.causes.news(assess(observed, &evidence)) {
+                let pod = problem.pods.first().and_then(|it| observed.pod(it));
+                if pod
+                    .zip(problem.logged)
+                    .is_some_and(|(pod, (_, cause))| !run_state.errors.is_new(pod, cause))
+                {
+                    problem.evidence.clear();
+                }
                 let message = warning(&problem, inspectors.complete);
                 run_state.warnings.push(problem.message);
                 self.emit(EventKind::Warning { message }).await;

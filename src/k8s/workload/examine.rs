@@ -76,8 +76,8 @@ fn last_exit(container: &Container, pod: &Pod) -> Option<LastExit> {
         .flatten()
         .flatten()
         .find(|it| it.name == container.name)?;
-    let mut states = [&status.state, &status.last_state].into_iter().flatten();
-    let ended = states.find_map(|it| it.terminated.as_ref())?;
+    let mut latest = [&status.state, &status.last_state].into_iter().flatten();
+    let ended = latest.find_map(|it| it.terminated.as_ref())?;
     let running = status.state.as_ref().and_then(|it| it.running.as_ref());
     Some(LastExit {
         container: clean(&container.name),

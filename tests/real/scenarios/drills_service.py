@@ -12,7 +12,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, check
 from .chart_case import GROUP, Entry
-from .drill_case import Document, Incident, diagnosed, healthy, problems, read_status
+from .drill_case import Document, Incident, diagnosed, healthy, problems, read_status, remedies
 from .events import done
 from .repair_case import HALTED, advice
 from .rest import pod_uids
@@ -70,13 +70,17 @@ def liveness_kills(ctx: Context) -> Entry:
     check_mentions(problem["evidence"], "Liveness probe failed")
     check_mentions(problem["nextSteps"], "values")
     check_exit(case, *HALTED)
-    before, incident = pod_uids(cluster), Incident(case)
+    before, incident = pod_uids(cluster), Incident(case, limit=6)
     cluster.helm_upgrade(liveness_path=PROBE_PATH, liveness_delay=60)
-    while not incident.run(first_command(problem, "baoctl upgrade")):
-        # Preflight can meet the election that follows a kill.
-        error = incident.result.get("error")
-        check(incident.result["exitCode"] == 3 and "raft.one-leader" in str(error), f"the rollout failed: {error}")
-        cluster.wait(90)
+
+    def is_corrected() -> bool:
+        # The probe keeps killing the old pods, so the next step depends on which of them are up.
+        status = read_status(case)
+        if remedies(status):
+            incident.run(incident.chosen(status))
+        return not problems(status) and not status["run"] and not status["template"]["behind"]
+
+    until(is_corrected, 300, "every pod has the corrected probe", every=3)
     renewed(before, cluster)
     diagnosed(case)
     return healthy(case)
@@ -154,7 +158,8 @@ def seal_added(ctx: Context) -> Entry:
     check_exit(case, *HALTED)
     delete_all_pods(cluster)
     _enter_keys(cluster, first_command(reported(case, "seal-migration"), "unseal -migrate"))
-    start = case.start(*first_command(reported(case, "withheld"), "repair start")[1:], "--yes")
+    reported(case, "withheld")
+    start = case.start(*first_command(reported(case, "no-leader"), "repair start")[1:], "--yes")
 
     def migrated() -> bool:
         found: list[Document] = problems(read_status(case))
@@ -174,12 +179,18 @@ def pod_addresses(ctx: Context) -> Entry:
     """Raft lists pod IPs under random node IDs, and then every pod gets another IP."""
     case, cluster = serving(ctx, cluster_addr="https://$(POD_IP):8201")
     check_mentions(case.start("status", *case.on, *case.flags, output="human").finish().stdout, "3 of 3 voters")
-    result = healthy(case)
     delete_all_pods(cluster)
     until(lambda: not any(cluster.node(it).health()["sealed"] for it in range(3)), 60, "the servers start", every=1)
-    reported(case, "stale-address")
+    problem = reported(case, "stale-address")
     check_exit(case, 6)
-    return result
+    cluster.helm_upgrade(cluster_addr="")
+    check_mentions(problem, "--accept-data-loss")
+    incident = Incident(case)
+    incident.run(first_command(problem, "repair quorum"))
+    check(incident.run([*incident.chosen(incident.result), "--accept-data-loss"]), f"it fails: {incident.result}")
+    delete_all_pods(cluster)
+    diagnosed(case)
+    return healthy(case)
 
 
 def _rename(cluster: ChartCluster, name: str) -> None:

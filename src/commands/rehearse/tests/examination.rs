@@ -85,24 +85,24 @@ fn every_occasion_reads_the_evidence_of_the_same_problems() {
     let current = || chart("2.6.2");
     let cases: [(Cluster, ProblemId, Damage); 8] = [
         (current(), ProblemId::StorageChange, |it| {
-            it.configure(&RAFT.replace("raft", "pebbledb"))
+            it.configure(&RAFT.replace("raft", "pebbledb"));
         }),
         (current(), ProblemId::SealChange, |it| {
-            it.configure(&RAFT.replace("static", "transit"))
+            it.configure(&RAFT.replace("static", "transit"));
         }),
         (current(), ProblemId::TemplateCannotStart, mount_read_only),
         (current(), ProblemId::DeadEndpoint, lose_node),
         (current(), ProblemId::ClaimDeleting, delete_claim),
         (operator(), ProblemId::ClaimDeleting, delete_claim),
         (operator(), ProblemId::ServiceMissing, |it| {
-            delete_headless_service(&mut it.world.lock())
+            delete_headless_service(&mut it.world.lock());
         }),
         (current(), ProblemId::NoEndpoint, |it| {
             it.edit(
                 Kind::Service,
                 "prod",
                 json!({ "spec": { "selector": { "component": "other" } } }),
-            )
+            );
         }),
     ];
     let ids = |it: &Assessment| it.problems.iter().map(|it| it.id).collect::<Vec<_>>();

@@ -323,7 +323,12 @@ pub(crate) fn quotable<'a>(log: &'a [String], logged: Logged<'a>) -> Vec<&'a str
         detail.filter(|it| logged.cause.is_setup_failure() && !it.contains("storage.raft"));
     let messages = detail.into_iter().chain([logged.line]);
     let messages = messages.flat_map(|it| message_of(log, it));
-    messages.map(String::as_str).collect()
+    // An error that wraps another repeats its lines.
+    let mut seen = BTreeSet::new();
+    messages
+        .map(String::as_str)
+        .filter(|it| seen.insert(*it))
+        .collect()
 }
 
 /// The latest distinct errors, oldest first. The last lines are included if the process is silent
