@@ -518,9 +518,9 @@
 
 - file: src/decide/assessment/repair.rs
   rule: |
-    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).collect();
+    .chain(moves)
   wrong: |
-    let steps: Vec<NextStep> = warning.into_iter().chain(scale).chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy)).collect();
+    .chain(moves).filter(|_| !bugs::has(Bug::OmitsLosslessRemedy))
 
 - file: src/decide/repair/loss.rs
   rule: |

@@ -107,8 +107,8 @@ fn each_command_works_with_its_least_privilege_role() {
     const BLUE_GREEN: &str =
         "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: blueGreen }\n";
     const CHART: &str = "name: x\nto: 2.6.2\ncluster: { version: 2.6.1, strategy: chart }\n";
-    // A Role cannot grant access to Nodes, which are cluster-scoped. Preflight tolerates the
-    // denial.
+    // A Role cannot grant access to Nodes, which are cluster-scoped. `status` and preflight tolerate
+    // the denial.
     let nodes = ["get nodes".to_owned()];
     for (name, scenario, upgrade) in [
         ("rolling", ROLLING, Purpose::Rolling),
@@ -126,7 +126,7 @@ fn each_command_works_with_its_least_privilege_role() {
         let (output, refused) = run_as(&server, (kind, Purpose::Status), "status prod -n vault");
         let told = String::from_utf8_lossy(&output.stdout);
         assert!(told.contains("2.6.1"), "{output:?}");
-        assert_eq!(refused, [""; 0], "{name}: status");
+        assert_eq!(refused, nodes, "{name}: status");
 
         let (output, refused) = run_as(&server, (kind, Purpose::Pause), "pause prod -n vault");
         assert_eq!(output.status.code(), Some(0), "{output:?}");
