@@ -127,6 +127,11 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("ba97117/records/halted", ""),
         ("ba97117/records/rolling", ""),
         ("ba97117/records/snapshot", ""),
+        ("651894f/records/blue-green", ""),
+        ("651894f/records/chart", ""),
+        ("651894f/records/halted", ""),
+        ("651894f/records/rolling", ""),
+        ("651894f/records/step-down-job", ""),
     ] {
         let case: Interrupted = released(name);
         let record = case.read_whole();
@@ -143,27 +148,29 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
 #[test]
 fn each_field_of_the_supplement_is_read_from_a_released_record() {
     for (name, expected) in [
-        ("snapshot", [true, false, false, false]),
-        ("blue-green", [false, true, false, false]),
-        ("halted", [false, false, true, false]),
-        ("failed-mounts", [false, false, false, true]),
+        ("ba97117/records/snapshot", 0),
+        ("ba97117/records/blue-green", 1),
+        ("ba97117/records/halted", 2),
+        ("ba97117/records/failed-mounts", 3),
+        ("651894f/records/step-down-job", 4),
     ] {
-        let case: Interrupted = released(&format!("ba97117/records/{name}"));
+        let case: Interrupted = released(name);
         let RecordSupplement {
             snapshot_source,
             earlier_claims,
             last_halt,
             failed_mounts,
-            // A release ignores this field, and only `status` reads it.
-            uses_step_down_job: _,
+            uses_step_down_job,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),
             earlier_claims.is_some(),
             last_halt.is_some(),
             failed_mounts.is_some(),
+            uses_step_down_job.is_some(),
         ];
-        assert_eq!(found, expected, "{name}");
+        let only_expected: [bool; 5] = std::array::from_fn(|it| it == expected);
+        assert_eq!(found, only_expected, "{name}");
     }
 }
 
@@ -180,22 +187,16 @@ fn includes(outer: &Value, inner: &Value) -> bool {
 }
 
 #[test]
-fn repair_records_in_format_4_parse_without_loss() {
-    for name in [
-        "cancel",
-        "member",
-        "migrate",
-        "new-volume",
-        "quorum",
-        "reinitialize",
-        "restore",
-        "start",
-    ] {
-        let text = fs::read_to_string(format!("{RELEASED}/ba97117/repairs/{name}.json"));
+fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() {
+    let list = |release| fs::read_dir(format!("{RELEASED}/{release}/repairs")).expect(release);
+    for file in ["ba97117", "651894f"].into_iter().flat_map(list) {
+        let path = file.expect("a file").path();
+        let (name, text) = (&path.display().to_string(), fs::read_to_string(&path));
         let stored: Value = serde_json::from_str(&text.expect(name)).expect(name);
         assert!(Repair::FORMATS.iter().any(|v| stored["v"] == *v), "{name}");
         let repair = Repair::deserialize(&stored["repair"]).expect(name);
         assert!(repair.is_valid(), "{name}");
+        assert_eq!(stored["v"], repair.format(), "{name}");
         let written = json!(repair);
         assert!(includes(&written, &stored["repair"]), "{name}: {written}");
     }
