@@ -33,10 +33,11 @@ fn the_run_exits_soon_after_the_announced_deadline() {
     assert!(seconds <= DEADLINE + 15, "{seconds} s");
 }
 
+/// The run waits for the API server and for the OpenBao servers in turn.
 #[test]
-fn the_run_exits_soon_after_giving_up_its_lease() {
-    let seconds = seconds_until(HaltReason::LeaseLost, "cutOff: { for: 20m }", None);
-    assert!(seconds <= 330, "{seconds} s");
+fn a_run_that_is_cut_off_exits_although_its_reason_for_waiting_alternates() {
+    let seconds = seconds_until(HaltReason::Unobservable, "cutOff: { for: 20m }", None);
+    assert!(seconds <= DEADLINE + 60, "{seconds} s");
 }
 
 #[test]
