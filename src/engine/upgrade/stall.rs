@@ -61,7 +61,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     problem.evidence.clear();
                 }
                 let message = warning(&problem, inspectors.complete);
-                run_state.warnings.push(problem.message);
+
                 self.emit(EventKind::Warning { message }).await;
             }
         }
