@@ -46,6 +46,7 @@ pub(crate) fn move_servers<'a>(
              node. Then reschedule the {servers}"
         )
     };
+    let description = format!("{description}. Remove this taint from a node that returns");
     let command = Command::new(Command::KUBECTL, "taint nodes")
         .args(&nodes)
         .arg("node.kubernetes.io/out-of-service=nodeshutdown:NoExecute");
