@@ -105,6 +105,11 @@ fn former_pod_ips(context: Context<'_>, logged: &Membership) -> Option<Problem> 
                 context.apply_values(
                     "To use the pods' DNS names, remove server.ha.clusterAddr from your values",
                 ),
+                // A recovery restarts the survivor in its pod, where it would keep its address.
+                NextStep::run(
+                    "If the values keep the running version, recreate the pods",
+                    context.kubectl("delete pod").args(set.pod_names()),
+                ),
                 NextStep::run(
                     "Then rebuild the list of members, which needs --accept-data-loss because \
                      they all run. To see what each server has",
