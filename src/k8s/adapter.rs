@@ -29,6 +29,7 @@ use crate::{
         chart_hold::ChartHold,
         cluster::{Cluster, ImageFailurePolicy},
         endpoint::Endpoints,
+        evidence::TargetPorts,
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
         record_supplement::SharedSupplement,
@@ -91,6 +92,8 @@ pub struct Kube<C> {
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
     pub(crate) supplement: SharedSupplement,
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
+    /// The part of the last read of the Services that the public `Service` has no field for.
+    pub(super) target_ports: RefCell<TargetPorts>,
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
@@ -135,6 +138,7 @@ impl<C: Clock + 'static> Kube<C> {
             notes: RefCell::default(),
             supplement: SharedSupplement::default(),
             server_details: RefCell::default(),
+            target_ports: RefCell::default(),
             config_copies: RefCell::default(),
             endpoints: OnceCell::new(),
             trial_uid: RefCell::default(),

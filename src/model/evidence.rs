@@ -1,6 +1,6 @@
 //! What an examination reads besides the observation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
@@ -59,6 +59,7 @@ pub(crate) struct Evidence {
     pub(crate) hold: Fact<ChartHold>,
     /// The Services of the namespace.
     pub(crate) services: Fact<Vec<Service>>,
+    pub(crate) target_ports: TargetPorts,
     pub(crate) pods: BTreeMap<PodName, PodDetails>,
     pub(crate) nodes: Nodes,
     pub(crate) inventory: Inventory,
@@ -71,6 +72,9 @@ pub(crate) struct Evidence {
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,
 }
+
+/// For each Service by name, the ports of the pods that receive its connections.
+pub(crate) type TargetPorts = BTreeMap<String, BTreeSet<u16>>;
 
 /// The fact that a skipped read leaves.
 pub(crate) fn unread<T>() -> Fact<T> {
@@ -98,6 +102,7 @@ impl Evidence {
             revisions: unread(),
             hold: unread(),
             services: unread(),
+            target_ports: TargetPorts::new(),
             pods: BTreeMap::new(),
             nodes: Nodes::default(),
             inventory: Inventory::default(),
@@ -158,12 +163,14 @@ pub(crate) struct PodDetails {
     pub(crate) exits: Vec<LastExit>,
     /// Whether a required anti-affinity keeps the pod away from the other servers.
     pub(crate) needs_own_node: bool,
+    pub(crate) has_sidecar: bool,
 }
 
 /// The latest finished run of a container that should keep running.
 #[derive(Debug, Clone)]
 pub(crate) struct LastExit {
     pub(crate) container: String,
+    pub(crate) is_server: bool,
     /// How often the container has exited in this pod.
     pub(crate) count: u32,
     pub(crate) code: i32,

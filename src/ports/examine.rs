@@ -6,7 +6,7 @@ use super::PortError;
 use crate::model::{
     backends::NamespaceSeal,
     chart_hold::ChartHold,
-    evidence::{PodDetails, SealReport},
+    evidence::{PodDetails, SealReport, TargetPorts},
     names::PodName,
     placement::{NodeDetails, Nodes},
     repair::Marker,
@@ -16,6 +16,9 @@ use crate::model::{
 pub(crate) trait ExamineKube {
     /// Who controlled the partition when the cluster was last read.
     fn rollout_hold(&self) -> ChartHold;
+
+    /// The target ports when the Services were last read.
+    fn target_ports(&self) -> TargetPorts;
 
     async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError>;
 

@@ -98,6 +98,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
         );
         let mut evidence = Evidence {
             hold: Fact::Known(self.kube.rollout_hold()),
+            target_ports: self.kube.target_ports(),
             pods: pods.unwrap_or_default(),
             configuration,
             services,

@@ -10,10 +10,10 @@ use kube::{
 
 use super::liveness;
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean},
+    k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
     model::{
         chart_hold::ChartHold,
-        evidence::{LastExit, PodDetails},
+        evidence::{LastExit, PodDetails, TargetPorts},
         names::PodName,
         placement::{NodeDetails, Nodes},
     },
@@ -23,6 +23,10 @@ use crate::{
 impl<C: Clock + 'static> ExamineKube for Kube<C> {
     fn rollout_hold(&self) -> ChartHold {
         self.chart_hold()
+    }
+
+    fn target_ports(&self) -> TargetPorts {
+        self.target_ports.borrow().clone()
     }
 
     async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError> {
@@ -58,6 +62,7 @@ fn details(pod: &Pod) -> Option<PodDetails> {
         selector.is_some_and(|it| it.matches(pod.labels()))
     };
     Some(PodDetails {
+        has_sidecar: spec.containers.len() + sidecars.clone().count() > 1,
         exits: spec
             .containers
             .iter()
@@ -81,6 +86,7 @@ fn last_exit(container: &Container, pod: &Pod) -> Option<LastExit> {
     let running = status.state.as_ref().and_then(|it| it.running.as_ref());
     Some(LastExit {
         container: clean(&container.name),
+        is_server: container.name == CONTAINER,
         // The kubelet counts a restart only once the container runs again.
         count: status.restart_count.unsigned_abs() + u32::from(running.is_none()),
         code: ended.exit_code,

@@ -8,9 +8,11 @@ use kube::ResourceExt;
 use super::endpoints::endpoints;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean},
-    model::service::Service,
+    model::{evidence::TargetPorts, service::Service},
     ports::{Clock, PortError},
 };
+
+const SERVICE_LABEL: &str = "kubernetes.io/service-name";
 
 impl<C: Clock + 'static> Kube<C> {
     pub(crate) async fn read_services(&self) -> Result<Vec<Service>, PortError> {
@@ -18,15 +20,31 @@ impl<C: Clock + 'static> Kube<C> {
             self.list::<Stored>("services", ""),
             self.list::<EndpointSlice>("endpointslices", ""),
         )?;
+        self.target_ports.replace(target_ports(&slices));
         Ok(services.iter().map(|it| parse(it, &slices)).collect())
     }
+}
+
+fn target_ports(slices: &[Rc<EndpointSlice>]) -> TargetPorts {
+    let mut found = TargetPorts::new();
+    for slice in slices {
+        if let Some(service) = slice.labels().get(SERVICE_LABEL) {
+            let ports = slice
+                .ports
+                .iter()
+                .flatten()
+                .filter_map(|it| u16::try_from(it.port?).ok());
+            found.entry(clean(service)).or_default().extend(ports);
+        }
+    }
+    found
 }
 
 fn parse(service: &Stored, slices: &[Rc<EndpointSlice>]) -> Service {
     let name = service.name_any();
     let carries_traffic = |slice: &&Rc<EndpointSlice>| {
         // Skip a slice without ports: its pods lack the named target port, so they get no traffic.
-        slice.labels().get("kubernetes.io/service-name") == Some(&name)
+        slice.labels().get(SERVICE_LABEL) == Some(&name)
             && slice.ports.as_ref().is_some_and(|ports| !ports.is_empty())
     };
     let slices: Vec<_> = slices.iter().filter(carries_traffic).cloned().collect();

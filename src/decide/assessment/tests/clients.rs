@@ -155,6 +155,7 @@ fn a_container_keeps_restarting_only_if_its_last_stop_may_repeat() {
         let ended = case.world.observed.at - SignedDuration::from_secs(runs);
         let exit = LastExit {
             container: "openbao".to_owned(),
+            is_server: true,
             count,
             code,
             is_out_of_memory: false,
