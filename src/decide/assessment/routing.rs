@@ -48,6 +48,7 @@ pub(super) fn add_problems(assessment: &mut Assessment, context: Context<'_>) {
     // Any other pod refuses requests at once, and its own problem has the remedy.
     let (dead, refusing): (Vec<&Pod>, Vec<&Pod>) = reached.partition(|pod| {
         context.is_on_lost_node(pod)
+            || context.is_frozen(pod)
             || !pod.terminating && routes.reaching(&[pod]).iter().any(|it| it.follows_leader())
     });
     assessment.notes.extend(routes.failure(&refusing));
@@ -139,10 +140,18 @@ impl<'a> Routes<'a> {
         });
         let services: Vec<&String> = services.map(|it| &it.name).collect();
         let unpublish = (!services.is_empty()).then(|| {
+            let ui = services.iter().any(|it| it.ends_with("-ui"));
             NextStep::run(
-                "To send clients only to Ready pods. Also set \
-                 server.service.publishNotReadyAddresses to false in your values, or the next \
-                 sync undoes this",
+                format!(
+                    "To send clients only to Ready pods. Also set \
+                     server.service.publishNotReadyAddresses{} to false in your values, or the \
+                     next sync undoes this",
+                    if ui {
+                        " and ui.publishNotReadyAddresses"
+                    } else {
+                        ""
+                    }
+                ),
                 self.context
                     .kubectl("patch service")
                     .args(services)
@@ -207,6 +216,20 @@ impl<'a> Routes<'a> {
         })
     }
 
+    /// The leader's port, if the Service targets none of its listeners. A sidecar may forward any port.
+    fn missed_listener(&self, service: &Service) -> Option<u16> {
+        let (evidence, leader) = (self.context.evidence, &self.leader.pod);
+        evidence
+            .pods
+            .get(&leader.name)
+            .filter(|it| !it.has_sidecar && service.endpoints.contains(leader))?;
+        let targets = evidence.target_ports.get(&service.name)?;
+        let server = evidence.details().iter().find(|it| it.pod == leader.name)?;
+        let listeners = &server.running.as_ref()?.listeners;
+        let is_reached = listeners.iter().any(|it| targets.contains(&it.port));
+        listeners.first().filter(|_| !is_reached).map(|it| it.port)
+    }
+
     /// Only its name ties a Service with a wrong selector to the cluster. Without service
     /// registration, the active Service has never had an endpoint, and no client uses it.
     fn without_endpoint(&self) -> Option<Problem> {
@@ -216,13 +239,22 @@ impl<'a> Routes<'a> {
             && pod.ready_since? + PUBLISHED < observed.at
             && leadership::leader(observed).ok()?.active_for()? > PUBLISHED
             && !members::are_changing(observed);
+        let own = self
+            .context
+            .evidence
+            .servers()
+            .iter()
+            .find(|it| it.pod == pod.pod.name);
+        let registers = is_labelled_active(pod).is_some()
+            || own.and_then(|it| it.running.as_ref()?.service_registration.as_deref())
+                == Some("kubernetes");
         let empty = self.services.iter().filter(|it| {
             matches!(
                 it.name.strip_prefix(cluster),
                 Some("" | "-active" | "-public")
-            ) && it.endpoints.is_empty()
+            ) && (it.endpoints.is_empty() || self.missed_listener(it).is_some())
                 && !it.selector.is_empty()
-                && (!it.follows_leader() || is_labelled_active(pod) == Some(true))
+                && (!it.follows_leader() || registers)
         });
         let empty: Vec<&&Service> = empty.collect();
         empty.first().filter(|_| is_settled)?;
@@ -236,7 +268,14 @@ impl<'a> Routes<'a> {
                 Some((key, value)) => {
                     format!("{name} selects the label {key}={value}, which {pod_name} lacks")
                 }
-                None => format!("{name} selects {pod_name}, which may lack its target port"),
+                None => self.missed_listener(service).map_or_else(
+                    || format!("{name} selects {pod_name}, which may lack its target port"),
+                    |port| {
+                        format!(
+                            "{pod_name} listens on port {port}, which is no target port of {name}"
+                        )
+                    },
+                ),
             }
         };
         let services: Vec<&str> = empty.iter().map(|it| it.name.as_str()).collect();
@@ -248,7 +287,14 @@ impl<'a> Routes<'a> {
             Problem::new(ProblemId::NoEndpoint, message)
                 .evidence(empty.iter().map(why))
                 .steps([NextStep::note(
-                    "Correct the Service, or roll out the pod template that matches it",
+                    if empty.iter().all(|it| it.follows_leader())
+                        && is_labelled_active(pod) != Some(true)
+                    {
+                        "Each server sets that label itself. Check that its service account may \
+                         get and patch its pod"
+                    } else {
+                        "Correct the Service, or roll out the pod template that matches it"
+                    },
                 )]),
         )
     }

@@ -1,6 +1,8 @@
 //! Diagnoses a single server. At most one problem is reported for each: the cause, not its
 //! symptoms.
 
+use jiff::SignedDuration;
+
 use crate::{
     decide::facts::{
         absence, leadership, members,
@@ -27,6 +29,9 @@ use crate::{
         workload::{ContainerState, Pod},
     },
 };
+
+/// The kubelet marks the pod of a restarted container as not Ready within this time.
+const STATUS_DELAY: SignedDuration = SignedDuration::from_secs(10);
 
 const RAISE_THRESHOLD: &str = "If autopilot removed it, raise dead_server_last_contact_threshold \
                                above the time that a restart takes";
@@ -146,6 +151,24 @@ impl<'a> Context<'a> {
                 .is_none_or(|it| it.health.known().is_none())
     }
 
+    /// Whether a server that was Ready still runs, but responds to neither its probe nor baoctl.
+    pub(super) fn is_frozen(self, pod: &Pod) -> bool {
+        let ContainerState::Running {
+            since: Some(started),
+        } = pod.container
+        else {
+            return false;
+        };
+        !pod.ready
+            && !pod.container_ready
+            && !pod.terminating
+            && !self.responds(&pod.pod.name)
+            && pod
+                .ready_since
+                .is_some_and(|it| it.duration_since(started) > STATUS_DELAY)
+            && leadership::followed(self.observed).is_some_and(|it| it != pod.pod.name)
+    }
+
     fn differs(self, name: &PodName) -> Option<Problem> {
         let repair = self
             .evidence
@@ -243,7 +266,18 @@ impl<'a> Context<'a> {
                              listen until that has responded",
                         )
                     });
-                Some(problem.steps(seal).steps([self.details(name)]))
+                let restart = pod.filter(|it| self.is_frozen(it)).map(|_| {
+                    NextStep::run(
+                        "Its server has stopped responding. If that lasts, restart the pod",
+                        self.kubectl("delete pod").arg(name),
+                    )
+                });
+                Some(
+                    problem
+                        .steps(seal)
+                        .steps([self.details(name)])
+                        .steps(restart),
+                )
             }
         }
     }
