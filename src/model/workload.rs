@@ -83,6 +83,12 @@ pub struct Workload {
 }
 
 impl Workload {
+    /// Whether a replacement would change each of these pods.
+    pub(crate) fn has_new_template_for(&self, pods: &[PodName]) -> bool {
+        pods.iter()
+            .all(|name| self.outdated().any(|it| it.pod.name == *name))
+    }
+
     /// Whether the StatefulSet's controller has seen the present spec.
     #[must_use]
     pub const fn is_observed(&self) -> bool {

@@ -7,7 +7,8 @@ use crate::model::{assessment::ProblemId, check_id};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Gate {
     Stops,
-    /// New values can end the problem, so it stops only a change of the version.
+    /// New values can end the problem, so it stops a change of the version, and a change that the
+    /// affected pods already have.
     StopsNewVersion,
     /// The new pods can end the problem, and the run tests each of them for it.
     StopsFleet,

@@ -105,7 +105,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         evidence.details(),
     ));
     problems.extend(seal::pending_change(context));
-    problems.extend(restarts::problems(context));
+    problems.extend(restarts::problems(context, &health, &problems));
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
     let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
         && cluster_ids::recorded(observed).is_none_or(is_recorded);

@@ -6,7 +6,8 @@ use jiff::SignedDuration;
 
 use super::{clusters::joined, pending_change, servers::Context};
 use crate::model::{
-    assessment::{Problem, ProblemId},
+    assessment::{Problem, ProblemId, Severity},
+    cluster_health::ClusterHealth,
     command::Command,
     evidence::LastExit,
     fact::Fact,
@@ -14,6 +15,7 @@ use crate::model::{
     next_step::NextStep,
     node::NodeView,
     warning::Warning,
+    workload::Pod,
 };
 
 /// A container that exits sooner has failed to start. If it runs now, that fault has ended.
@@ -28,6 +30,11 @@ enum Killer<'a> {
     Probe(&'a str),
     MemoryLimit,
     Unknown { code: i32 },
+}
+
+/// A server that cannot start can run for a while before it exits, for example if its seal times out.
+const fn is_failed_start(exit: &LastExit) -> bool {
+    exit.is_server && exit.code == 1
 }
 
 impl<'a> Context<'a> {
@@ -52,7 +59,7 @@ impl<'a> Context<'a> {
     fn failed_probe(self, name: &PodName, exit: &LastExit) -> Option<&'a Warning> {
         exit.probe
             .as_ref()
-            .filter(|_| !exit.is_out_of_memory && exit.code != 1)?;
+            .filter(|_| !exit.is_out_of_memory && !is_failed_start(exit))?;
         self.evidence.warnings.get(name)?.iter().find(|it| {
             it.message.starts_with("Liveness probe")
                 && it
@@ -76,45 +83,82 @@ impl<'a> Context<'a> {
             None if exit.is_out_of_memory => Some(Killer::MemoryLimit),
             // Some sidecars finish their work and start again.
             None if exit.code == 0 && exit.probe.is_none() => None,
-            // A server exits with code 1 if it cannot start, and a rebooted node leaves 255.
-            None => (exit.count > 2 && ![1, 255].contains(&exit.code))
+            // A rebooted node leaves code 255.
+            None => (exit.count > 2 && !is_failed_start(exit) && exit.code != 255)
                 .then_some(Killer::Unknown { code: exit.code }),
         }
     }
 
-    /// The step that gives the pods a corrected template. A run needs every pod Ready, but deleting a
-    /// pod that is down takes nothing away.
-    fn roll_out(self, pods: &[PodName]) -> Option<NextStep> {
+    /// The step that gives these pods a corrected template. They come before the healthy pods, which
+    /// hold the quorum, and a run would need them to stay Ready.
+    fn roll_out(self, pods: &[PodName], health: &ClusterHealth) -> Option<NextStep> {
         let (cluster, set) = (self.observed.user_managed()?, self.observed.voters.known()?);
-        let down = set.outdated().find(|it| {
-            let name = &it.pod.name;
-            pods.contains(name)
-                && !it.ready
-                && !self.observed.node(name).is_some_and(NodeView::is_unsealed)
-                && set.held_up_by(name).is_none()
+        let is_idle = cluster.run == Fact::Known(None);
+        if !set.has_new_template_for(pods) {
+            let status = Command::baoctl("status", &cluster.reference);
+            return is_idle.then(|| NextStep::run("Then see how to roll that change out", status));
+        }
+        let serves = |pod: &Pod| {
+            pod.ready
+                || self
+                    .observed
+                    .node(&pod.pod.name)
+                    .is_some_and(NodeView::is_unsealed)
+        };
+        let needs_downtime = health.voters == health.quorum;
+        let may_stop_one = is_idle && health.serving == health.voters;
+        let keeps_data = |pod: &Pod| {
+            let found = self
+                .evidence
+                .servers()
+                .iter()
+                .find(|it| it.pod == pod.pod.name);
+            let data = found.and_then(|it| it.running.as_ref().unwrap_or(&it.next).data_location());
+            data.is_some_and(|it| it.backing.is_persistent())
+        };
+        let candidates = set.outdated().filter(|it| {
+            pods.contains(&it.pod.name)
+                && (!serves(it) || may_stop_one)
+                && keeps_data(it)
+                && set.held_up_by(&it.pod.name).is_none()
                 && set.partition().is_none_or(|held| it.ordinal >= held)
         });
-        match down {
+        match candidates.min_by_key(|it| (serves(it), health.leader.as_ref() == Some(&it.pod.name)))
+        {
             Some(pod) if pod.image != set.image => pending_change::of_image(self.observed),
             Some(pod) => Some(NextStep::run(
-                "If the template has the correction, recreate this pod, which is down. Then run \
-                 baoctl status again",
+                format!(
+                    "If the template has the correction, recreate this pod{}. Then run baoctl \
+                     status again",
+                    if needs_downtime && serves(pod) {
+                        ", which interrupts service"
+                    } else {
+                        ""
+                    }
+                ),
                 self.kubectl("delete pod").arg(&pod.pod.name),
             )),
-            None if cluster.run != Fact::Known(None) => None,
-            None if set.outdated().next().is_none() => Some(NextStep::run(
-                "Then see how to roll that change out",
-                Command::baoctl("status", &cluster.reference),
-            )),
-            None => Some(NextStep::run(
-                "If the template has the correction, roll it out while every pod is Ready",
-                Command::baoctl("upgrade rolling", &cluster.reference),
-            )),
+            None => may_stop_one.then(|| {
+                NextStep::run(
+                    "If the template has the correction, roll it out while every pod is Ready",
+                    Command::baoctl("upgrade rolling", &cluster.reference),
+                )
+            }),
         }
     }
 }
 
-pub(super) fn problems(context: Context<'_>) -> Vec<Problem> {
+pub(super) fn problems(
+    context: Context<'_>,
+    health: &ClusterHealth,
+    others: &[Problem],
+) -> Vec<Problem> {
+    // Another lasting problem, such as a pending change of the storage, can make a new pod harmful.
+    let may_replace = others.iter().all(|it| {
+        it.may_clear
+            || it.severity == Severity::Warning
+            || matches!(it.id, ProblemId::StartFailing | ProblemId::Sealed)
+    });
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for name in context.evidence.pods.keys() {
         for exit in context.recent_exits(name) {
@@ -168,7 +212,7 @@ pub(super) fn problems(context: Context<'_>) -> Vec<Problem> {
         Problem::new(ProblemId::Restarting, message)
             .evidence(counts.chain(event.map(|it| format!("event: {it}"))))
             .steps([fix])
-            .steps(context.roll_out(&pods))
+            .steps(context.roll_out(&pods, health).filter(|_| may_replace))
             .on(pods)
     });
     problems.collect()

@@ -77,10 +77,17 @@ impl Problems {
         let keeps_version = preflight.run.from == preflight.run.target.version;
         for problem in &self.all {
             let (gate, checks) = gate(problem.id);
+            // If an affected pod already has the template, the run would spread the problem.
+            let may_cure = preflight
+                .survey
+                .observed
+                .voters
+                .known()
+                .is_some_and(|it| it.has_new_template_for(&problem.pods));
             let verdict = match gate {
                 Gate::Passes | Gate::StopsFleet => continue,
                 _ if self.is_unfinished => Verdict::Warn,
-                Gate::StopsNewVersion if keeps_version => Verdict::Warn,
+                Gate::StopsNewVersion if keeps_version && may_cure => Verdict::Warn,
                 Gate::Stops | Gate::StopsNewVersion => Verdict::Fail,
             };
             let is_reported = |it: &Finding| {
@@ -99,10 +106,12 @@ impl Problems {
                         .is_none_or(|it| it.program != Command::BAOCTL || it.args[0] == "repair")
                 });
                 *finding = match (gate, verdict) {
-                    (Gate::StopsNewVersion, Verdict::Fail) => found.steps(steps).remedy(format!(
-                        "Roll the correction out before a new version. If this change is the \
-                         correction, pass --ignore-check {id}"
-                    )),
+                    (Gate::StopsNewVersion, Verdict::Fail) if may_cure => {
+                        found.steps(steps).remedy(format!(
+                            "Roll the correction out before a new version. If this change is the \
+                             correction, pass --ignore-check {id}"
+                        ))
+                    }
                     _ => found.steps(steps),
                 };
             }

@@ -90,3 +90,29 @@ fn every_problem_reaches_every_command_except_as_listed() {
         ]
     );
 }
+
+#[test]
+fn a_template_with_which_a_pod_keeps_restarting_is_not_rolled_out() {
+    for has_template in [false, true] {
+        let mut case = Healthy::new();
+        case.run.target.version = case.run.from.clone();
+        let set = case.world.voters_mut();
+        set.update_revision = "next".to_owned();
+        if has_template {
+            set.pods[2].revision.clone_from(&set.update_revision);
+        }
+        let problem =
+            Problem::new(ProblemId::Restarting, "the cause").on([set.pods[2].pod.name.clone()]);
+        let mut assessment = assess(&case.world.observed, &case.evidence);
+        assessment.problems.push(problem);
+        case.survey.observed = case.world.observed.clone();
+        let findings = check_assessed(
+            &case.preflight(),
+            &case.supplement,
+            &case.evidence,
+            &assessment,
+        );
+        let found = findings.iter().find(|it| it.message == "the cause");
+        assert_eq!(found.map(|it| it.verdict.stops()), Some(has_template));
+    }
+}
