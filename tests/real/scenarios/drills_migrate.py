@@ -14,11 +14,10 @@ from stack.scenarios_run import Context
 from .base import Scenario, check, image_of
 from .chart_case import GROUP, Entry, verdicts
 from .drill_case import NEWER, VERSION, Document, problems
-from .migrate_case import NO_SERVER_RESPONDS, OLD_IMAGE, REFUSED, Migration, printed, suggested
+from .migrate_case import CRITICAL, OLD_IMAGE, REFUSED, Migration, printed, suggested
 from .repair_case import advice
 from .secrecy import leaks
 
-_CRITICAL = 6
 _LATER = "written later"
 
 
@@ -69,7 +68,7 @@ def pending(ctx: Context) -> Entry:
     case.token = case.cluster.token()
     _diagnosed(case, 0)
     _upgrade_chart(case)
-    status = _diagnosed(case, _CRITICAL)
+    status = _diagnosed(case, CRITICAL)
     found = {it["id"]: it["severity"] for it in problems(status)}
     check(found == {"storage-change": "critical"}, f"status reports {found}")
     with KeyHolder(case.cluster, after=8):
@@ -87,7 +86,7 @@ def empty(ctx: Context) -> Entry:
     _upgrade_chart(case)
     files = case.restart()
     until(lambda: not case.cluster.node(0).health()["initialized"], 60, "the server starts empty")
-    _migrate_broken(case, files, _CRITICAL)
+    _migrate_broken(case, files, CRITICAL)
     _remove_old_files(case)
     # A running server would not notice that its own files are gone.
     case.restart()
@@ -100,7 +99,7 @@ def crashing(ctx: Context) -> Entry:
     case = Migration(ctx)
     case.token, case.flags = "", ()
     case.cluster.helm_upgrade(image_of(NEWER))
-    _migrate_broken(case, case.restart_into_crash(), NO_SERVER_RESPONDS)
+    _migrate_broken(case, case.restart_into_crash(), CRITICAL)
     return case.serves("raft", NEWER)
 
 

@@ -27,7 +27,7 @@ Command = list[str]
 
 REFUSED = 3
 NEW_VERSION, OLD_IMAGE = "--accept-new-version", "server.image.tag"
-NO_SERVER_RESPONDS = 10
+CRITICAL = 6
 _LOCKS = {"file": "core/_migration", "pebbledb": "pebbledb/marker.locked-by-baoctl"}
 _COMMAND_SECONDS = 120
 _MOST_ATTEMPTS = 5
@@ -177,7 +177,7 @@ class Migration(Case):
         self.restart_into_crash()
 
         def diagnosed() -> Document | None:
-            status = self.status("--check", expect=NO_SERVER_RESPONDS)
+            status = self.status("--check", expect=CRITICAL)
             return status if "a migration has locked its storage" in str(problems(status)) else None
 
         status = until(diagnosed, 30, "status names the lock")
