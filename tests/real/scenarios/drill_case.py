@@ -55,6 +55,14 @@ def diagnosed(case: Case, *expected: str, tolerated: tuple[str, ...] = ()) -> Do
     return dict(until(reported, 60, f"status reports {expected}", every=2))
 
 
+def rerouted(case: Case, tolerated: tuple[str, ...] = ()) -> Document:
+    """Run the printed steps that keep clients away from a lost node, and return the next result of `status`."""
+    status = diagnosed(case, "node-lost", tolerated=("dead-endpoint", *tolerated))
+    for step in (step for it in problems(status) if it["id"] == "dead-endpoint" for step in it["nextSteps"]):
+        case.ctx.stack.kubectl(*step["command"]["args"])
+    return diagnosed(case, "node-lost", tolerated=tolerated)
+
+
 def remedies(result: Document) -> list[Document]:
     """Return the printed steps whose commands change the cluster, except those that unseal."""
 

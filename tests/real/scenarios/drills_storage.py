@@ -17,7 +17,7 @@ from stack.scenarios_run import Context
 
 from .base import PLAIN_ADMIN, Audit, Scenario, check
 from .chart_case import GROUP, Entry, installed
-from .drill_case import TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies
+from .drill_case import TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies, rerouted
 from .repair_case import Case, self_joining
 
 _HELPER = "baoctl.openbao.org/helper"
@@ -101,7 +101,7 @@ def one_dead_node(ctx: Context) -> Entry:
     case.store(TEXT)
     with dead_node(cluster, 0) as node, KeyHolder(cluster):
         with _no_helper_mounts(case, 0), _replacing_volumes(case, 0) as incident:
-            status = diagnosed(case, "node-lost")
+            status = rerouted(case)
             _check_needs_node_off(case, incident.chosen(status), node)
             incident.resolve(status)
         return healthy(case)

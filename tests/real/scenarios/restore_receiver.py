@@ -23,7 +23,7 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, built, check
 from .chart_case import GROUP, Entry
-from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, remedies
+from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, remedies, rerouted
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
 
@@ -77,7 +77,7 @@ def node_off(ctx: Context, **values: Any) -> Entry:
     volume = volume_of(cluster, 0)
     with dead_node(cluster, 0), KeyHolder(cluster) if values.get("shamir") else nullcontext():
         _refuses_to_skip(case)
-        status = diagnosed(case, "node-lost", tolerated=("blocked", "no-leader", "withheld"))
+        status = rerouted(case, tolerated=("blocked", "no-leader", "withheld"))
         Incident(case, settle_seconds=25).resolve(status).check_used("--node-off")
         phase = cluster.api.get(f"{VOLUMES}/{volume}")["status"]["phase"]
         check(phase == "Released", f"the old volume is {phase}")
@@ -194,7 +194,7 @@ def _applied_by_minority(ctx: Context, lost: tuple[int, ...], **values: Any) -> 
         until(lambda: cluster.leader_ordinal() in others, 60, "a server with the old data leads")
         for volume in volumes:
             volume.leave_free(500)
-        diagnosed(case, "node-lost")
+        rerouted(case)
         yield case
 
 
@@ -224,7 +224,7 @@ def expired(ctx: Context) -> Entry:
         case.expire_marker()
         result = case.run("repair cancel", "--skip-unreachable")
         check("replace prod-0 with `baoctl repair member`" in str(result), f"no warning names prod-0: {result}")
-        case.paste(remedies(diagnosed(case, "node-lost")), "taint")
+        case.paste(remedies(rerouted(case)), "taint")
         until(lambda: cluster.node(0).ready, 120, "prod-0 returns with the snapshot")
         case.run("repair member", "prod-0")
         return _has_all_writes(case)
