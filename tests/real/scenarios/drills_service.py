@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from fixture import Writer, names
 from fixture.chart import ChartCluster
 from fixture.chart_values import PROBE_PATH
@@ -40,6 +42,11 @@ def _restarts(cluster: ChartCluster) -> int:
     """Return the highest restart count of a server."""
     pods = cluster.api.get(cluster.shape.path("pods"))["items"]
     return int(max(it["restartCount"] for pod in pods for it in pod["status"]["containerStatuses"]))
+
+
+def _patch(cluster: ChartCluster, resource: str, **operation: object) -> None:
+    """Apply one JSON Patch operation."""
+    cluster.stack.kubectl("-n", cluster.namespace, "patch", resource, "--type=json", "-p", json.dumps([operation]))
 
 
 def requests_hang(ctx: Context) -> Entry:
@@ -128,6 +135,75 @@ def service_deleted(ctx: Context) -> Entry:
     return healthy(case)
 
 
+def wrong_port(ctx: Context) -> Entry:
+    """A Service has endpoints, but no server listens on its target port."""
+    case, cluster = serving(ctx)
+    _patch(cluster, "service/prod-active", op="replace", path="/spec/ports/0/targetPort", value=8300)
+    until(lambda: not serves_every_request(cluster, "prod-active"), 30, "clients fail")
+    check_mentions(reported(case, "no-endpoint"), "prod-active", "port 8200")
+    check_exit(case, 5)
+    _patch(cluster, "service/prod-active", op="replace", path="/spec/ports/0/targetPort", value=8200)
+    check_services(cluster)
+    diagnosed(case)
+    return healthy(case)
+
+
+def unregistered(ctx: Context) -> Entry:
+    """The servers may not label their pods, so the active Service selects none."""
+    case, cluster = serving(ctx, replicas=1, retry_join=())
+    cluster.api.delete(cluster.shape.path("rolebindings", "prod-discovery-rolebinding"))
+    delete_all_pods(cluster)
+    check_mentions(reported(case, "no-endpoint", seconds=90), "prod-active", "service account")
+    cluster.helm_upgrade()
+    diagnosed(case)
+    return healthy(case)
+
+
+def frozen_standby(ctx: Context) -> Entry:
+    """A standby's process stops running, but its socket still accepts clients."""
+    case, cluster = serving(ctx, leader=0)
+    case.shell(2, "sleep 10; kill -STOP $(pidof bao)")
+    incident = Incident(case)
+    incident.run(first_command(reported(case, "dead-endpoint", seconds=90)))
+    check_services(cluster)
+    incident.run(first_command(reported(case, "unavailable"), "delete pod"))
+    diagnosed(case)
+    return healthy(case)
+
+
+def liveness_one_pod(ctx: Context) -> Entry:
+    """Only one pod has the mistyped probe so far, and a run would give it to the others."""
+    case, cluster = serving(ctx, leader=0)
+    cluster.helm_upgrade(liveness_probe=True, liveness_path=_MISTYPED_PATH, liveness_delay=25)
+    cluster.delete_pod(2)
+    reported(case, "restarting", seconds=180)
+    check(not (printed := remedies(case.runs[-1].result)), f"status prints {printed}")
+    until(lambda: cluster.node(2).ready, 90, "the pod looks healthy")
+    case.token = cluster.token()
+    run = case.start(*case.words("upgrade rolling"))
+    check_mentions(run.finish(expect=3, seconds=60).result, "keeps restarting")
+    cluster.helm_upgrade(liveness_probe=False)
+    command = until(lambda: first_command(reported(case, "restarting"), "delete pod"), 60, "status has the remedy")
+    Incident(case).run(command)
+    diagnosed(case)
+    return healthy(case)
+
+
+def sidecar_exits(ctx: Context) -> Entry:
+    """A standby's sidecar keeps failing. Its server works, but no run accepts a pod that is not Ready."""
+    case, cluster = serving(ctx, leader=0)
+    containers = "/spec/template/spec/containers"
+    sidecar = {"name": "shipper", "image": cluster.values.image, "command": ["sh", "-c", "sleep 5; exit 1"]}
+    _patch(cluster, "statefulset/prod", op="add", path=f"{containers}/-", value=sidecar)
+    cluster.delete_pod(2)
+    check_mentions(reported(case, "restarting", seconds=120)["message"], "shipper", "code 1")
+    _patch(cluster, "statefulset/prod", op="remove", path=f"{containers}/1")
+    command = until(lambda: first_command(reported(case, "restarting"), "delete pod"), 60, "status has the remedy")
+    Incident(case).run(command)
+    diagnosed(case)
+    return healthy(case)
+
+
 def service_deleted_in_run(ctx: Context) -> Entry:
     """The headless Service is deleted during a run, so the leader cannot find the first new pod."""
     case, cluster = serving(ctx)
@@ -186,6 +262,8 @@ def pod_addresses(ctx: Context) -> Entry:
     cluster.helm_upgrade(cluster_addr="")
     check_mentions(problem, "--accept-data-loss")
     incident = Incident(case)
+    incident.run(first_command(problem, "delete pod"))
+    until(lambda: not any(cluster.node(it).health()["sealed"] for it in range(3)), 60, "the servers start", every=1)
     incident.run(first_command(problem, "repair quorum"))
     check(incident.run([*incident.chosen(incident.result), "--accept-data-loss"]), f"it fails: {incident.result}")
     delete_all_pods(cluster)
@@ -249,6 +327,11 @@ SCENARIOS = [
     Scenario("drill-requests-hang", GROUP, "the leader's audit log blocks every request", requests_hang),
     Scenario("drill-service-deleted", GROUP, "the headless Service is deleted", service_deleted),
     Scenario("drill-service-deleted-in-run", GROUP, "that Service is deleted during a run", service_deleted_in_run),
+    Scenario("drill-wrong-port", GROUP, "a Service targets a port without a listener", wrong_port),
+    Scenario("drill-sidecar-exits", GROUP, "a standby's sidecar keeps failing", sidecar_exits),
+    Scenario("drill-unregistered", GROUP, "no pod gets the active label", unregistered),
+    Scenario("drill-frozen-standby", GROUP, "a standby's process is frozen", frozen_standby),
+    Scenario("drill-liveness-one-pod", GROUP, "one pod has a mistyped liveness probe", liveness_one_pod),
     Scenario("drill-seal-added", GROUP, "a Shamir cluster restarts with a seal stanza", seal_added),
     Scenario("drill-pod-addresses", GROUP, "Raft lists pod IPs, and all pods restart", pod_addresses),
     Scenario("drill-release-renamed", GROUP, "a new fullnameOverride leaves the data behind", release_renamed),
