@@ -109,7 +109,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             run_state.stopwatch.saw(&event, now);
             self.emit(event).await;
         }
-        self.report_done(run_state, &observed, now).await;
+        self.report_done(run_state, &observed).await;
         self.warn_outdated_again(run_state, &observed).await;
         observed
     }

@@ -46,12 +46,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     /// Reports each pod that has been upgraded and has passed its checks since the last
     /// observation.
-    pub(super) async fn report_done(
-        &self,
-        run_state: &mut RunState,
-        observed: &Observation,
-        now: Duration,
-    ) {
+    pub(super) async fn report_done(&self, run_state: &mut RunState, observed: &Observation) {
+        let now = self.ports.clock.monotonic();
         let done = statefulset_step::done(&self.world(run_state, observed));
         let of = [Pool::ReadReplicas, Pool::Voters]
             .into_iter()
