@@ -179,7 +179,10 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         ),
         _ => NextStep::run("To roll back", beginning.command("upgrade rollback")),
     };
-    let undo = (can_roll_back && !may_have_led && run.from_image.is_some())
+    // An operator that has only its lock left to release has forgotten the earlier version.
+    let has_way_back =
+        (run.from_image.as_ref()).is_some_and(|it| *it != run.target.image || colours.is_some());
+    let undo = (can_roll_back && !may_have_led && has_way_back)
         .then(|| another_target::after_revert(undo, run, Some(cluster)));
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
