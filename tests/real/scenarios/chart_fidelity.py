@@ -23,6 +23,8 @@ _VARIANTS: list[dict[str, Any]] = [
     {"replicas": 5, "policy": "Parallel"},
     {"retry_join": (0, 1), "http_readiness": True, "liveness_probe": True, "log_format": "json"},
     {"anti_affinity": True, "liveness_probe": True, "liveness_path": "/v1/sys/leader", "liveness_delay": 5},
+    {"http_readiness": True, "readiness_path": "/v1/sys/leader", "resources": {"requests": {"cpu": "100m"}}},
+    {"openshift": True, "secret_mode": 0o440, "node_selector": {"pool": "servers"}},
     {"budget": False, "set_node_id": True, "api_addr": "https://bao.example:8200"},
     {"name": "keys", "release": "openbao", "config_annotation": True, "service_registration": False},
 ]
