@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import json
-import socketserver
-import threading
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from pathlib import Path
 
 from fixture import Writer
+from fixture.audit_collector import AuditCollector
 from fixture.lost_nodes import lost_nodes
 from fixture.waiting import until
 from stack.errors import NotAvailable
@@ -19,7 +19,8 @@ from stack.relay import Relay
 from stack.scenarios_run import Context
 from stack.workers import Worker
 
-from .base import PLAIN_ADMIN, Scenario, check
+from .base import PLAIN_ADMIN, Scenario, check, entry, image_of
+from .chart import served
 from .chart_case import GROUP, Entry
 from .drill_case import Incident, affected, healthy, problems, read_status, remedies
 from .events import done
@@ -37,6 +38,7 @@ from .service_case import (
     serves_every_request,
     serving,
 )
+from .trial_case import IRREVERSIBLE, NEW, OLD, Tried
 
 _API_SERVER_PORT = 6443
 
@@ -92,17 +94,34 @@ def two_nodes_killed(ctx: Context) -> Entry:
     return {**healthy(case), "lost_nodes": figures}
 
 
-def silent_connections(ctx: Context) -> Entry:
-    """baoctl's connections fall silent after its first eviction, so its watches miss the replacement."""
+@contextlib.contextmanager
+def _relayed(ctx: Context, round_trip_ms: float) -> Iterator[tuple[Relay, Path]]:
+    """Yield a relay to the API server, and an administrator's kubeconfig that uses it."""
     if not ctx.stack.local:
         raise NotAvailable("the connections to an external cluster cannot be relayed")
-    case, cluster = serving(ctx)
-    before = pod_uids(cluster)
-    with Relay((NODE_IP, _API_SERVER_PORT), round_trip_ms=50) as relay, Writer(cluster, period=0.2) as writer:
+    with Relay((NODE_IP, _API_SERVER_PORT), round_trip_ms) as relay:
         config = json.loads(ctx.stack.kubeconfig_for(PLAIN_ADMIN).read_text())
         config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{relay.port}"
-        case.kubeconfig = ctx.stack.workdir / "relayed.kubeconfig"
-        case.kubeconfig.write_text(json.dumps(config))
+        kubeconfig = ctx.stack.workdir / "relayed.kubeconfig"
+        kubeconfig.write_text(json.dumps(config))
+        yield relay, kubeconfig
+
+
+def slow_api(ctx: Context) -> Entry:
+    """Every API call takes one second longer, and the run still recognizes the effects of its own requests."""
+    user = Tried(ctx)
+    user.cluster.helm_upgrade(image_of(NEW))
+    with _relayed(ctx, round_trip_ms=1000) as (_, user.kubeconfig), served(ctx, user.cluster, NEW) as beside:
+        run = user.start("upgrade rolling", "--yes", *IRREVERSIBLE).finish(seconds=900)
+    check("did not cause it" not in run.stdout + run.stderr, f"the run reports a foreign change: {run.stdout_path}")
+    return entry(OLD, NEW, [run], beside)
+
+
+def silent_connections(ctx: Context) -> Entry:
+    """baoctl's connections fall silent after its first eviction, so its watches miss the replacement."""
+    case, cluster = serving(ctx)
+    before = pod_uids(cluster)
+    with _relayed(ctx, round_trip_ms=50) as (relay, case.kubeconfig), Writer(cluster, period=0.2) as writer:
         # A watch expires after five minutes, so the run times out unless baoctl replaces the dead ones.
         run = restart(case, "--timeout", "4m")
         evicted = run.until(done("release")).pod
@@ -114,26 +133,6 @@ def silent_connections(ctx: Context) -> Entry:
     return {**healthy(case), "lost": writer.report["lost"], "baoctl_seconds": [run.seconds]}
 
 
-class _Discard(socketserver.BaseRequestHandler):
-    def handle(self) -> None:
-        with contextlib.suppress(OSError):
-            while self.request.recv(65536):
-                pass
-
-
-@contextlib.contextmanager
-def _audit_collector() -> Iterator[str]:
-    """Yield the stanza of a socket audit device whose collector runs outside the pods."""
-    with socketserver.ThreadingTCPServer((NODE_IP, 0), _Discard) as server:
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        options = f'address = "{NODE_IP}:{server.server_address[1]}" socket_type = "tcp"'
-        try:
-            yield f'audit "socket" "siem" {{ options {{ {options} }} }}\n'
-        finally:
-            server.shutdown()
-
-
 def audit_blocked(ctx: Context) -> Entry:
     """The only server restarts with a new audit device, whose packets a NetworkPolicy drops."""
     case, cluster = serving(ctx, replicas=1, retry_join=())
@@ -141,8 +140,8 @@ def audit_blocked(ctx: Context) -> Entry:
     allowed = {"ports": [{"port": _API_SERVER_PORT}, {"port": 53, "protocol": "UDP"}]}
     spec = {"podSelector": {"matchLabels": {"component": "server"}}, "policyTypes": ["Egress"], "egress": [allowed]}
     cluster.api.create(policies, {"metadata": {"name": "servers"}, "spec": spec})
-    with _audit_collector() as stanza:
-        cluster.helm_upgrade(extra_config=stanza)
+    with AuditCollector() as collector:
+        cluster.helm_upgrade(extra_config=collector.stanza)
         run = restart(case, "--allow-downtime", "--no-trial", "--start-timeout", "60s").finish(HALTED, seconds=240)
         # Preflight lists the new stanza, so its findings prove nothing.
         check_mentions({**run.result, "findings": None, "warnings": None}, "audit", "siem")
@@ -177,5 +176,6 @@ SCENARIOS = [
         partial(leader_node_lost, fault=Worker.cut),
         nodes=3,
     ),
+    Scenario("drill-slow-api", GROUP, "an upgrade with one second added to every API call", slow_api),
     Scenario("drill-silent-connections", GROUP, "baoctl's connections fall silent during a run", silent_connections),
 ]

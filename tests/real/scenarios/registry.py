@@ -11,6 +11,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver,
+               egress, released_rights, replacement, staying_up, trial_control, untested_changes,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, voters, write_gap)
 
@@ -39,4 +40,5 @@ def all_scenarios():
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
             *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS,
             *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *drills_network.SCENARIOS,
-            *drills_service.SCENARIOS]
+            *drills_service.SCENARIOS, *egress.SCENARIOS, *replacement.SCENARIOS, *staying_up.SCENARIOS,
+            *trial_control.SCENARIOS, *untested_changes.SCENARIOS, *released_rights.SCENARIOS]

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 from fixture import Writer
 from fixture.chart import ChartCluster
+from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, check
+from .base import NAMESPACE, ON, Baoctl, check
 from .chart import access, token
 from .chart_case import check_secret, installed
+from .events import done
 from .rest import pod_uids
 
 Result = dict[str, Any]
@@ -21,10 +23,12 @@ Result = dict[str, Any]
 OLD, NEW = "2.6.2", "2.7.2"
 POD = "baoctl-prod-trial"
 REFUSED = 3
+REPLACEMENT = "workload.replacement"
 # Shorter than an election or a restart.
 _GAP_MS = 5000
 IRREVERSIBLE = ("--accept-one-way", "--allow-no-snapshot")
-RESTART = ("--restart", "--allow-downtime")
+DOWNTIME = "--allow-downtime"
+RESTART = ("--restart", DOWNTIME)
 
 
 def audit_file(name: str, path: str, options: str = "") -> str:
@@ -62,12 +66,38 @@ def untouched(cluster: ChartCluster) -> Iterator[None]:
     check_secret(cluster)
 
 
+@contextlib.contextmanager
+def applied(ctx: Context, *objects: dict[str, Any]) -> Iterator[None]:
+    """Keep these objects in the cluster during the block."""
+    ctx.stack.apply(*objects)
+    try:
+        yield
+    finally:
+        for it in objects:
+            ctx.stack.kubectl("delete", "-n", NAMESPACE, it["kind"], it["metadata"]["name"])
+
+
+@contextlib.contextmanager
+def quota(ctx: Context, hard: Mapping[str, str]) -> Iterator[None]:
+    """Enforce a ResourceQuota during the block."""
+    metadata = {"name": "budget", "namespace": NAMESPACE}
+    with applied(ctx, {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": hard}}):
+        path = f"/api/v1/namespaces/{NAMESPACE}/resourcequotas/budget"
+        until(lambda: ctx.stack.api("GET", path)["status"]["used"], 30, "the quota counts the pods")
+        yield
+
+
+def enforce_pod_security(ctx: Context, level: str) -> None:
+    """Set the Pod Security level of the cluster's namespace."""
+    ctx.stack.kubectl("label", "--overwrite", "namespace", NAMESPACE, f"pod-security.kubernetes.io/enforce={level}")
+
+
 class Tried:
     """A chart cluster, and a user with the administrator's token."""
 
-    def __init__(self, ctx: Context, **values: Any) -> None:
+    def __init__(self, ctx: Context, to: str = NEW, **values: Any) -> None:
         self.ctx = ctx
-        self.cluster = installed(ctx, OLD, NEW, **{"policy": "Parallel", "http_readiness": True, **values})
+        self.cluster = installed(ctx, OLD, to, **{"policy": "Parallel", "http_readiness": True, **values})
         self.kubeconfig: Path | None = None
 
     def start(self, command: str, *flags: object) -> Baoctl:
@@ -84,6 +114,20 @@ class Tried:
     def upgrade(self, *flags: object, expect: int | tuple[int, ...] = 0) -> Result:
         """Run a rolling upgrade without a prompt."""
         return self.run("upgrade rolling", "--yes", *flags, expect=expect)
+
+    def refused(self, check_id: str, text: str, *flags: object) -> Result:
+        """Check that an upgrade fails this check with this text. If a run begins instead, fail at once."""
+        run = self.start("upgrade rolling", "--yes", *flags)
+        until(lambda: not run.running or run.saw(done("begin")), 300, "the checks finish")
+        check(not run.saw(done("begin")), f"a run began, although {check_id} must fail with {text!r}")
+        result: Result = run.finish(REFUSED).result
+        expect(result, "fail", text, check_id)
+        check(self.pod() is None, "the refused upgrade left the trial's pod")
+        return result
+
+    def is_trial(self, address: str) -> bool:
+        """Return whether the trial's pod has this address."""
+        return bool((self.pod() or {}).get("status", {}).get("podIP") == address)
 
     def pod(self) -> Result | None:
         """Return the trial's pod."""

@@ -14,11 +14,12 @@ from fixture import chart_release
 from fixture.chart_imitation import CONFIG_KEY
 from fixture.chart_values import PLUGIN_DIRECTORY
 from fixture.cloud import Cloud
+from fixture.pod_webhook import like_eks, mutating_pods
 from fixture.transit import transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import PLAIN_ADMIN, Audit, Baoctl, Scenario, check, entry, image_of
+from .base import NAMESPACE, PLAIN_ADMIN, Audit, Baoctl, Scenario, check, entry, image_of
 from .chart import token
 from .chart_case import GROUP, Entry, check_secret, installed
 from .migrate_case import printed
@@ -104,7 +105,7 @@ def unwritable_audit_file(ctx: Context) -> Entry:
 
 def kms(ctx: Context) -> Entry:
     """The trial separates a KMS that denies the seal from one that only its own pod cannot reach."""
-    with Cloud() as cloud:
+    with Cloud() as cloud, mutating_pods(ctx.stack, NAMESPACE, like_eks):
         user = Tried(ctx, replicas=1, **cloud.values())
         cluster = user.cluster
         with untouched(cluster):
@@ -115,8 +116,8 @@ def kms(ctx: Context) -> Entry:
             cloud.denied = ("Decrypt",)
             expect(user.upgrade(*RESTART, expect=REFUSED), "fail", "kms:Decrypt is denied")
             cloud.denied = ()
-        cloud.blocks = lambda address: address not in [it.address for it in cluster.nodes()]
-        expect(user.upgrade(*RESTART), "warn", "the leader reaches it")
+        cloud.blocks = user.is_trial
+        expect(user.upgrade(*RESTART), "warn", cloud.address)
         cloud.blocks = lambda _: False
         config = f'plugin_directory = "{PLUGIN_DIRECTORY}"\nplugin_auto_download = true\n'
         cluster.helm_upgrade(image_of(NEW), extra_config=config + stanza(cloud, "kms", "awskms"), plugin_volume=True)
@@ -126,7 +127,7 @@ def kms(ctx: Context) -> Entry:
 
 
 def revoked_seal_token(ctx: Context) -> Entry:
-    """`migrate` keeps the server running while its transit token is revoked."""
+    """`migrate` and `migrate --use` keep the server running while its transit token is revoked."""
 
     def keys(*words: str) -> None:
         ctx.stack.kubectl("-n", "keys", "exec", "keys", "--", "bao", "token", *words)
@@ -152,6 +153,13 @@ def revoked_seal_token(ctx: Context) -> Entry:
         cluster.helm_upgrade(standalone_config=config("raft", "second-token"))
         Baoctl(ctx, *words, output="json", environment=token(cluster)).finish()
         check_secret(cluster)
+
+        cluster.helm_upgrade(standalone_config=config("file", "second-token"))
+        keys("revoke", "second-token")
+        with untouched(cluster):
+            run = Baoctl(ctx, *words, "--use", "file:/openbao/data", output="json", environment=token(cluster))
+            result = run.finish(REFUSED).result
+        check("permission denied" in result["error"]["message"], f"the refusal of --use: {result}")
     return entry(OLD, OLD, replicas=1, exit_code=0)
 
 
@@ -190,7 +198,7 @@ def other_changes(ctx: Context) -> Entry:
 
 
 def pod_changes(ctx: Context) -> Entry:
-    """A change to a part that the trial's pod lacks is refused or named. `resume` replaces a pod that never ran."""
+    """Bad changes of the pod template are refused. `resume` replaces a pod that never ran."""
     user = Tried(ctx, replicas=1)
     cluster = user.cluster
     original = cluster.object("statefulsets", "prod")["spec"]["template"]
@@ -207,7 +215,6 @@ def pod_changes(ctx: Context) -> Entry:
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "absent"}}}
     with untouched(cluster):
         for change, verdict, text in (
-            (server(resources={"requests": {"memory": "512Gi"}}), "warn", "your change to the resource requests"),
             (server(resources={"limits": {"memory": "12Mi"}}), "fail", "memory limit"),
             (server(securityContext={"readOnlyRootFilesystem": True}), "fail", "/tmp/storageconfig.hcl"),
             ({"volumes": [*original["spec"]["volumes"], claim]}, "fail", "absent does not exist"),
@@ -228,7 +235,8 @@ def pod_changes(ctx: Context) -> Entry:
         expect(run.finish(REFUSED).result, "fail", "prod-config changed")
         cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: cluster.values.config()}})
 
-    set_template(server(resources={"requests": {"memory": "512Gi"}}))
+    # This only causes a warning, because an autoscaler could add such a node.
+    set_template({"nodeSelector": {"pool": "absent"}})
     run = user.start("upgrade rolling", "--yes", "--allow-downtime", "--no-trial")
     until(lambda: "Unschedulable" in str(cluster.object("pods", "prod-0")), 90, "the new pod is unschedulable")
     run.kill()

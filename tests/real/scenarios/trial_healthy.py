@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import os
 import secrets
 import signal
 import time
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -32,7 +30,21 @@ from .drills_postgresql import database
 from .locked import locked
 from .migrate_case import printed
 from .printed_role import ACCOUNT, printed_role
-from .trial_case import IRREVERSIBLE, NEW, OLD, POD, REFUSED, RESTART, Tried, audit_file, expect, untouched
+from .trial_case import (
+    IRREVERSIBLE,
+    NEW,
+    OLD,
+    POD,
+    REFUSED,
+    RESTART,
+    Tried,
+    applied,
+    audit_file,
+    enforce_pod_security,
+    expect,
+    quota,
+    untouched,
+)
 
 _LOADED = "decrypted the cluster's keys"
 _UNKNOWN = 10
@@ -49,7 +61,7 @@ def _upgrade(user: Tried, text: str, *flags: str, **changes: Any) -> Entry:
 def shamir(ctx: Context) -> Entry:
     """The servers use TLS, and their namespace enforces Pod Security `restricted`."""
     user = Tried(ctx, shamir=True, tls=True, retry_join=(0, 1), restricted=True)
-    ctx.stack.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=restricted")
+    enforce_pod_security(ctx, "restricted")
     with KeyHolder(user.cluster):
         return _upgrade(user, "need the unseal keys", "--wait-for-unseal")
 
@@ -70,16 +82,6 @@ def operator(ctx: Context) -> Entry:
         run = upgrade(ctx, NEW, "--as-operator", *IRREVERSIBLE).finish()
     expect(run.result, "pass", _LOADED)
     return entry(OLD, NEW, [run], beside)
-
-
-@contextlib.contextmanager
-def _applied(ctx: Context, *objects: dict[str, Any]) -> Iterator[None]:
-    ctx.stack.apply(*objects)
-    try:
-        yield
-    finally:
-        for it in objects:
-            ctx.stack.kubectl("delete", "-n", NAMESPACE, it["kind"], it["metadata"]["name"])
 
 
 def _only_owned_pods() -> list[dict[str, Any]]:
@@ -112,10 +114,11 @@ def limits(ctx: Context) -> Entry:
         expect(user.run("preflight", "--trial"), "pass", _LOADED)
     user.kubeconfig = None
 
-    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "spec": {"hard": {"pods": "1"}}}
-    quota["metadata"] = {"name": "one-pod", "namespace": NAMESPACE}
-    for objects, text in (([quota], "exceeded quota"), (_only_owned_pods(), "only-owned-pods")):
-        with _applied(ctx, *objects):
+    for limit, text in (
+        (quota(ctx, {"pods": "1"}), "exceeded quota"),
+        (applied(ctx, *_only_owned_pods()), "only-owned-pods"),
+    ):
+        with limit:
             until(refuses_pods, 30, "Kubernetes refuses another pod")
             expect(user.upgrade(*RESTART), "warn", text)
         until(lambda: not refuses_pods(), 30, "Kubernetes accepts another pod")
@@ -135,7 +138,7 @@ def containers(ctx: Context) -> Entry:
     with Cloud() as cloud:
         image, mount = image_of(OLD), {"name": "plugins", "mountPath": PLUGIN_DIRECTORY}
         download = f"wget -O {PLUGIN_DIRECTORY}/probe http://{cloud.address}/probe; chmod 755 {PLUGIN_DIRECTORY}/probe"
-        others = {
+        others: dict[str, Any] = {
             "init_containers": (
                 {"name": "plugins", "image": image, "command": ["sh", "-ec", download], "volumeMounts": [mount]},
                 {"name": "unneeded", "image": image, "command": ["true"]},

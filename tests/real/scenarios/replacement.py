@@ -1,0 +1,154 @@
+"""A server is stopped only if Kubernetes can create and schedule its new pod."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+from collections.abc import Iterator
+
+from fixture.chart import ChartCluster
+from fixture.chart_values import PROBE_PATH
+from stack.scenarios_run import Context
+
+from .base import Scenario, check, entry, image_of
+from .chart import served
+from .chart_case import GROUP, Entry, check_secret
+from .events import done
+from .repair_case import advice
+from .rest import pod_uids
+from .restarted import renewed
+from .service_case import first_command
+from .trial_case import (
+    DOWNTIME,
+    IRREVERSIBLE,
+    NEW,
+    OLD,
+    REPLACEMENT,
+    Tried,
+    enforce_pod_security,
+    expect,
+    quota,
+    untouched,
+)
+
+_TAINT = "karpenter.sh/disrupted"
+# Long enough for a run that ignores a cordon to move the leadership.
+_CORDON_SECONDS = 20
+
+
+def _cpu(request: str) -> dict[str, dict[str, str]]:
+    return {"requests": {"cpu": request}}
+
+
+def _node_of(cluster: ChartCluster, pod: str) -> str:
+    return str(cluster.object("pods", pod)["spec"]["nodeName"])
+
+
+@contextlib.contextmanager
+def _node_spec(ctx: Context, node: str, **fields: object) -> Iterator[None]:
+    """Set fields of a node's spec during the block."""
+    ctx.stack.api("PATCH", f"/api/v1/nodes/{node}", {"spec": fields})
+    try:
+        yield
+    finally:
+        ctx.stack.api("PATCH", f"/api/v1/nodes/{node}", {"spec": dict.fromkeys(fields)})
+
+
+def _refused_until_uncordoned(user: Tried, node: str, *flags: str) -> None:
+    """Check that a cordon refuses the upgrade, and that the printed command ends the cordon."""
+    stack = user.ctx.stack
+    with _node_spec(user.ctx, node, unschedulable=True):
+        result = user.refused(REPLACEMENT, node, *flags)
+        steps = [step for it in result["findings"] for step in it.get("nextSteps", ())]
+        stack.kubectl(*first_command({"nextSteps": advice(result) + steps}, "uncordon")[1:])
+        check(not stack.api("GET", f"/api/v1/nodes/{node}")["spec"].get("unschedulable"), f"{node} is still cordoned")
+
+
+def one_server(ctx: Context) -> Entry:
+    """Bad requests, probes and references are refused. A quota that the old pod fills exactly is accepted."""
+    user = Tried(ctx, to=OLD, replicas=1, resources=_cpu("100m"))
+    cluster, before = user.cluster, pod_uids(user.cluster)
+    with untouched(cluster):
+        cluster.helm_upgrade(resources=_cpu("1000"))
+        user.refused(REPLACEMENT, "cpu", DOWNTIME)
+        cluster.helm_upgrade(resources=_cpu("300m"))
+        with quota(ctx, {"requests.cpu": "200m"}):
+            user.refused(REPLACEMENT, "quota", DOWNTIME)
+
+        cluster.helm_upgrade(resources=_cpu("100m"), readiness_path="/v1/sys/healthz")
+        user.refused(REPLACEMENT, "readiness", DOWNTIME)
+        cluster.helm_upgrade(readiness_path=PROBE_PATH, liveness_probe=True, liveness_path="/v1/sys/healthz")
+        user.refused(REPLACEMENT, "liveness", DOWNTIME)
+
+        # The volume can move, and an autoscaler could add a matching node.
+        cluster.helm_upgrade(liveness_path=PROBE_PATH, node_selector={"pool": "absent"})
+        expect(user.run("preflight", DOWNTIME), "warn", "node", REPLACEMENT)
+        cluster.helm_upgrade(node_selector=None)
+
+        for field, original in (("serviceAccountName", "prod"), ("priorityClassName", None)):
+            cluster.patch("statefulsets", "prod", {"spec": {"template": {"spec": {field: "absent"}}}})
+            user.refused(REPLACEMENT, "absent", DOWNTIME)
+            cluster.patch("statefulsets", "prod", {"spec": {"template": {"spec": {field: original}}}})
+
+        enforce_pod_security(ctx, "restricted")
+        user.refused(REPLACEMENT, "restricted", DOWNTIME)
+        enforce_pod_security(ctx, "baseline")
+    with quota(ctx, {"requests.cpu": "100m", "pods": "1"}):
+        expect(user.upgrade(DOWNTIME), "pass", "", REPLACEMENT)
+    renewed(before, cluster)
+    check_secret(cluster)
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
+def pinned(ctx: Context) -> Entry:
+    """The node with the only server's volume rejects the new pod, while a trial could run on another node."""
+    user = Tried(ctx, to=OLD, replicas=1, storage_class="node-local")
+    cluster, before = user.cluster, pod_uids(user.cluster)
+    node = _node_of(cluster, "prod-0")
+    other = next(it for it in ctx.stack.workers if it != node)
+    with untouched(cluster):
+        cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": other})
+        user.refused(REPLACEMENT, node, DOWNTIME)
+        cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": node}, resources=_cpu("1000"))
+        user.refused(REPLACEMENT, "cpu", DOWNTIME)
+        cluster.helm_upgrade(node_selector=None, resources=_cpu("100m"))
+        with _node_spec(ctx, node, taints=[{"key": _TAINT, "effect": "NoSchedule"}]):
+            user.refused(REPLACEMENT, _TAINT, DOWNTIME)
+        _refused_until_uncordoned(user, node, DOWNTIME)
+    cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": node})
+    with _node_spec(ctx, other, unschedulable=True):
+        expect(user.upgrade(DOWNTIME), "pass", "", REPLACEMENT)
+    renewed(before, cluster)
+    check_secret(cluster)
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
+def cordon(ctx: Context) -> Entry:
+    """The leader's node holds its volume, and is cordoned before a run and again during one."""
+    user = Tried(ctx, storage_class="node-local")
+    cluster, before = user.cluster, pod_uids(user.cluster)
+    leader = cluster.leader()
+    node = _node_of(cluster, leader)
+    cluster.helm_upgrade(image_of(NEW))
+    with untouched(cluster):
+        _refused_until_uncordoned(user, node, *IRREVERSIBLE)
+    with served(ctx, cluster, NEW) as beside:
+        run = user.start("upgrade rolling", "--yes", *IRREVERSIBLE)
+        run.until(done("release"))
+        with _node_spec(ctx, node, unschedulable=True):
+            run.until(lambda it: it.type in ("waiting", "heartbeat", "warning") and node in json.dumps(it.body))
+            time.sleep(_CORDON_SECONDS)
+            check(run.running, f"the run did not wait: {run.account()}")
+            check(pod_uids(cluster)[leader] == before[leader], f"{leader} was stopped on a cordoned node")
+            check(cluster.versions().get(cluster.leader()) == OLD, "the run passed the point of no return")
+        run.finish()
+    check_secret(cluster)
+    return entry(OLD, NEW, [run], beside)
+
+
+SCENARIOS = [
+    Scenario("replacement-one-server", GROUP, "the only server's new pod could not run", one_server),
+    Scenario("replacement-pinned", GROUP, "the node with the volume rejects the new pod", pinned, nodes=3),
+    Scenario("replacement-cordon", GROUP, "the node with the leader's volume is cordoned", cordon, nodes=3),
+]
