@@ -34,7 +34,7 @@ pub(crate) struct Evidence {
     /// majority of the pods confirms a leader.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     pub(crate) reads: BTreeMap<PodName, TestRead>,
-    /// For each standby that was behind, its applied index a few seconds later.
+    /// The applied index of each standby that was behind, if it was the same a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
     /// For each standby that named another leader than the majority, its response a moment later.
     pub(crate) named_later: BTreeMap<PodName, LeaderAnswer>,

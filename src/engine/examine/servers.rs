@@ -57,10 +57,9 @@ pub(super) async fn test<K, B: BaoNodes, C: Clock>(
     let reads = unsealed(observed).filter(|_| leadership::is_claimed(observed));
     let reads = reads.map(async |pod| (name(pod), Box::pin(test_read(ports, pod, observed)).await));
     let indexes = lagging(observed).map(async |pod| {
-        Some((
-            name(pod),
-            Box::pin(applied_later(ports, pod, observed)).await?,
-        ))
+        let later = Box::pin(applied_later(ports, pod, observed)).await?;
+        // A halt also assesses a newer observation, in which an index that advanced would seem stuck.
+        (observed.node(&pod.pod.name)?.applied_index()? == later).then(|| (name(pod), later))
     });
     let named = leadership::dissenters(observed)
         .into_iter()

@@ -145,9 +145,13 @@ struct Cluster {
 impl Cluster {
     /// Runs a test on a thread with the stack that rehearsals need.
     fn test(scenario: &'static str, test: fn(&Self)) {
+        Self::test_with_seed(1, scenario, test);
+    }
+
+    fn test_with_seed(seed: u64, scenario: &'static str, test: fn(&Self)) {
         let run = move || {
             let scenario = Scenario::parse(&format!("name: verify\n{scenario}")).expect("valid");
-            let world = Shared::new(fixture::world(&scenario, 1));
+            let world = Shared::new(fixture::world(&scenario, seed));
             let executor = Executor::new(world.clone(), Pace::Max, Arc::default());
             let executor = executor.expect("an executor");
             test(&Self {
@@ -265,13 +269,16 @@ fn a_blue_green_upgrade_runs_the_verify_command_in_each_phase() {
 
 #[test]
 fn a_verify_failure_at_the_start_leaves_no_run_record_or_lock() {
-    Cluster::test("to: 2.7.2", |cluster| {
-        let line = format!("upgrade rolling {ONE_WAY} {VERIFY}");
-        let halt = cluster.halt(&line, ("start", Behavior::Fails));
-        assert!(halt.next[0].contains("baoctl upgrade rolling"), "{halt:?}");
-        assert!(!cluster.stored().contains("baoctl.openbao.org/run"));
-        assert!(!cluster.stored().contains("operationLock"));
-    });
+    // Some seeds halt while the standbys are a few entries behind, which is no risk.
+    for seed in 1..=15 {
+        Cluster::test_with_seed(seed, "to: 2.7.2", |cluster| {
+            let line = format!("upgrade rolling {ONE_WAY} {VERIFY}");
+            let halt = cluster.halt(&line, ("start", Behavior::Fails));
+            assert!(halt.next[0].contains("baoctl upgrade rolling"), "{halt:?}");
+            assert!(!cluster.stored().contains("baoctl.openbao.org/run"));
+            assert!(!cluster.stored().contains("operationLock"));
+        });
+    }
 }
 
 #[test]
