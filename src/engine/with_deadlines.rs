@@ -39,7 +39,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Lease, Leases, PodEvidence,
-        PortError, Progress, Workloads, WriteMode, of_requests, within, within_or,
+        PortError, Progress, Workloads, WriteMode, of_requests, while_answered, within, within_or,
     },
 };
 
@@ -243,9 +243,11 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
 }
 
 impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
-    forward! {
-        within |_| PROBE;
-        fn seal_status(pod: &Pod) -> SealStatus;
+    async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
+        let call = Box::pin(self.port.seal_status(pod));
+        while_answered(self.clock, PROBE, call)
+            .await
+            .map_err(PortError::NoAnswer)?
     }
 
     forward! {
@@ -277,10 +279,8 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     }
 
     async fn probe(&self, pod: &Pod) -> NodeView {
-        within_or(self.clock, PROBE, self.port.probe(pod), |why| {
-            NodeView::unknown(&why)
-        })
-        .await
+        let view = while_answered(self.clock, PROBE, Box::pin(self.port.probe(pod))).await;
+        view.unwrap_or_else(|why| NodeView::unknown(&why))
     }
 
     async fn snapshot(

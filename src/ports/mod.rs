@@ -19,6 +19,7 @@ pub use error::{PortError, dry_run_of};
 pub use nodes::BaoNodes;
 pub(crate) use probes::Probes;
 pub(crate) use verify::{Execution, VerifyCommand};
+pub(crate) use within::while_answered;
 pub use within::{of_requests, within, within_or};
 
 use std::{collections::BTreeMap, time::Duration};

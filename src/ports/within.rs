@@ -1,8 +1,17 @@
 //! Timeouts for port calls, measured by a given clock.
 
-use std::{future::Future, pin::pin, time::Duration};
+use std::{
+    cell::Cell,
+    future::{Future, poll_fn},
+    pin::{Pin, pin},
+    time::Duration,
+};
 
-use futures::future::{Either, select};
+use futures::{
+    StreamExt as _,
+    future::{Either, select},
+    stream::FuturesUnordered,
+};
 
 use super::{Clock, PortError};
 
@@ -46,6 +55,33 @@ pub fn within_or<T, C: Clock>(
             Either::Right(((), _)) => {
                 otherwise(format!("timed out after {} s", limit.as_secs_f64()))
             }
+        }
+    }
+}
+
+/// Like `within`, but the timeout restarts whenever the call is woken, as by a response. A call of
+/// several requests then works on a slow connection, and a silent server still costs only `limit`.
+pub(crate) async fn while_answered<T>(
+    clock: &impl Clock,
+    limit: Duration,
+    mut call: Pin<Box<impl Future<Output = T>>>,
+) -> Result<T, String> {
+    const MOST_ROUND_TRIPS: u32 = 5;
+    let began = clock.monotonic();
+    let woken = Cell::new(began);
+    // This set polls its future only after that future's own waker was called.
+    let mut call = FuturesUnordered::from_iter([poll_fn(|context| {
+        woken.set(clock.monotonic());
+        call.as_mut().poll(context)
+    })]);
+    loop {
+        let end = (woken.get() + limit).min(began + limit * MOST_ROUND_TRIPS);
+        let left = end.saturating_sub(clock.monotonic());
+        if left.is_zero() {
+            return Err(format!("timed out after {} s", limit.as_secs_f64()));
+        }
+        if let Some(answer) = within_or(clock, left, call.next(), |_| None).await {
+            return Ok(answer);
         }
     }
 }

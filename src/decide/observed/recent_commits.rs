@@ -4,7 +4,7 @@
 //! Only a recently committed entry shows that it still receives entries. baoctl checks this before
 //! it removes a pod, so that the remaining voters can still commit.
 
-use std::time::Duration;
+use std::{ops::RangeInclusive, time::Duration};
 
 /// The number of observations for which an entry counts as recent.
 const OBSERVATIONS: usize = 3;
@@ -13,9 +13,12 @@ const OBSERVATIONS: usize = 3;
 /// can be milliseconds apart, so `OBSERVATIONS` of them may pass without any new commit.
 const YOUNG: Duration = Duration::from_secs(1);
 
-/// An entry older than this is never recent. Observations are normally at most a second apart, so
+/// An entry older than this is not recent. Observations are normally at most a second apart, so
 /// such a gap means that the process was suspended or could not observe the cluster.
 const LONGEST: Duration = Duration::from_secs(8);
+
+/// Observations that are usually this far apart show a slow connection.
+const SLOW: RangeInclusive<Duration> = Duration::from_secs(2)..=Duration::from_secs(20);
 
 /// The entries that were committed during the last few observations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -50,18 +53,35 @@ impl Commits {
         let surplus = self.looks.len().saturating_sub(OBSERVATIONS);
         self.looks.drain(..surplus);
         let first = self.looks.first().copied().unwrap_or(now);
+        let longest = self.longest();
         self.young.retain(|commit| {
             let age = now.saturating_sub(commit.after);
-            age <= YOUNG || (commit.after >= first && age <= LONGEST)
+            age <= YOUNG || (commit.after >= first && age <= longest)
         });
+    }
+
+    /// On a slow connection, one observation can outlast `LONGEST`. The shorter of two gaps counts, so
+    /// a suspension does not extend the limit.
+    fn longest(&self) -> Duration {
+        let [first, second, third] = self.looks[..] else {
+            return LONGEST;
+        };
+        let usual = second
+            .saturating_sub(first)
+            .min(third.saturating_sub(second));
+        if SLOW.contains(&usual) {
+            LONGEST + usual * 3
+        } else {
+            LONGEST
+        }
     }
 
     /// Whether a server with this applied index has applied a recently committed entry.
     #[must_use]
     pub fn are_followed(&self, applied: u64, now: Duration) -> bool {
-        self.young
-            .iter()
-            .any(|commit| commit.index <= applied && now.saturating_sub(commit.after) <= LONGEST)
+        self.young.iter().any(|commit| {
+            commit.index <= applied && now.saturating_sub(commit.after) <= self.longest()
+        })
     }
 
     /// The index of the next entry to be committed, which a server can apply to show that it
@@ -69,5 +89,26 @@ impl Commits {
     #[must_use]
     pub fn next(&self) -> u64 {
         self.last.map_or(0, |(index, _)| index + 1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_stays_recent_on_a_slow_connection_but_not_across_a_suspension() {
+        for (times, expected) in [
+            ([0, 4, 16], true),
+            ([0, 1, 13], false),
+            ([0, 4, 60], false),
+            ([0, 60, 120], false),
+        ] {
+            let (mut commits, times) = (Commits::default(), times.map(Duration::from_secs));
+            for (index, now) in (1..).zip(times) {
+                commits.look(Some(index), now);
+            }
+            assert_eq!(commits.are_followed(3, times[2]), expected, "{times:?}");
+        }
     }
 }
