@@ -92,13 +92,17 @@ def lost_dependencies(ctx: Context) -> Entry:
         ctx.stack.kubectl(*tokens, "create", "-id=revocable")
         config = "unsafe_allow_api_audit_creation = true\n"
         revocable = seal.replace("test-only", "revocable")
-        user = Tried(ctx, to=OLD, replicas=1, seal=revocable, extra_config=config, plugin_volume=True)
+        # The server's user cannot create this folder.
+        folder = "/audit"
+        user = Tried(
+            ctx, to=OLD, replicas=1, seal=revocable, extra_config=config, plugin_volume=True, volume_path=folder
+        )
         cluster, before = user.cluster, pod_uids(user.cluster)
-        log = f"{PLUGIN_DIRECTORY}/audit.log"
+        log = f"{folder}/audit.log"
         cluster.admin("PUT", "sys/audit/by-api", {"type": "file", "options": {"file_path": log}})
         with untouched(cluster):
             cluster.helm_upgrade(plugin_volume=False)
-            user.refused("trial.server", PLUGIN_DIRECTORY, DOWNTIME)
+            user.refused("trial.server", folder, DOWNTIME)
             cluster.helm_upgrade(plugin_volume=True)
 
             data = cluster.object("secrets", "prod-seal")["data"]
