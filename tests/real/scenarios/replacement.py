@@ -95,7 +95,8 @@ def one_server(ctx: Context) -> Entry:
         user.refused(REPLACEMENT, "restricted", DOWNTIME)
         enforce_pod_security(ctx, "baseline")
     with quota(ctx, {"requests.cpu": "100m", "pods": "1"}):
-        expect(user.upgrade(DOWNTIME), "pass", "", REPLACEMENT)
+        expect(user.run("preflight", DOWNTIME), "pass", "", REPLACEMENT)
+        user.upgrade(DOWNTIME)
     renewed(before, cluster)
     check_secret(cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)
@@ -118,7 +119,8 @@ def pinned(ctx: Context) -> Entry:
         _refused_until_uncordoned(user, node, DOWNTIME)
     cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": node})
     with _node_spec(ctx, other, unschedulable=True):
-        expect(user.upgrade(DOWNTIME), "pass", "", REPLACEMENT)
+        expect(user.run("preflight", DOWNTIME), "pass", "", REPLACEMENT)
+        user.upgrade(DOWNTIME)
     renewed(before, cluster)
     check_secret(cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)
