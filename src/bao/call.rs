@@ -50,6 +50,14 @@ impl Call {
         }
     }
 
+    /// A GET of a whole path, which a standby may forward.
+    pub(super) fn probe(path: &str) -> Self {
+        Self {
+            path: path.to_owned(),
+            ..Self::read("").forwarded()
+        }
+    }
+
     /// A PUT with forwarding disabled, so that only the addressed server can act on it.
     pub(super) fn put(path: &str) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! Tests a server's mounts and its seal.
+//! Tests a server's mounts, probes and seal.
 
 use std::time::Duration;
 
@@ -10,10 +10,12 @@ use super::{
     call::{Call, refusal},
     client::BaoClient,
     transport::Transport,
+    wire::clean,
 };
 use crate::{
     model::{
         backends::{BackendDetails, MountState},
+        probe::{Probe, Target},
         seal_service::{self, SealTest},
         workload::Pod,
     },
@@ -30,6 +32,33 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
     ) -> LocalBoxFuture<'a, Result<MountState, PortError>> {
         self.keeping_leader(self.read_mount(pod, path))
             .boxed_local()
+    }
+
+    fn failed_probe<'a>(
+        &'a self,
+        pod: &'a Pod,
+        probes: &'a [Probe],
+    ) -> LocalBoxFuture<'a, Result<Option<String>, PortError>> {
+        Box::pin(async move {
+            for Probe { kind, target } in probes {
+                let why = match target {
+                    Target::OpenPort => continue,
+                    Target::Unserved(why) => why.clone(),
+                    Target::Path(path) => match self
+                        .caller
+                        .send(pod, Call::probe(path), None)
+                        .await?
+                        .status()
+                        .as_u16()
+                    {
+                        200..400 => continue,
+                        code => format!("GET {} returns {code}", clean(path)),
+                    },
+                };
+                return Ok(Some(format!("its {kind} probe: {why}")));
+            }
+            Ok(None)
+        })
     }
 
     fn backend_details(&self) -> BackendDetails {

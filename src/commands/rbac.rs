@@ -307,6 +307,9 @@ impl Account {
             Some(recovery) => recovery != RecoveryPurpose::Snapshot,
             None => !matches!(purpose, Purpose::Status | Purpose::Pause),
         };
+        if has_trial {
+            grants.allow_comparison();
+        }
         if has_trial && self.trial != TrialArgs::Waived {
             grants.allow_trial(cluster.1);
         }

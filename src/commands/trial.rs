@@ -2,34 +2,46 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::connect::session::{AccountJwt, KubeSession, Session};
+use super::{
+    connect::session::{AccountJwt, KubeSession, Session},
+    process::input,
+};
 use crate::{
     bao::{BaoClient, Security, ServerNames, TlsTransport, TokenSource, Transport},
     cli::{change::WaiverArgs, trial::TrialArgs},
     decide::{
         facts::{cluster_ids, storage_type},
-        trial::{report, waiver},
+        safety::replacement::{self, Situation},
+        trial::{coverage, report, waiver},
     },
     engine::trial::Trial,
-    k8s::{Candidate, KubeTrial, PortForward},
+    error::Error,
+    k8s::{Candidate, KubeTrial, PortForward, Rollout},
     model::{
         backends::MountState,
+        check_id,
         cluster::Cluster,
         finding::{Finding, Verdict},
+        names::PodName,
         names::Pool,
         observation::Observation,
         plan::PlanStep,
         seal_service::SealTest,
-        trial::{self, Assignment, Design, LeaderSeal, Outcome, Skeleton},
+        trial::{self, Assignment, Design, Outcome, Skeleton, Witness},
         waiver::Waiver,
         workload::Pod,
     },
     ports::{
-        Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _, of_requests,
+        Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _,
+        examine::ExamineNodes as _,
+        of_requests,
         trial::{TrialPod as _, TrialSource},
         within, within_or,
     },
-    ui::Screen,
+    ui::{
+        Screen,
+        prompt::{self, Consent},
+    },
 };
 
 /// The download must end well before the trial's pod does.
@@ -98,12 +110,28 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             .await?;
         let candidate = Candidate {
             cluster,
-            workload,
-            image: None,
-            proposed: None,
+            rollout: Rollout {
+                workload,
+                image: None,
+                proposed: None,
+            },
+            audit_table: None,
             new_devices,
         };
+        let assignment = Assignment {
+            has_spare: workload.replicas > 2,
+            ..assignment
+        };
         Ok(Self::new(kubernetes, candidate, assignment).await)
+    }
+
+    /// The findings that are known before the trial runs.
+    pub(super) fn forecast(&self) -> Vec<Finding> {
+        report::forecast(
+            &self.design,
+            &self.assignment,
+            self.kubernetes.kube.reference(),
+        )
     }
 
     /// Says what the trial does, where, and whom it affects.
@@ -167,14 +195,18 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         session: &Session<T, C>,
         observed: &Observation,
         access: LeaderAccess,
-    ) -> Vec<Finding> {
+    ) -> Tried {
         // A failed write to stderr cannot be reported.
         let _ = screen.note(&format!("trial: starting pod {}", self.design.pod));
-        let findings = self.findings(session, observed, access).await;
-        for finding in findings.iter().filter(|it| it.verdict == Verdict::Pass) {
+        let tried = self.findings(session, observed, access).await;
+        for finding in tried
+            .findings
+            .iter()
+            .filter(|it| it.verdict == Verdict::Pass)
+        {
             let _ = screen.note(&format!("trial: {}", finding.message));
         }
-        findings
+        tried
     }
 
     /// Runs the trial with the cluster's own keys and mounts. The first finding is the trial's.
@@ -183,11 +215,13 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         session: &Session<T, C>,
         observed: &Observation,
         access: LeaderAccess,
-    ) -> Vec<Finding> {
+    ) -> Tried {
         let leader = match storage_type::other_than_raft(observed) {
             Some(storage) => Err(format!("{storage} storage has no snapshots")),
             None => cluster_ids::leader_for_token(observed),
         };
+        let has_snapshots =
+            leader.is_ok() && access != LeaderAccess::None && session.nodes.has_token();
         let outcome = self
             .outcome(&RunningCluster {
                 session,
@@ -195,16 +229,70 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 access,
             })
             .await;
-        if let Outcome::Passed(_) = outcome {
+        if matches!(outcome, Outcome::Passed(_)) && coverage::proves_seal(&self.design) {
             session.nodes.note_working_seal();
         }
-        report::findings(
-            &outcome,
-            &self.design,
-            &self.assignment,
-            &session.cluster.reference,
-        )
+        Tried {
+            findings: report::findings(
+                &outcome,
+                &self.design,
+                &self.assignment,
+                &session.cluster.reference,
+            ),
+            falls_short: report::falls_short(&outcome, &self.design, has_snapshots),
+        }
     }
+}
+
+#[derive(Default)]
+pub(super) struct Tried {
+    pub(super) findings: Vec<Finding>,
+    /// Whether the trial has covered less than the confirmed plan said.
+    pub(super) falls_short: bool,
+}
+
+/// Asks again after a trial that fell short, if the user confirmed the plan at a terminal.
+pub(super) async fn consent_without(screen: Screen, yes: bool) -> Result<Consent, Error> {
+    let question = "The trial covered less than planned. Continue?".to_owned();
+    Ok(input::consent(question, None, yes || !prompt::can_ask(), screen.err).await?)
+}
+
+/// Whether the running pods could be recreated from the current template. An upgrade has its own check.
+pub(super) async fn replacement<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+) -> Option<Finding> {
+    let workload = observed.voters.known()?;
+    let pods: Vec<PodName> = workload.pod_names().collect();
+    let read = kubernetes.kube.read_replacements(
+        Rollout {
+            workload,
+            image: None,
+            proposed: None,
+        },
+        &pods,
+    );
+    Some(
+        match within(
+            &kubernetes.clock,
+            of_requests(kubernetes.request_timeout),
+            read,
+        )
+        .await
+        {
+            Ok(all) => replacement::finding(
+                &all,
+                Situation {
+                    has_spare: workload.replicas > 2,
+                    is_proposal: false,
+                },
+            ),
+            Err(error) => Finding::unknown(
+                check_id::WORKLOAD_REPLACEMENT,
+                format!("cannot check that the pods can be replaced: {error}"),
+            ),
+        },
+    )
 }
 
 /// Which requests a trial may send to the cluster's leader.
@@ -234,15 +322,15 @@ impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> 
         skeleton.map_err(|error| format!("no snapshot was taken: {error}"))
     }
 
-    async fn leader_seal(&self) -> LeaderSeal {
+    async fn leader_seal(&self) -> Witness {
         match (&self.leader, self.access) {
-            (Err(_), _) => LeaderSeal::Unknown,
-            (Ok(_), LeaderAccess::None | LeaderAccess::Snapshot) => LeaderSeal::NotAsked,
+            (Err(_), _) => Witness::Unknown,
+            (Ok(_), LeaderAccess::None | LeaderAccess::Snapshot) => Witness::NotAsked,
             (Ok(leader), LeaderAccess::SnapshotAndSealTest) => {
                 match self.session.nodes.test_seal(leader).await {
-                    SealTest::Passed => LeaderSeal::Works,
-                    SealTest::Failed(_) | SealTest::Hung => LeaderSeal::Fails,
-                    SealTest::Inconclusive(_) => LeaderSeal::Unknown,
+                    SealTest::Passed => Witness::Has,
+                    SealTest::Failed(_) | SealTest::Hung => Witness::Lacks,
+                    SealTest::Inconclusive(_) => Witness::Unknown,
                 }
             }
         }
@@ -266,8 +354,8 @@ impl TrialSource for FromFile {
         self.0.clone()
     }
 
-    async fn leader_seal(&self) -> LeaderSeal {
-        LeaderSeal::Unknown
+    async fn leader_seal(&self) -> Witness {
+        Witness::Unknown
     }
 
     async fn is_dead(&self, _: &str) -> bool {

@@ -3,11 +3,11 @@
 
 use std::{cell::Cell, time::Duration};
 
-use super::{Kube, Ports, stop::as_long_as};
+use super::{Kube, Ports};
 use crate::{
     decide::safety::pod_deletion::{AgeLimit, ClaimAtRisk, Claims, PodDeletion},
     model::{claim::MountedClaim, survey::Permission},
-    ports::{Checkpoints, Clock, PortError, Workloads},
+    ports::{Checkpoints, Clock, PortError, SendBy, Workloads},
 };
 
 #[derive(Debug, Default)]
@@ -15,9 +15,17 @@ pub(super) struct DeletionGate {
     /// When the latest observation began.
     observed_at: Cell<Duration>,
     limit: Cell<AgeLimit>,
+    send_by: SendBy,
 }
 
 impl DeletionGate {
+    pub(super) fn new(send_by: SendBy) -> Self {
+        Self {
+            send_by,
+            ..Self::default()
+        }
+    }
+
     /// Runs the observation that the next decision is based on.
     pub(super) async fn observe<T>(&self, clock: &impl Clock, read: impl Future<Output = T>) -> T {
         self.observed_at.set(clock.monotonic());
@@ -33,7 +41,7 @@ impl DeletionGate {
     }
 
     /// Reads the claims of the pods that `request` deletes, and runs it unless one is at risk. If
-    /// the observation gets too old, fails with a transient error, so that the caller observes again.
+    /// the observation gets too old before the write leaves, fails with a transient error.
     pub(super) async fn send<K: Kube, B, C: Clock, T>(
         &self,
         Ports { kube, clock, .. }: Ports<'_, K, B, C>,
@@ -48,26 +56,14 @@ impl DeletionGate {
             Err(error) => return Ok(Err(error)),
         }
         let mut limit = self.limit.get();
-        // A request can read before it writes, and the process can be suspended in between. So
-        // check the age whenever the request would continue, not only before it starts.
-        let is_recent = || self.age(clock) <= limit.get();
-        let has_started = is_recent();
-        let result = as_long_as(is_recent, request).await;
-        let age = self.age(clock);
-        limit.ended_at(age);
+        let _limited = self.send_by.limit(self.observed_at.get() + limit.get());
+        let result = match self.send_by.check(clock) {
+            Ok(()) => request.await,
+            Err(late) => Err(late),
+        };
+        limit.ended_at(self.age(clock));
         self.limit.set(limit);
-        Ok(result.unwrap_or_else(|| {
-            let why = format!(
-                "the observation is {:.1} s old, so baoctl observes the cluster again",
-                age.as_secs_f32()
-            );
-            // A request that has already left cannot be recalled, so it may still take effect.
-            Err(if has_started {
-                PortError::NoAnswer(why)
-            } else {
-                PortError::Other(why)
-            })
-        }))
+        Ok(result)
     }
 }
 

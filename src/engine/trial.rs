@@ -5,11 +5,17 @@ use std::time::Duration;
 use crate::{
     decide::{
         facts::pod_failure,
-        trial::{log, verdict},
+        trial::{
+            lack::{self, Lack},
+            log, verdict,
+        },
     },
     model::{
+        destination::Purpose,
         repair::SealKey,
-        trial::{Assignment, Coverage, Data, LeaderSeal, Mounts, Outcome, Stage, Symptom},
+        trial::{
+            Assignment, Control, Coverage, Data, Mounts, Outcome, Route, Stage, Symptom, Witness,
+        },
         workload::{ContainerState, Pod},
     },
     ports::{
@@ -39,6 +45,24 @@ pub(crate) struct Trial<'a, P, S, D, C> {
     pub(crate) assignment: &'a Assignment,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Change,
+    /// The running image and configuration, up to the stage in which the change has failed.
+    Control(Stage),
+}
+
+impl Subject {
+    fn continues_after(self, stage: Stage) -> Result<(), Early> {
+        if self == Self::Control(stage) {
+            return Err(Early::Judged(Outcome::NotRun(
+                "the control has passed".to_owned(),
+            )));
+        }
+        Ok(())
+    }
+}
+
 /// Why a trial ends before its last stage.
 enum Early {
     Judged(Outcome),
@@ -61,36 +85,102 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         if let Some(outcome) = &self.pod.design().obstacle {
             return outcome.clone();
         }
-        let mut result = Box::pin(self.attempt()).await;
+        let mut result = Box::pin(self.attempt(Subject::Change)).await;
         if result.as_ref().is_err_and(PortError::is_transient) {
-            result = Box::pin(self.attempt()).await;
+            result = Box::pin(self.attempt(Subject::Change)).await;
         }
-        result.unwrap_or_else(|error| Outcome::NotRun(error.to_string()))
+        match result {
+            Ok(Ok(outcome)) => outcome,
+            Ok(Err(symptom)) => Box::pin(self.judge(symptom)).await,
+            Err(error) => Outcome::NotRun(error.to_string()),
+        }
     }
 
-    async fn attempt(&self) -> Result<Outcome, PortError> {
+    /// The inner error is a failure of the server's process, which has yet to be judged.
+    async fn attempt(&self, subject: Subject) -> Result<Result<Outcome, Symptom>, PortError> {
         let mut configured = Configured::default();
-        let design = self.pod.design();
-        let symptom = match Box::pin(self.stages(&mut configured)).await {
-            Ok(coverage) => return Ok(Outcome::Passed(coverage)),
-            Err(Early::Judged(outcome)) => return Ok(outcome),
-            Err(Early::Failed(symptom)) => symptom,
-            Err(Early::Silent(stage, waited)) => {
-                let is_connected = self.request(self.pod.is_connected()).await?;
-                match verdict::of_silence(stage, waited, is_connected, configured.has_external_seal)
-                {
-                    Ok(symptom) => symptom,
-                    Err(outcome) => return Ok(outcome),
+        Ok(
+            match Box::pin(self.stages(subject, &mut configured)).await {
+                Ok(coverage) => Ok(Outcome::Passed(coverage)),
+                Err(Early::Judged(outcome)) => Ok(outcome),
+                Err(Early::Failed(symptom)) => Err(symptom),
+                Err(Early::Silent(stage, waited)) => {
+                    let is_connected = self.request(self.pod.is_connected()).await?;
+                    verdict::of_silence(stage, waited, is_connected, configured.has_external_seal)
+                        .map_or_else(Ok, Err)
                 }
+                Err(Early::Lost(error)) => Ok(self.explain(error).await?),
+            },
+        )
+    }
+
+    async fn judge(&self, symptom: Symptom) -> Outcome {
+        let server = self.ask_server(&symptom).await;
+        if let Some(outcome) = verdict::of_server(&symptom, server, self.pod.design()) {
+            return outcome;
+        }
+        let is_shared = match self.pod.switch_to_control() {
+            None => false,
+            Some(Control::Identical) => true,
+            Some(kind) => {
+                let control = Box::pin(self.attempt(Subject::Control(symptom.stage))).await;
+                matches!(control, Ok(Err(control)) if verdict::is_same(&symptom, &control, kind))
             }
-            Err(Early::Lost(error)) => return self.explain(error).await,
         };
-        let leader = if verdict::needs_leader(&symptom, design) {
-            self.source.leader_seal().await
+        if is_shared {
+            verdict::of_shared(symptom, server, self.assignment.has_spare)
         } else {
-            LeaderSeal::Unknown
-        };
-        Ok(verdict::of_server(symptom, design, leader))
+            Outcome::Failed(symptom)
+        }
+    }
+
+    /// Whether a running server has what the trial lacked.
+    async fn ask_server(&self, symptom: &Symptom) -> Witness {
+        let design = self.pod.design();
+        match lack::of(symptom) {
+            Some(Lack::Permission(path)) => self.pod.server_reads(&path).await,
+            Some(Lack::SealAccess) if design.unchanged.seal => {
+                verdict::credentials(self.source.leader_seal().await, design)
+            }
+            Some(Lack::Connection { is_to_seal, .. }) => {
+                let mut server = Witness::Unknown;
+                // If the trial can connect too, the service itself has failed.
+                if let Some(address) = lack::address(symptom)
+                    && self.pod.reaches(&address).await == Some(false)
+                {
+                    server = self.pod.server_reaches(&address).await;
+                }
+                if server == Witness::Unknown && is_to_seal && design.unchanged.seal {
+                    server = self.source.leader_seal().await;
+                }
+                server
+            }
+            _ => Witness::Unknown,
+        }
+    }
+
+    /// Ends the trial if only its pod is kept from a service. The server would retry for minutes.
+    async fn check_connections(&self) -> Result<(), Early> {
+        let design = self.pod.design();
+        for reach in design
+            .destinations
+            .iter()
+            .filter(|it| !matches!(it.destination.purpose, Purpose::Audit(_)))
+        {
+            // Only the server's own error shows a mistyped address.
+            if (reach.server == Witness::Has || !reach.is_new)
+                && let Some(outcome) = verdict::of_connection(
+                    &reach.destination.to_string(),
+                    Route::Network,
+                    reach.server,
+                    design,
+                )
+                && self.pod.reaches(&reach.destination.address).await == Some(false)
+            {
+                return Err(Early::Judged(outcome));
+            }
+        }
+        Ok(())
     }
 
     /// A container that exceeds its memory limit is killed with the connection to it.
@@ -108,7 +198,11 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         Err(error)
     }
 
-    async fn stages(&self, configured: &mut Configured) -> Result<Coverage, Early> {
+    async fn stages(
+        &self,
+        subject: Subject,
+        configured: &mut Configured,
+    ) -> Result<Coverage, Early> {
         let pod = &Box::pin(self.start_pod()).await?;
         *configured = self.request(self.pod.configure()).await?;
         let limit = if configured.downloads_plugins {
@@ -123,13 +217,17 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         if let Some(why) = &configured.unusable {
             return Err(Early::Judged(Outcome::NotRun(why.clone())));
         }
+        subject.continues_after(Stage::Parse)?;
+        Box::pin(self.check_connections()).await?;
         if configured.has_local_storage {
             let (code, lines) = self.until_exit(Stage::Verify, limit).await?;
             if code != 0 {
                 return Err(Early::Failed(log::exit(Stage::Verify, code, &lines)));
             }
         }
+        subject.continues_after(Stage::Verify)?;
         let root = Box::pin(self.lead(pod, limit)).await?;
+        subject.continues_after(Stage::Lead)?;
         let view = self
             .request(async { Ok(self.server.view(pod).await) })
             .await?;
@@ -163,10 +261,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                 }
                 error if error.is_transient() => return Err(error.into()),
                 error => {
-                    return Err(Early::Judged(verdict::of_refusal(
-                        error.to_string(),
-                        design,
-                    )));
+                    let why = format!("its pod cannot be created ({error})");
+                    return Err(Early::Judged(Outcome::NotRun(why)));
                 }
             }
         }

@@ -7,7 +7,10 @@ use std::{
 };
 
 use k8s_openapi::api::{
-    apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod, policy::v1::PodDisruptionBudget,
+    apps::v1::StatefulSet,
+    batch::v1::Job,
+    core::v1::{Pod, PodTemplateSpec},
+    policy::v1::PodDisruptionBudget,
 };
 use kube::{Api, Client, core::DynamicObject, runtime::watcher};
 
@@ -35,7 +38,7 @@ use crate::{
         record_supplement::SharedSupplement,
         server_details::ServerDetails,
     },
-    ports::{Clock, Freshness, PortError},
+    ports::{Clock, Freshness, PortError, SendBy},
 };
 
 /// How many recent versions of the OpenBaoCluster are kept. The parsed model omits parts of the
@@ -78,6 +81,8 @@ pub struct Kube<C> {
     /// The OpenBaoCluster that was parsed last, with the result. Most observations find the same
     /// object again, and need not parse it.
     read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
+    /// The last of those objects in which the operator was paused.
+    pub(super) last_paused: RefCell<Option<Rc<DynamicObject>>>,
     pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
     /// A placeholder built from the cluster's name, if the OpenBaoCluster is deleted or cannot be
@@ -96,6 +101,9 @@ pub struct Kube<C> {
     pub(super) target_ports: RefCell<TargetPorts>,
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
+    /// The template of each revision that was read. A revision never changes.
+    pub(super) revisions: RefCell<BTreeMap<String, Option<PodTemplateSpec>>>,
+    pub(super) send_by: SendBy,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
     /// The UID of the trial's pod, while it may exist.
     pub(super) trial_uid: RefCell<Option<String>>,
@@ -129,6 +137,7 @@ impl<C: Clock + 'static> Kube<C> {
             operator: OnceCell::new(),
             views: RefCell::default(),
             read: RefCell::default(),
+            last_paused: RefCell::default(),
             workloads: WorkloadCache::default(),
             schema: OnceCell::new(),
             by_name: OnceCell::new(),
@@ -140,6 +149,8 @@ impl<C: Clock + 'static> Kube<C> {
             server_details: RefCell::default(),
             target_ports: RefCell::default(),
             config_copies: RefCell::default(),
+            revisions: RefCell::default(),
+            send_by: SendBy::default(),
             endpoints: OnceCell::new(),
             trial_uid: RefCell::default(),
             #[cfg(test)]
@@ -360,6 +371,13 @@ impl<C: Clock + 'static> Kube<C> {
         read.as_ref().map(|(_, cluster)| cluster.clone())
     }
 
+    pub(super) fn last_object(&self) -> Option<Rc<DynamicObject>> {
+        self.read
+            .borrow()
+            .as_ref()
+            .map(|(object, _)| Rc::clone(object))
+    }
+
     /// The `spec.imageVerification.failurePolicy` of the OpenBaoCluster that was parsed last.
     pub(crate) fn image_failure_policy(&self) -> ImageFailurePolicy {
         let read = self.read.borrow();
@@ -378,6 +396,9 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let cluster = cluster::parse(object, self.profile_of(object))?;
         self.identity.saw(&cluster.uid);
+        if object.data["spec"]["paused"] == true {
+            self.last_paused.replace(Some(Rc::clone(object)));
+        }
         let read = (Rc::clone(object), cluster.clone());
         self.read.replace(Some(read));
         Ok(cluster)

@@ -15,6 +15,7 @@ mod listing;
 mod names;
 mod operator;
 mod repair;
+mod replacement;
 mod run_record;
 mod server_config;
 mod support;
@@ -42,6 +43,7 @@ pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster, namespaces};
 pub use operator::account::find_operator;
 pub use operator::schema::Schema;
+pub(crate) use replacement::Rollout;
 #[cfg(test)]
 pub(crate) use run_record::rewritten;
 pub(crate) use server_config::{Manifests, Proposed, parse_config};

@@ -33,6 +33,8 @@ pub(super) const OPERATOR_HOLDS: [&str; 3] = [
 ];
 /// The annotation that asks a run to stop.
 pub(super) const PAUSE_REQUESTED: &str = "baoctl.openbao.org/pause-requested";
+/// A digest of each field of an OpenBaoCluster's spec, from the moment when baoctl paused the operator.
+pub(super) const APPLIED_SPEC: &str = "baoctl.openbao.org/applied-spec";
 
 /// The kind `OpenBaoCluster`.
 pub(super) fn resource(group: ApiGroup) -> ApiResource {

@@ -22,6 +22,10 @@ pub(crate) enum HaltCause {
     StepDownJob,
     /// A volume claim would be deleted with the pod that is to be replaced.
     Claim,
+    /// Kubernetes could not create or schedule the replacement of a pod, so that pod was not stopped.
+    Replacement,
+    /// A container of a new pod has stopped, or the new server fails one of its probes.
+    Unstable,
 }
 
 impl HaltCause {
@@ -36,7 +40,12 @@ impl HaltCause {
                 "Check the seal's settings, and the pods' network access and permissions to its \
                  service. Restart no unsealed server until the seal works"
             }
-            Self::Mount | Self::OwnRequest | Self::StepDownJob | Self::Claim => return None,
+            Self::Mount
+            | Self::OwnRequest
+            | Self::StepDownJob
+            | Self::Claim
+            | Self::Replacement
+            | Self::Unstable => return None,
         };
         Some(NextStep::note(text))
     }

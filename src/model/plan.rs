@@ -43,7 +43,8 @@ pub struct Plan {
     pub colours: Option<BlueGreenRun>,
     /// The safety rules that the user has waived.
     pub waivers: Vec<Waiver>,
-    /// The settings in which the new pods differ from the running ones.
+    /// The settings in which the new pods differ from the running ones. A value that is not shown
+    /// is `REDACTED`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub config_changes: Vec<ConfigChange>,
     /// How clients are affected, apart from the pause at each leader move.

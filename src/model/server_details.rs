@@ -8,7 +8,10 @@ use std::{
 
 use sha2::{Digest as _, Sha256};
 
-use super::{audit_device::AuditDevice, names::PodName, plugin_settings::PluginSettings};
+use super::{
+    audit_device::AuditDevice, destination::Destination, names::PodName,
+    plugin_settings::PluginSettings,
+};
 
 /// The settings of one `Server` that its public type has no fields for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +61,14 @@ pub(crate) struct ConfigDetails {
     pub(crate) is_assumed: bool,
     /// The ConfigMaps that the manifests of `preflight -f` lack, and that were read from the cluster.
     pub(crate) not_proposed: Vec<String>,
+    /// Whether a part of the configuration is unknown.
+    pub(crate) is_partial: bool,
+    /// Every setting of the files, by block and key. The top level has an empty block name.
+    pub(crate) settings: BTreeMap<String, BTreeMap<String, Vec<Digest>>>,
+    pub(crate) destinations: Vec<Destination>,
+    /// The ports of all TCP listeners, including their cluster ports.
+    pub(crate) ports: BTreeSet<u16>,
+    pub(crate) seal_type: Option<String>,
 }
 
 impl ConfigDetails {

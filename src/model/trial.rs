@@ -2,7 +2,12 @@
 
 use std::{collections::BTreeSet, fmt};
 
-use super::{names::ClusterRef, version::Version};
+use super::{
+    change::{Aspect, Change},
+    destination::Destination,
+    names::ClusterRef,
+    version::Version,
+};
 
 /// The name is fixed, so that a Role can limit its permissions to this pod.
 pub(crate) fn pod_name(cluster: &ClusterRef) -> String {
@@ -45,9 +50,11 @@ impl fmt::Display for Reason {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Assignment {
     pub(crate) reason: Reason,
+    /// Whether a server can fail to start without causing an outage.
+    pub(crate) has_spare: bool,
     /// The version that the image must contain, if it is known.
     pub(crate) version: Option<Version>,
-    /// The paths of the audit devices that the cluster is not known to have.
+    /// The paths of the audit devices that the cluster is known to lack.
     pub(crate) new_devices: BTreeSet<String>,
     /// Those of the new devices that stop the command unless they were tried.
     pub(crate) required_devices: BTreeSet<String>,
@@ -59,6 +66,7 @@ impl Assignment {
     pub(crate) const fn new(reason: Reason) -> Self {
         Self {
             reason,
+            has_spare: false,
             version: None,
             new_devices: BTreeSet::new(),
             required_devices: BTreeSet::new(),
@@ -80,9 +88,14 @@ pub(crate) struct Design {
     pub(crate) empty_directories: Vec<String>,
     /// The paths in those directories that a server's pod lacks too.
     pub(crate) missing_files: BTreeSet<String>,
-    /// The parts of the change that the trial leaves out, such as `the resource requests`.
+    pub(crate) changes: Vec<Change>,
+    /// The destinations that a start depends on, and whether a running server reaches each.
+    pub(crate) destinations: Vec<Reach>,
+    /// Why a server may not reach a service that the trial reaches.
+    pub(crate) restriction: Option<String>,
+    /// What the trial leaves out although it has the same kind of thing, such as a new claim.
     pub(crate) untried_changes: Vec<String>,
-    /// The paths of the audit devices whose real volume could not be checked.
+    /// The paths of the audit devices whose real volume or destination could not be checked.
     pub(crate) unchecked_devices: BTreeSet<String>,
     /// Why the pod may not reach a service that a server reaches.
     pub(crate) isolation: Vec<(Route, String)>,
@@ -98,6 +111,39 @@ pub(crate) struct Design {
     pub(crate) uses_shell: bool,
     /// The node of the running server.
     pub(crate) node: Option<String>,
+}
+
+impl Design {
+    pub(crate) fn alters(&self, aspect: &Aspect) -> bool {
+        self.changes.iter().any(|it| it.aspect == *aspect)
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Reach {
+    pub(crate) destination: Destination,
+    pub(crate) is_new: bool,
+    pub(crate) server: Witness,
+}
+
+/// Whether a running server has something that its replacement needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Witness {
+    Has,
+    Lacks,
+    Unknown,
+    /// Only the command that changes the cluster may ask, because the request can hang.
+    NotAsked,
+}
+
+/// How a trial with the running image and configuration relates to the trial of the change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Control {
+    /// Nothing differs, so the trial is its own control.
+    Identical,
+    Exact,
+    /// The running configuration cannot be read, so the control has the new one.
+    SameConfig,
 }
 
 /// The connections that a difference between the two pods can affect.
@@ -116,13 +162,13 @@ pub(crate) struct Unchanged {
     pub(crate) image: bool,
     /// The seal's settings, and the variables and name resolution that select its service.
     pub(crate) seal: bool,
-    /// The rules that select a node.
-    pub(crate) placement: bool,
 }
 
 /// The stages of a trial, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stage {
+    /// A running server is asked, before the trial's pod exists.
+    Design,
     Pod,
     /// The server parses the real files.
     Parse,
@@ -193,14 +239,3 @@ pub(crate) struct DeadMount {
 /// no address, credential or lease to act on. Not `Debug`, because of the encrypted keys.
 #[derive(Clone)]
 pub(crate) struct Skeleton(pub(crate) Vec<u8>);
-
-/// What the running leader shows about the service of its seal.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LeaderSeal {
-    Works,
-    Fails,
-    /// The command is read-only, so it must not send a request that can hang.
-    NotAsked,
-    /// There is no Raft leader that could test it.
-    Unknown,
-}

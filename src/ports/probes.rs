@@ -1,10 +1,11 @@
-//! Asks a server whether a mount or its seal works.
+//! Asks a server whether a mount, a probe or its seal works.
 
 use futures::future::LocalBoxFuture;
 
 use super::PortError;
 use crate::model::{
     backends::{BackendDetails, MountState},
+    probe::Probe,
     seal_service::SealTest,
     workload::Pod,
 };
@@ -19,6 +20,13 @@ pub(crate) trait Probes {
         pod: &'a Pod,
         path: &'a str,
     ) -> LocalBoxFuture<'a, Result<MountState, PortError>>;
+
+    /// Describes the first of these probes that the server fails. It sends no token, like the kubelet.
+    fn failed_probe<'a>(
+        &'a self,
+        pod: &'a Pod,
+        probes: &'a [Probe],
+    ) -> LocalBoxFuture<'a, Result<Option<String>, PortError>>;
 
     /// What the last call to `BaoNodes::backends` read besides its result.
     fn backend_details(&self) -> BackendDetails;

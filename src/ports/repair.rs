@@ -81,7 +81,7 @@ pub(crate) enum Deletion {
     Forced,
 }
 
-pub(crate) trait RepairKube: ExamineKube {
+pub(crate) trait RepairKube: ExamineKube + super::Replacements {
     async fn recorded(&self) -> Result<Recorded, PortError>;
 
     /// Applies `write`, but only if the stored repair still equals `previous`.

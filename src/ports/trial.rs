@@ -2,8 +2,9 @@
 
 use super::{PortError, repair::TemporaryRoot};
 use crate::model::{
+    destination::Address,
     node::NodeView,
-    trial::{Design, LeaderSeal, Skeleton, Stage},
+    trial::{Control, Design, Skeleton, Stage, Witness},
     workload::Pod,
 };
 
@@ -51,6 +52,16 @@ pub(crate) trait TrialPod {
     /// Waits briefly for more output of that process, and returns all of it.
     async fn output(&self) -> Result<Output, PortError>;
 
+    /// Gives the next pod the running image and configuration. Returns `None` if no server runs.
+    fn switch_to_control(&self) -> Option<Control>;
+
+    /// Whether the trial's pod can connect to an address, if that can be tested.
+    async fn reaches(&self, address: &Address) -> Option<bool>;
+
+    async fn server_reaches(&self, address: &Address) -> Witness;
+
+    async fn server_reads(&self, path: &str) -> Witness;
+
     /// Whether the pod has an established connection to another host.
     async fn is_connected(&self) -> Result<bool, PortError>;
 }
@@ -74,7 +85,8 @@ pub(crate) trait TrialSource {
     /// Returns the skeleton, or why there is none.
     async fn skeleton(&self) -> Result<Skeleton, String>;
 
-    async fn leader_seal(&self) -> LeaderSeal;
+    /// Whether the leader can use its seal.
+    async fn leader_seal(&self) -> Witness;
 
     /// Whether the mount at this path is known not to work in the cluster either.
     async fn is_dead(&self, path: &str) -> bool;

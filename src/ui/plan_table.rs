@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::model::plan::Plan;
+use crate::model::{plan::Plan, redact::REDACTED, server_config::ConfigChange};
 
 use super::{
     style::{Look, Tone},
@@ -55,9 +55,13 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
     if let Some(fallback) = &plan.step_down_fallback {
         writeln!(out, "{}", look.line("  fallback ", Tone::Normal, fallback))?;
     }
-    for change in &plan.config_changes {
-        let text = change.to_string();
-        writeln!(out, "{}", look.line("  config   ", Tone::Notice, &text))?;
+    for (number, text) in changes(&plan.config_changes, look).iter().enumerate() {
+        let front = if number == 0 {
+            "  changes  "
+        } else {
+            "           "
+        };
+        writeln!(out, "{}", look.line(front, Tone::Notice, text))?;
     }
     if !plan.waivers.is_empty() {
         let waivers: Vec<String> = plan.waivers.iter().map(ToString::to_string).collect();
@@ -87,6 +91,31 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
         }
     }
     writeln!(out)
+}
+
+/// One line for each change with values, and one for each kind of change without.
+fn changes(all: &[ConfigChange], look: Look) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut named = ["added", "changed", "removed"].map(|verb| (verb, Vec::new()));
+    for ConfigChange {
+        setting, from, to, ..
+    } in all
+    {
+        match (from.as_deref(), to.as_deref()) {
+            (None, Some(REDACTED)) => named[0].1.push(setting.as_str()),
+            (Some(REDACTED), Some(_)) | (_, Some(REDACTED)) => named[1].1.push(setting),
+            (Some(REDACTED), None) => named[2].1.push(setting),
+            (from, to) => lines.push(format!(
+                "{setting} {} {} {}",
+                from.unwrap_or("unset"),
+                look.arrow(),
+                to.unwrap_or("unset")
+            )),
+        }
+    }
+    let named = named.iter().filter(|it| !it.1.is_empty());
+    lines.extend(named.map(|(verb, names)| format!("{verb}: {}", names.join(", "))));
+    lines
 }
 
 #[cfg(test)]

@@ -72,9 +72,9 @@
 
 - file: src/engine/deletion_gate.rs
   rule: |
-    let is_recent = || self.age(clock) <= limit.get();
+    let _limited = self.send_by.limit(self.observed_at.get() + limit.get());
   wrong: |
-    let is_recent = || self.age(clock) <= limit.get() || bugs::has(Bug::ActsOnOldObservation);
+    let _limited = (!bugs::has(Bug::ActsOnOldObservation)).then(|| self.send_by.limit(self.observed_at.get() + limit.get()));
 
 - file: src/engine/upgrade/fence.rs
   rule: |

@@ -1,6 +1,6 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
-use std::{path::Path, time::Duration};
+use std::{collections::BTreeSet, path::Path, time::Duration};
 
 use super::{proposal::Proposal, retry::Retry, saved_snapshot, settings};
 use crate::{
@@ -8,32 +8,37 @@ use crate::{
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
         snapshot::check_destination,
-        trial::Planned,
+        trial::{Planned, update},
     },
     decide::{
+        facts::downtime,
         preflight::{Invoker, Preflight, Supplement, check_with, trial},
-        safety::{irreversible, services},
+        safety::{irreversible, replacement, services},
         steps::order_choice,
     },
     engine::{
         self,
         examine::{Examine as _, Occasion},
     },
-    k8s::Candidate,
+    k8s::{Candidate, Rollout},
     model::{
+        change::Aspect,
         check_id,
         fact::Fact,
         finding::Finding,
         intent::Intent,
         observation::Observation,
         record::RunRecord,
+        replacement::Replacement,
         run_kind::RunKind,
+        server_config::ConfigChange,
         survey::Survey,
         trial::{Assignment, TrialMode},
         version_data::VersionData,
         waiver::Waiver,
+        workload::Workload,
     },
-    ports::{Clock, Freshness, PortError, Probes as _},
+    ports::{Clock, Freshness, PortError, Probes as _, of_requests, within},
 };
 
 /// The preflight checks of one run. `preflight` and `upgrade` both use them.
@@ -59,6 +64,8 @@ pub(crate) struct Evaluation {
     pub(crate) order_reason: String,
     /// What the run's trial must show, if it has one.
     pub(crate) trial: Option<Assignment>,
+    /// The changes to the pod template and to the keys of the configuration.
+    pub(crate) changes: Vec<ConfigChange>,
 }
 
 impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
@@ -103,7 +110,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
                 record.services = services::to_track(all, &survey.observed);
             }
-            let (findings, trial) = self.findings(record, &survey).await;
+            let (findings, trial, changes) = self.findings(record, &survey).await;
             let has_login_failure = session.nodes.login_failure().is_some();
             if !retry.again(&findings, &survey, has_login_failure).await {
                 return Evaluation {
@@ -111,6 +118,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
                     findings,
                     order_reason,
                     trial,
+                    changes,
                 };
             }
             observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
@@ -127,7 +135,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let mut retry = Retry::new(&self.session.kubernetes.clock, PATIENCE);
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
-            let (findings, _) = self.findings(record, survey).await;
+            let (findings, ..) = self.findings(record, survey).await;
             let has_login_failure = self.session.nodes.login_failure().is_some();
             if !retry.again(&findings, survey, has_login_failure).await {
                 return findings;
@@ -139,7 +147,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         &self,
         run: &RunRecord,
         survey: &Survey,
-    ) -> (Vec<Finding>, Option<Assignment>) {
+    ) -> (Vec<Finding>, Option<Assignment>, Vec<ConfigChange>) {
         let session = self.session;
         let preflight = Preflight {
             intent: self.intent,
@@ -152,11 +160,26 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let evidence = session
-            .examiner()
-            .examine(&survey.observed, Occasion::Preflight(survey))
-            .await;
+        let examiner = session.examiner();
+        let (evidence, replacements) = futures::join!(
+            examiner.examine(&survey.observed, Occasion::Preflight(survey)),
+            Box::pin(self.replacements(run, &survey.observed)),
+        );
+        let found = replacements
+            .as_ref()
+            .and_then(Fact::known)
+            .map_or(&[][..], Vec::as_slice);
+        let mut seen = BTreeSet::new();
+        let changes = found
+            .iter()
+            .flat_map(|it| it.changes.iter().map(|change| change.in_plan(&it.pod)));
+        let changes = changes
+            .filter(|it| seen.insert(it.setting.clone()))
+            .collect();
         let supplement = Supplement {
+            failed_probe: Box::pin(self.failed_probe(run, survey, found)).await,
+            replacements,
+            pending_spec: session.kubernetes.kube.pending_spec(),
             servers: evidence.details().to_vec(),
             backends: session.nodes.backend_details(),
             cleanup: Box::pin(settings::cleanup(session, &survey.observed)).await,
@@ -179,7 +202,66 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let mut findings = check_with(&preflight, &supplement, &evidence);
         self.check_snapshot_file(run, &mut findings);
         self.check_saved_snapshot(run, &survey.observed, &mut findings);
-        (findings, trial::assignment(&preflight, &supplement).ok())
+        (
+            findings,
+            trial::assignment(&preflight, &supplement).ok(),
+            changes,
+        )
+    }
+
+    fn rollout<'r>(&'r self, run: &'r RunRecord, workload: &'r Workload) -> Rollout<'r> {
+        Rollout {
+            workload,
+            image: Some(run.target.image.as_str()).filter(|it| !it.is_empty()),
+            proposed: self.proposal.and_then(Proposal::objects),
+        }
+    }
+
+    async fn replacements(
+        &self,
+        run: &RunRecord,
+        observed: &Observation,
+    ) -> Option<Fact<Vec<Replacement>>> {
+        let (kubernetes, set) = (&self.session.kubernetes, observed.voters.known()?);
+        let pods = Some(replacement::pending(set, run)).filter(|it| !it.is_empty())?;
+        let read = kubernetes
+            .kube
+            .read_replacements(self.rollout(run, set), &pods);
+        Some(
+            within(
+                &kubernetes.clock,
+                of_requests(kubernetes.request_timeout),
+                read,
+            )
+            .await
+            .into(),
+        )
+    }
+
+    /// Without a spare server, a new one would show a wrong probe too late, so ask the running ones.
+    async fn failed_probe(
+        &self,
+        run: &RunRecord,
+        survey: &Survey,
+        found: &[Replacement],
+    ) -> Option<String> {
+        let kubernetes = &self.session.kubernetes;
+        let is_due = downtime::is_unavoidable(run) && !self.resumed;
+        for it in found
+            .iter()
+            .filter(|it| is_due && it.changes.iter().any(|it| it.aspect == Aspect::Probe))
+        {
+            let request = self
+                .session
+                .nodes
+                .failed_probe(survey.observed.pod(&it.pod)?, &it.probes);
+            if let Ok(Some(failure)) =
+                within(&kubernetes.clock, kubernetes.request_timeout, request).await
+            {
+                return Some(failure);
+            }
+        }
+        None
     }
 
     /// Fails the snapshot's check if the run could not create its file.
@@ -228,33 +310,43 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         }
     }
 
-    /// Designs the trial of the checked run, without creating anything.
+    /// Designs the trial of the checked run, without creating anything, and adds what that shows.
     pub(crate) async fn plan_trial(
         &self,
         run: &RunRecord,
-        observed: &Observation,
-        assignment: Option<Assignment>,
+        evaluation: &mut Evaluation,
     ) -> Option<Planned<'a, C>>
     where
         C: Clone,
     {
-        let assignment = assignment?;
-        let (cluster, workload) = observed.cluster.known().zip(observed.voters.known())?;
+        let (assignment, survey) = (evaluation.trial.take()?, &evaluation.survey);
+        let (cluster, workload) = survey
+            .observed
+            .cluster
+            .known()
+            .zip(survey.observed.voters.known())?;
+        let table = Box::pin(settings::audit_devices(self.session, survey)).await;
         let candidate = Candidate {
             cluster,
-            workload,
-            image: Some(run.target.image.as_str()).filter(|it| !it.is_empty()),
-            proposed: self.proposal.and_then(Proposal::objects),
+            rollout: self.rollout(run, workload),
+            audit_table: table.as_deref(),
             new_devices: Some(&assignment.new_devices),
         };
-        Some(
-            Box::pin(Planned::new(
-                &self.session.kubernetes,
-                candidate,
-                assignment.clone(),
-            ))
-            .await,
-        )
+        let planned = Box::pin(Planned::new(
+            &self.session.kubernetes,
+            candidate,
+            assignment.clone(),
+        ))
+        .await;
+        let mut forecast = planned.forecast();
+        forecast.retain(|new| {
+            !evaluation
+                .findings
+                .iter()
+                .any(|it| it.id == new.id && it.verdict.stops())
+        });
+        update(&mut evaluation.findings, forecast);
+        Some(planned)
     }
 }
 

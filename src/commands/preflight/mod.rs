@@ -239,11 +239,12 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             asked: extras.is_guided,
         },
     };
-    let evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
+    let mut evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
+    let planned = Box::pin(checks.plan_trial(&run, &mut evaluation)).await;
     let (mut findings, observed) = (evaluation.findings, &evaluation.survey.observed);
     let is_due = extras.is_guided && proposal.is_some() && refusal(&findings).is_none();
     if let Some(screen) = trial_screen.or(extras.screen.filter(|_| is_due))
-        && let Some(planned) = checks.plan_trial(&run, observed, evaluation.trial).await
+        && let Some(planned) = planned
     {
         let tried = match after_refused_seal(&findings) {
             Some(skipped) => vec![skipped],
@@ -291,6 +292,10 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
         let planned =
             Planned::of_template(&session.kubernetes, cluster, Some(&new_devices), assignment);
         let planned = Box::pin(planned).await?;
+        let replacement = Box::pin(trial::replacement(&session.kubernetes, observed)).await;
+        findings.extend(
+            replacement.filter(|it| !waivers.contains(&Waiver::IgnoreCheck(it.id.clone()))),
+        );
         findings.extend(Box::pin(try_now(screen, session, observed, planned)).await);
     }
     Ok(findings)
@@ -311,7 +316,9 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
     };
     // There is no plan that could name the init containers and the audit sinks.
     let _ = screen.note(&format!("trial: baoctl will {}", planned.step()));
-    Box::pin(planned.announced(screen, session, observed, access)).await
+    Box::pin(planned.announced(screen, session, observed, access))
+        .await
+        .findings
 }
 
 /// Examines a chart cluster whose pods all match the template. Its ConfigMap can still have changed.

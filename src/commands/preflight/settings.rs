@@ -49,6 +49,17 @@ fn leader_with_token(survey: &Survey) -> Option<&Pod> {
     cluster_ids::leader_for_token(&survey.observed).ok()
 }
 
+pub(super) async fn audit_devices<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Vec<AuditDevice>> {
+    session
+        .nodes
+        .audit_devices(leader_with_token(survey)?)
+        .await
+        .ok()
+}
+
 /// Reads the audit devices if the leader has not started with every stanza of the new pods. If the
 /// token may not read them, the leader's log can show their paths.
 pub(super) async fn audit_table<T: Transport, C: Clock + 'static>(
@@ -60,9 +71,7 @@ pub(super) async fn audit_table<T: Transport, C: Clock + 'static>(
     let details = details.iter().find(|it| it.pod == leader.pod.name)?;
     let running = &details.running.as_ref()?.audit;
     details.next.audit.iter().find(|it| !running.contains(it))?;
-    if leader_with_token(survey).is_some()
-        && let Ok(table) = session.nodes.audit_devices(leader).await
-    {
+    if let Some(table) = audit_devices(session, survey).await {
         return Some(table);
     }
     let kube = session.ports().kube;

@@ -19,7 +19,7 @@ use crate::{
         preflight::refusal::refusal,
         process::input,
         snapshot,
-        trial::{LeaderAccess, Planned},
+        trial::{self, LeaderAccess, Planned},
     },
     decide::{
         repair::{View, report, role_for, survivor_choice},
@@ -34,7 +34,7 @@ use crate::{
     model::{
         command::Command,
         exit_code::ExitCode,
-        finding::Verdict,
+        finding::{Finding, Verdict},
         next_step::NextStep,
         repair::{Event, Goal, Repair, Report, Request, Step, StepRow},
         trial::{Assignment, Reason},
@@ -101,6 +101,13 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
         let mut planned = report(Some(&plan.repair), &view);
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
+        if let Some(trial) = &trial {
+            let mut findings = trial.forecast();
+            findings.extend(
+                Box::pin(trial::replacement(&self.session.kubernetes, &view.observed)).await,
+            );
+            warnings.extend(warnings_of(findings)?);
+        }
         planned.steps.splice(
             0..0,
             trial.iter().map(|it| StepRow {
@@ -137,10 +144,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let stop = stop.map_or_else(self.process.listen, Ok)?;
         let consent = input::consent(question, None, self.arguments.yes, screen.err);
         if unless_stopped(consent, &stop).await?? == Consent::Declined {
-            return Err(Error::new(
-                ExitCode::Declined,
-                "the plan was declined, and nothing was changed",
-            ));
+            return Err(declined());
         }
         let holder = format!(
             "baoctl/{}/{}/{}",
@@ -180,7 +184,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         repair: &Repair,
         view: &View,
     ) -> Result<Option<Planned<'_, C>>, Error> {
-        let is_due = repair.goal == Goal::Migrate
+        let is_due = matches!(repair.goal, Goal::Migrate | Goal::Use { .. })
             && repair
                 .remaining()
                 .any(|it| matches!(it, Step::Replace { .. }))
@@ -211,16 +215,14 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             &view.observed,
             LeaderAccess::None,
         );
-        let findings = unless_stopped(work, stop).await?;
-        if let Some(error) = refusal(&findings) {
-            return Err(error);
-        }
-        let warnings = findings
-            .into_iter()
-            .filter(|it| it.verdict == Verdict::Warn);
-        let warnings: Vec<String> = warnings.map(|it| it.message).collect();
+        let tried = unless_stopped(work, stop).await?;
+        let warnings = warnings_of(tried.findings)?;
         for warning in &warnings {
             (self.process.on_event)(&Event::Warning(warning.clone()));
+        }
+        let consent = trial::consent_without(self.process.screen, self.arguments.yes);
+        if tried.falls_short && unless_stopped(consent, stop).await?? == Consent::Declined {
+            return Err(declined());
         }
         Ok(warnings)
     }
@@ -274,4 +276,22 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let typed = &mut self.suggestions.borrow_mut().typed;
         *typed = typed.clone().without(name);
     }
+}
+
+fn declined() -> Error {
+    Error::new(
+        ExitCode::Declined,
+        "the plan was declined, and nothing was changed",
+    )
+}
+
+/// Fails if one of the findings stops the command.
+fn warnings_of(findings: Vec<Finding>) -> Result<Vec<String>, Error> {
+    if let Some(error) = refusal(&findings) {
+        return Err(error);
+    }
+    let warnings = findings
+        .into_iter()
+        .filter(|it| it.verdict == Verdict::Warn);
+    Ok(warnings.map(|it| it.message).collect())
 }

@@ -5,8 +5,7 @@ use crate::{
     commands::{
         connect::session::Session,
         output::show::Show,
-        preflight::evaluation::Checks,
-        trial::{LeaderAccess, Planned},
+        trial::{LeaderAccess, Planned, Tried},
     },
     decide::{
         facts::cluster_ids,
@@ -25,17 +24,17 @@ use crate::{
 /// also asks the leader.
 pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
-    (trial, checks): (Option<&Planned<'_, C>>, &Checks<'_, T, C>),
+    trial: Option<&Planned<'_, C>>,
     (run, observed): (&RunRecord, &Observation),
     (screen, show): (Screen, &mut Show),
-) -> Vec<Finding> {
-    let mut findings = Vec::new();
+) -> Tried {
+    let mut tried = Tried::default();
     if let Some(trial) = trial {
         show.settle();
         let access = LeaderAccess::SnapshotAndSealTest;
-        findings = Box::pin(trial.announced(screen, session, observed, access)).await;
+        tried = Box::pin(trial.announced(screen, session, observed, access)).await;
     }
-    let nodes = &session.nodes;
+    let (nodes, findings) = (&session.nodes, &mut tried.findings);
     if !findings.iter().any(|it| it.verdict.stops())
         && !nodes.has_working_seal()
         && seal::is_tested_first(run, observed)
@@ -50,14 +49,11 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
         }
         findings.extend(test.failure(&kind, &leader.pod.name).map(seal::refusal));
     }
-    if !checks.resumed && (trial.is_some() || checks.invoker.asked) {
-        findings.extend(Box::pin(outdated_plan(session, (run, observed))).await);
-    }
-    findings
+    tried
 }
 
 /// The confirmation and the trial take time, in which a pod can restart with the new version.
-async fn outdated_plan<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn outdated_plan<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     (run, planned): (&RunRecord, &Observation),
 ) -> Option<Finding> {

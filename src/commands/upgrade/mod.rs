@@ -239,6 +239,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     let (examiner, suggestions) = (session.examiner(), show.suggestions.clone());
     let inspectors = Inspectors {
         probes: Some(&session.nodes),
+        replacements: Some(session.kubernetes.kube.as_ref()),
         examiner: &examiner,
         complete: &|it| suggestions.command(it),
     };
@@ -317,6 +318,8 @@ fn ended<T: Transport, C: Clock + 'static>(
         let policy = session.kubernetes.kube.image_failure_policy();
         let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);
+        let unapplied = session.kubernetes.kube.spec_changed_in_pause();
+        show.result.warnings.extend(unapplied.warning());
         let (run, stored) = (&outcome.run, session.kubernetes.kube.supplement.borrow());
         if let Some(late) = &run.snapshot
             && restorable(run, &stored).snapshot.is_none()

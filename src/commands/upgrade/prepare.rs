@@ -135,19 +135,14 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
         invoker: invoker(request, &user),
     };
-    let Evaluation {
-        mut survey,
-        mut findings,
-        order_reason,
-        trial,
-    } = Box::pin(checks.evaluate(observed, &mut record, patience(session))).await;
+    let mut evaluation = Box::pin(checks.evaluate(observed, &mut record, patience(session))).await;
     // After a hand-over, the operator replaces the pods.
-    let trial = trial.filter(|_| {
-        request.driver_change != DriverChange::ToOperator
-            && !findings.iter().any(|it| it.verdict.stops())
-    });
-    let trial = checks.plan_trial(&record, &survey.observed, trial).await;
-    let mut plan = plan(request, session, &record, &survey, &order_reason);
+    if request.driver_change == DriverChange::ToOperator {
+        evaluation.trial = None;
+    }
+    let trial = Box::pin(checks.plan_trial(&record, &mut evaluation)).await;
+    let mut plan = plan(request, session, &record, &evaluation);
+    let (mut survey, findings) = (evaluation.survey, evaluation.findings);
     add_first_steps(&mut plan, request, trial.as_ref());
     let refused = refused(request, session, &plan, &findings)?;
     if request.dry_run {
@@ -165,26 +160,20 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     show.settle();
     if consent(request, session, &mut record, resumed, &survey.observed).await? == Consent::Declined
     {
-        show.result.message = Some("declined; nothing was changed".to_owned());
-        return Ok(Prepared::Over(ExitCode::Declined));
+        return Ok(declined(show));
     }
-    session.kubernetes.kube.allow_account_creation();
-    let mut later = Vec::new();
-    if survey.login_deferred {
-        later = Box::pin(checks.after_login(&record, &mut survey)).await;
+    let confirmed = Confirmed {
+        request,
+        checks: &checks,
+        record: &record,
+        plan: &plan,
+        events,
+    };
+    if let Some(end) =
+        Box::pin(confirmed.check(trial.as_ref(), &mut survey, findings, show)).await?
+    {
+        return Ok(end);
     }
-    if refusal(&later).is_none() {
-        let (run, output) = ((&record, &survey.observed), (request.screen, &mut *show));
-        let last = last_checks::run(session, (trial.as_ref(), &checks), run, output);
-        trial::update(&mut later, Box::pin(last).await);
-    }
-    if let Some(error) = refusal(&later) {
-        trial::update(&mut findings, later);
-        emit_findings(events, session, &findings, &plan).await;
-        show.result.error = Some(error.body());
-        return Ok(Prepared::Over(ExitCode::PreflightFailed));
-    }
-    report_later(events, session, show, &findings, later).await;
     let answers = cluster.pause_requested;
     Ok(Prepared::Run(Box::new(Ready {
         run: record,
@@ -192,6 +181,77 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+fn declined(show: &mut Show) -> Prepared {
+    show.result.message = Some("declined; nothing was changed".to_owned());
+    Prepared::Over(ExitCode::Declined)
+}
+
+/// A run whose plan the user has confirmed.
+struct Confirmed<'a, T, C> {
+    request: &'a Request,
+    checks: &'a Checks<'a, T, C>,
+    record: &'a RunRecord,
+    plan: &'a Plan,
+    events: &'a Events,
+}
+
+impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
+    /// Runs the checks that needed the confirmation. Returns `None` if the run may start.
+    async fn check(
+        &self,
+        trial: Option<&Planned<'_, C>>,
+        survey: &mut Survey,
+        mut findings: Vec<Finding>,
+        show: &mut Show,
+    ) -> Result<Option<Prepared>, Error> {
+        let Self {
+            request,
+            checks,
+            record,
+            plan,
+            events,
+        } = *self;
+        let session = checks.session;
+        session.kubernetes.kube.allow_account_creation();
+        let (mut later, mut falls_short) = (Vec::new(), false);
+        if survey.login_deferred {
+            later = Box::pin(checks.after_login(record, survey)).await;
+        }
+        let run = (record, &survey.observed);
+        if refusal(&later).is_none() {
+            let tried = Box::pin(last_checks::run(
+                session,
+                trial,
+                run,
+                (request.screen, show),
+            ))
+            .await;
+            falls_short = tried.falls_short;
+            trial::update(&mut later, tried.findings);
+        }
+        if refusal(&later).is_none() {
+            report_later(events, session, show, &findings, later.clone()).await;
+            if falls_short && checks.invoker.asked {
+                show.settle();
+                session.forget_token().await;
+                if trial::consent_without(request.screen, false).await? == Consent::Declined {
+                    return Ok(Some(declined(show)));
+                }
+            }
+            if !checks.resumed && (trial.is_some() || checks.invoker.asked) {
+                later.extend(Box::pin(last_checks::outdated_plan(session, run)).await);
+            }
+        }
+        let Some(error) = refusal(&later) else {
+            return Ok(None);
+        };
+        trial::update(&mut findings, later);
+        emit_findings(events, session, &findings, plan).await;
+        show.result.error = Some(error.body());
+        Ok(Some(Prepared::Over(ExitCode::PreflightFailed)))
+    }
 }
 
 /// Stores the command's flags in the run's record.
@@ -371,8 +431,12 @@ fn plan<T, C>(
     request: &Request,
     session: &Session<T, C>,
     record: &RunRecord,
-    survey: &Survey,
-    order_reason: &str,
+    Evaluation {
+        survey,
+        order_reason,
+        changes,
+        ..
+    }: &Evaluation,
 ) -> Plan {
     let plan = outline_with(
         record,
@@ -381,6 +445,7 @@ fn plan<T, C>(
         &session.kubernetes.kube.supplement.borrow(),
     );
     let mut plan = hand_over::plan(plan, request.driver_change);
+    plan.config_changes.extend(changes.iter().cloned());
     if request.driver_change == DriverChange::ToOperator {
         hand_over::add_rendering(&mut plan, record, &survey.observed);
     }

@@ -113,6 +113,21 @@ impl Halted<'_> {
                 steps.extend(ClaimAtRisk::remedy(self.cluster));
                 steps.push(self.to_resume("When the pod has a claim that outlives it, run"));
             }
+            HaltCause::Replacement => steps.extend([
+                self.to_resume(AFTER_THE_FIX),
+                waive(
+                    "Only if you know that the pod can return",
+                    check_id::WORKLOAD_REPLACEMENT,
+                ),
+            ]),
+            HaltCause::Unstable => {
+                steps.push(self.to_resume(
+                    "Correct the cause, such as a probe, sidecar or memory limit in the pod \
+                     template. Then run",
+                ));
+                steps.extend(self.rollback());
+                steps.extend(self.diagnosis());
+            }
             HaltCause::Mount => {
                 steps.push(self.to_resume("When the mounts work, run"));
                 steps.extend(self.rollback());

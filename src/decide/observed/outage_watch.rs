@@ -8,7 +8,9 @@ use crate::{
         leadership, pod_failure,
         server_log::{self, Logged},
     },
-    model::{log_cause::LogCause, node::NodeView, observation::Observation, workload::Pod},
+    model::{
+        log_cause::LogCause, names::PodRef, node::NodeView, observation::Observation, workload::Pod,
+    },
 };
 
 /// What this process has observed of the current outage.
@@ -24,6 +26,19 @@ pub struct OutageWatch {
     pub(crate) confirmed: bool,
     /// By pod UID, the servers whose log shows a failure that another configuration could end.
     pub(crate) failing: BTreeMap<String, Failing>,
+    remedy: Option<Box<Remedy>>,
+}
+
+/// A server that fails as leader claims to be active for less than this.
+const SERVING: Duration = Duration::from_secs(10);
+
+/// The replacement of a pod that was decided during this outage, and has not happened yet.
+#[derive(Debug, Clone)]
+struct Remedy {
+    pod: PodRef,
+    /// The evidence for that decision.
+    evidence: OutageWatch,
+    last_leaderless: Duration,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,12 +51,39 @@ pub(crate) enum Failing {
 
 impl OutageWatch {
     pub(crate) fn observe(&mut self, observed: &Observation, now: Duration) {
+        let mut remedy = self.remedy.take().filter(|it| {
+            let pod = observed.pod(&it.pod.name);
+            observed.voters.known().is_none()
+                || pod.is_some_and(|pod| pod.pod == it.pod && !pod.terminating)
+        });
         if leadership::claimants(observed).next().is_some() {
             *self = Self::default();
+            remedy = remedy.filter(|it| now.saturating_sub(it.last_leaderless) < SERVING);
         } else {
+            if let Some(remedy) = &mut remedy {
+                remedy.last_leaderless = now;
+                if self.leaderless_since.is_none() {
+                    *self = remedy.evidence.clone();
+                }
+                self.unsealed_since = remedy.evidence.unsealed_since.or(self.unsealed_since);
+            }
             self.leaderless_since.get_or_insert(now);
             let since = self.unsealed_since.unwrap_or(now);
             self.unsealed_since = are_all_unsealed(observed).then_some(since);
+        }
+        self.remedy = remedy;
+    }
+
+    /// Keeps the evidence for replacing this pod until that has happened. Otherwise, a failed request
+    /// would wait for it again, and each failed election would restart that wait.
+    pub(crate) fn decided(&mut self, pod: &PodRef, now: Duration) {
+        if self.leaderless_since.is_some() {
+            self.remedy = None;
+            self.remedy = Some(Box::new(Remedy {
+                pod: pod.clone(),
+                evidence: self.clone(),
+                last_leaderless: now,
+            }));
         }
     }
 

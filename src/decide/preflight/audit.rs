@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement, config::unverified, is_before_point_of_no_return};
+use super::{Preflight, Supplement, is_before_point_of_no_return, print_policy};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
@@ -50,7 +50,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
 /// How the audit stanzas of the new pods compare with the devices that the cluster has.
 #[derive(Default)]
 pub(super) struct Comparison {
-    /// The paths of the devices that the cluster is not known to have.
+    /// The paths of the devices that the cluster is known to lack.
     pub(super) new: BTreeSet<String>,
     /// What OpenBao would reject, or why that is unknown.
     obstacle: Option<Finding>,
@@ -111,15 +111,14 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
                     .as_ref()
                     .map_or(table.is_none(), |it| it.settings.is_none()) =>
             {
-                comparison
-                    .new
-                    .extend(stored.is_none().then(|| path.clone()));
-                unverified(
-                    preflight,
+                Finding::warn(
                     ID,
-                    &format!("that audit device {path} stays the same"),
-                    gap,
+                    format!(
+                        "cannot verify that audit device {path} exists and stays the same: {gap}"
+                    ),
                 )
+                .remedy("If this change adds or alters the device, apply that separately")
+                .steps([print_policy()])
             }
             (None, None, _) => {
                 comparison.new.insert(path.clone());
@@ -138,19 +137,22 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
     Some(comparison)
 }
 
+pub(super) fn is_irreversible(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let run = preflight.run;
+    is_before_point_of_no_return(preflight)
+        || may_be_one_way(&supplement.versions, &run.from, &run.target.version)
+}
+
 /// The new devices that a leader would first create when the old version may no longer lead.
 pub(super) fn must_be_tried(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
     comparison: &Comparison,
 ) -> BTreeSet<String> {
-    let run = preflight.run;
-    let is_irreversible = is_before_point_of_no_return(preflight)
-        || may_be_one_way(&supplement.versions, &run.from, &run.target.version);
     comparison
         .new
         .iter()
-        .filter(|_| is_irreversible)
+        .filter(|_| is_irreversible(preflight, supplement))
         .cloned()
         .collect()
 }

@@ -17,6 +17,7 @@ mod node_id;
 mod nodes;
 mod operator;
 mod ownership_marks;
+mod pending_spec;
 mod per_pod;
 mod plugin_stanzas;
 mod plugins;
@@ -25,6 +26,7 @@ mod quota;
 mod raft;
 mod refused_template;
 mod released;
+mod replacement;
 mod reviewer_token;
 mod seal;
 mod seal_key;
@@ -60,9 +62,11 @@ use crate::model::{
     intent::Intent,
     login_failure::LoginFailure,
     next_step::NextStep,
+    pending_spec::PendingSpec,
     record::RunRecord,
     record_supplement::RecordSupplement,
     remark,
+    replacement::Replacement,
     server_details::ServerDetails,
     survey::Survey,
     trial::TrialMode,
@@ -124,6 +128,11 @@ pub(crate) struct Supplement {
     /// Whether the checked pod template has yet to be applied.
     pub(crate) is_proposal: bool,
     pub(crate) chart_hold: ChartHold,
+    /// `None` if the run stops no pod.
+    pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
+    /// A changed probe that a running server fails. It is requested only if no server is spare.
+    pub(crate) failed_probe: Option<String>,
+    pub(crate) pending_spec: PendingSpec,
 }
 
 /// Evaluates every check.
@@ -159,13 +168,17 @@ fn check_assessed(
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
+    findings.push(pending_spec::check(preflight, &supplement.pending_spec));
     version::check(preflight, supplement, &mut findings);
     workload::check(preflight, &problems, &mut findings);
+    findings.push(replacement::check(preflight, supplement));
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight, supplement));
     findings.push(seal::unchanged(preflight, &supplement.servers));
     findings.push(plugin_stanzas::check(preflight, supplement));
     findings.push(audit::devices(preflight, supplement, trial.is_ok()));
+    findings.push(replacement::untested(preflight, supplement));
+    pending_spec::refuse(preflight, supplement, &mut findings);
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &problems, &mut findings);
@@ -239,7 +252,10 @@ fn is_waited_for(finding: &Finding) -> bool {
             waits(check_id::OF_SERVERS)
                 || waits(check_id::OF_RAFT)
                 || waits(check_id::OF_TOKEN)
-                || finding.id == check_id::COLOURS_CERTIFICATE
+                || waits(&[
+                    check_id::COLOURS_CERTIFICATE,
+                    check_id::WORKLOAD_REPLACEMENT,
+                ])
         }
         Verdict::Fail => waits(&[
             check_id::AUTH_LOGIN,
@@ -248,6 +264,7 @@ fn is_waited_for(finding: &Finding) -> bool {
             check_id::RAFT_VOTERS_ARE_PODS,
             check_id::BAO_UNSEALED,
             check_id::BAO_SEAL_SERVICE,
+            check_id::WORKLOAD_REPLACEMENT,
         ]),
         Verdict::Pass | Verdict::Warn | Verdict::Ignored | Verdict::Skipped => false,
     }

@@ -2,7 +2,7 @@
 
 use super::{Preflight, Supplement, audit};
 use crate::{
-    decide::{safety::mounts, trial},
+    decide::{facts::downtime, safety::mounts, trial},
     model::{check_id, finding::Finding, trial::Assignment, waiver::Waiver},
 };
 
@@ -30,6 +30,7 @@ pub(crate) fn assignment(
     }
     Ok(Assignment {
         reason,
+        has_spare: !downtime::is_unavoidable(run),
         version: Some(run.target.version.clone()),
         new_devices: devices.new,
         required_devices,

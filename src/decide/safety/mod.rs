@@ -11,6 +11,8 @@ pub(crate) mod mounts;
 pub(crate) mod node_id;
 pub(crate) mod pod_deletion;
 pub(crate) mod quorum;
+pub(crate) mod replacement;
 pub(crate) mod seal;
 pub(crate) mod services;
+pub(crate) mod stability;
 pub(crate) mod verification;

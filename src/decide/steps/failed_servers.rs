@@ -161,4 +161,21 @@ mod tests {
         example.lead(1);
         assert_eq!(decided(&example, &[0, 2]), None);
     }
+
+    #[test]
+    fn a_decided_restart_outlasts_a_failed_election_but_not_a_working_leader() {
+        for (leads_for, is_repeated) in [(1, true), (30, false)] {
+            let mut example = leaderless();
+            example.pass(ELECTION);
+            let (restart, now) = (decided(&example, &[0, 2]), example.world().now);
+            let pod = example.voters().pods[2].pod.clone();
+            example.history.stranded.decided(&pod, now);
+            example.lead(1);
+            example.pass(Duration::from_secs(leads_for));
+            assert_eq!(decided(&example, &[0, 2]), None);
+            example.lead(9);
+            example.pass(Duration::from_secs(1));
+            assert_eq!(decided(&example, &[0, 2]) == restart, is_repeated);
+        }
+    }
 }

@@ -119,7 +119,8 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
         let let_go = past(pod) || (ours && by_eviction(pod));
         // Evict a broken pod, because with `OrderedReady` Kubernetes never replaces it
         // (kubernetes#67250). It is already down, so this does not reduce availability.
-        if pod_failure::class(pod).is_some() && !(ours && by_eviction(pod)) {
+        let is_broken = pod_failure::class(pod).is_some() || is_left_unready(world, workload, pod);
+        if is_broken && !(ours && by_eviction(pod)) {
             return Some(replace_broken(world, workload, kind, pod));
         }
         if !let_go {
@@ -162,12 +163,30 @@ fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
         && !is_original(pod, world.run)
 }
 
+/// Whether the run gave a pod a template that has been corrected since, and with which the server
+/// works but the pod is not Ready, as with a wrong probe or a failing sidecar.
+fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
+    let may_stop = |it: &NodeView| it.is_unsealed() && (!it.is_active() || workload.replicas == 1);
+    world.run.kind().is_on_chart()
+        && !pod.ready
+        && pod
+            .created
+            .is_some_and(|it| it.as_second() >= world.run.started_at.as_second())
+        && pod.revision != workload.update_revision
+        && (workload.partition().is_none() || pod.revision != workload.current_revision)
+        && !is_original(pod, world.run)
+        && world.observed.node(&pod.pod.name).is_some_and(may_stop)
+}
+
 /// Evicts a broken pod if all other pods are healthy and the new template could fix it. That
-/// requires the failure to be in the OpenBao container, or the server never to have started from a
-/// template that has changed since. A pod below the partition would be recreated unchanged, so the StatefulSet is
+/// requires the failure to be in the OpenBao container, or to come from a template that has been
+/// corrected. A pod below the partition would be recreated unchanged, so the StatefulSet is
 /// switched to `OnDelete` first.
 fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod) -> Decision {
-    if !pod_failure::new_template_may_fix(pod) && !was_corrected(world, workload, pod) {
+    if !pod_failure::new_template_may_fix(pod)
+        && !was_corrected(world, workload, pod)
+        && !is_left_unready(world, workload, pod)
+    {
         return Decision::wait(pod_state::not_ready(pod));
     }
     let mut blockers = disturbing(world, workload, kind);

@@ -1,6 +1,8 @@
 //! The rules of a trial: when one is needed, what its server's log shows, and whether a failure is
 //! the fault of the change.
 
+pub(crate) mod coverage;
+pub(crate) mod lack;
 pub(crate) mod log;
 pub(crate) mod report;
 pub(crate) mod verdict;

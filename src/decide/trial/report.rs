@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::coverage::{self, listed};
 use crate::model::{
     check_id,
     command::Command,
@@ -12,8 +13,6 @@ use crate::model::{
 };
 
 const ID: &str = check_id::TRIAL_SERVER;
-/// How many mounts a message names.
-const NAMED: usize = 5;
 
 /// Describes a trial before it runs, with the programs that it starts or contacts.
 pub(crate) fn description(purpose: &str, design: &Design, reason: &Reason) -> String {
@@ -28,6 +27,43 @@ pub(crate) fn description(purpose: &str, design: &Design, reason: &Reason) -> St
         parts.extend((!names.is_empty()).then(|| format!("{what} {}", names.join(", "))));
     }
     parts.join("; ")
+}
+
+/// What the design alone shows. These findings precede the confirmation.
+pub(crate) fn forecast(
+    design: &Design,
+    assignment: &Assignment,
+    cluster: &ClusterRef,
+) -> Vec<Finding> {
+    let mut found = vec![coverage::finding(
+        &design.changes,
+        assignment.has_spare,
+        Some(design),
+    )];
+    let unchecked = &assignment.required_devices & &design.unchecked_devices;
+    match &design.obstacle {
+        // The upgrade designs its own trial, once the manifests are applied.
+        Some(Outcome::NotRun(_)) | None if design.is_proposal => {}
+        Some(outcome) => found.extend(findings(outcome, design, assignment, cluster)),
+        None => found.extend((!unchecked.is_empty()).then(|| untried_devices(&unchecked))),
+    }
+    found
+}
+
+/// Whether a trial has covered less than its forecast. `has_snapshots` says whether it could get one.
+pub(crate) fn falls_short(outcome: &Outcome, design: &Design, has_snapshots: bool) -> bool {
+    match outcome {
+        Outcome::NotRun(_) => design.obstacle.is_none(),
+        Outcome::Passed(Coverage {
+            data: Data::NotLoaded(_),
+            ..
+        }) => has_snapshots,
+        Outcome::Passed(Coverage {
+            data: Data::Loaded(mounts),
+            ..
+        }) => !mounts.untried.is_empty(),
+        _ => false,
+    }
 }
 
 /// The findings of a finished trial. The first is that of the trial itself.
@@ -113,11 +149,12 @@ pub(crate) fn outdated(source: &str) -> String {
 /// Names the failure, followed by the server's own error.
 pub(crate) fn failure_text(symptom: &Symptom) -> String {
     let subject = match symptom.stage {
-        Stage::Pod | Stage::Parse | Stage::Verify => "does not start",
-        Stage::Lead => "cannot become leader",
-        Stage::Load => "cannot load the cluster's keys and mounts",
+        Stage::Design => "a new server would fail",
+        Stage::Pod | Stage::Parse | Stage::Verify => "the throwaway server does not start",
+        Stage::Lead => "the throwaway server cannot become leader",
+        Stage::Load => "the throwaway server cannot load the cluster's keys and mounts",
     };
-    let mut text = format!("the throwaway server {subject}, because {}", symptom.what);
+    let mut text = format!("{subject}, because {}", symptom.what);
     if !symptom.evidence.is_empty() {
         text = format!("{text}: {}", symptom.evidence.join(" "));
     }
@@ -175,25 +212,12 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
     };
     let devices = &assignment.new_devices - &(&coverage.audit_devices - &design.unchecked_devices);
     untried.extend(devices.iter().map(|it| format!("audit device {it}")));
-    let changes = &design.untried_changes;
-    untried.extend(
-        design
-            .omitted
-            .iter()
-            .filter(|it| !changes.contains(it))
-            .cloned(),
-    );
+    untried.extend(design.omitted.iter().cloned());
     let message = format!(
         "{server} became leader{shown}; not tried: {}",
         untried.join(", ")
     );
-    if let Some(changes) = listed(changes.clone()) {
-        Finding::warn(
-            ID,
-            format!("the trial does not cover your change to {changes}; otherwise, {message}"),
-        )
-        .remedy("Check that a pod with this change can be scheduled and becomes Ready")
-    } else if is_complete && devices.is_empty() {
+    if is_complete && devices.is_empty() {
         Finding::pass(ID, message)
     } else {
         Finding::warn(ID, message)
@@ -214,11 +238,4 @@ pub(crate) fn untried_mounts(mounts: &Mounts) -> Option<String> {
     Some(format!(
         "{paths}, whose plugin only a real server's pod has"
     ))
-}
-
-fn listed(mut items: Vec<String>) -> Option<String> {
-    let more = items.len().saturating_sub(NAMED);
-    items.truncate(NAMED);
-    items.extend((more > 0).then(|| format!("and {more} more")));
-    (!items.is_empty()).then(|| items.join(", "))
 }

@@ -2,17 +2,19 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::{log, reason, report, verdict, waiver};
+use super::{coverage, lack, log, reason, report, verdict, waiver};
 use crate::{
     decide::{
         example::{Example, image},
         example_parts,
     },
     model::{
+        change::{Aspect, Change, Shown},
+        destination::{Address, Destination, Purpose},
         finding::Verdict::{self, Fail, Pass, Warn},
         trial::{
-            Assignment, Coverage, Data, DeadMount, Design, LeaderSeal, Mounts, Outcome, Reason,
-            Route, Stage, Symptom, TrialMode,
+            Assignment, Control, Coverage, Data, DeadMount, Design, Mounts, Outcome, Reach, Reason,
+            Route, Stage, Symptom, TrialMode, Witness,
         },
         version_data::VersionData,
         workload::ContainerState,
@@ -97,7 +99,7 @@ fn a_trial_does_not_prolong_an_outage() {
 }
 
 #[test]
-fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it() {
+fn without_a_control_only_a_connection_or_file_that_a_server_may_have_is_excused() {
     let isolated = Design {
         isolation: vec![(
             Route::Network,
@@ -116,52 +118,47 @@ fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it
     let denied = "Error configuring seal \"transit\": Code: 403. Errors: permission denied";
     let missing = |path| format!("open {path}: no such file or directory");
     for (error, design, leader, is_failure) in [
-        (denied, &isolated, LeaderSeal::Works, true),
-        (REFUSED, &plain, LeaderSeal::Unknown, true),
-        (REFUSED, &isolated, LeaderSeal::Unknown, false),
-        (REFUSED, &isolated, LeaderSeal::Fails, true),
-        (REFUSED, &plain, LeaderSeal::Works, false),
-        (REFUSED, &sidecar, LeaderSeal::Unknown, true),
+        (denied, &isolated, Witness::Has, true),
+        (REFUSED, &plain, Witness::Unknown, true),
+        (REFUSED, &isolated, Witness::Unknown, false),
+        (REFUSED, &isolated, Witness::Lacks, true),
+        (REFUSED, &plain, Witness::Has, false),
+        (REFUSED, &sidecar, Witness::Unknown, true),
         (
             &dial("127.0.0.1:80: connection refused"),
             &sidecar,
-            LeaderSeal::Unknown,
+            Witness::Unknown,
             false,
         ),
         (
             &dial("lookup keyz: no such host"),
             &isolated,
-            LeaderSeal::Unknown,
+            Witness::Unknown,
             true,
         ),
         (
             &missing("/openbao/data/kms.crt"),
             &isolated,
-            LeaderSeal::Unknown,
+            Witness::Unknown,
             true,
         ),
         (
             &missing("/openbao/data/kms"),
             &isolated,
-            LeaderSeal::Unknown,
+            Witness::Unknown,
             false,
         ),
         (
             &missing("/openbao/database/kms"),
             &isolated,
-            LeaderSeal::Unknown,
+            Witness::Unknown,
             true,
         ),
-        (
-            "an error that no rule knows",
-            &isolated,
-            LeaderSeal::Works,
-            true,
-        ),
+        ("an error that no rule knows", &isolated, Witness::Has, true),
     ] {
-        let outcome = verdict::of_server(symptom(error), design, leader);
+        let outcome = verdict::of_server(&symptom(error), leader, design);
         assert_eq!(
-            matches!(outcome, Outcome::Failed(_)),
+            !matches!(outcome, Some(Outcome::NotRun(_))),
             is_failure,
             "{error} {leader:?}"
         );
@@ -169,25 +166,128 @@ fn an_error_counts_against_the_change_unless_a_difference_of_the_pod_explains_it
 }
 
 #[test]
-fn only_a_refusal_that_a_servers_pod_would_share_is_a_failure() {
-    let account = "error looking up service account vault/new: not found";
-    for (text, is_proposal, is_failure) in [
-        ("exceeded quota: pods", false, false),
+fn a_control_counts_only_if_it_fails_for_the_same_reason() {
+    let unreadable = "open /seal/key: permission denied";
+    for (error, of_control, kind, expected) in [
+        (REFUSED, "seal: dial tcp: i/o timeout", Control::Exact, true),
+        (REFUSED, unreadable, Control::Exact, false),
+        (unreadable, unreadable, Control::SameConfig, true),
         (
-            "ValidatingAdmissionPolicy 'owned' denied request",
-            false,
-            false,
+            "unknown key at 1:4",
+            "unknown key at 2:4",
+            Control::Exact,
+            true,
         ),
-        ("violates PodSecurity \"restricted:latest\"", false, true),
-        (account, false, true),
-        (account, true, false),
+        ("unknown key", "unknown key", Control::SameConfig, false),
+        ("no such host", "no such host", Control::SameConfig, false),
     ] {
+        assert_eq!(
+            verdict::is_same(&symptom(error), &symptom(of_control), kind),
+            expected,
+            "{error} {of_control} {kind:?}"
+        );
+    }
+}
+
+#[test]
+fn without_a_spare_server_a_shared_failure_needs_evidence_from_the_running_one() {
+    let is_refused = |server, has_spare| {
+        matches!(
+            verdict::of_shared(symptom("denied"), server, has_spare),
+            Outcome::Failed(_)
+        )
+    };
+    assert!(!is_refused(Witness::Unknown, true) && !is_refused(Witness::Has, false));
+    assert!(is_refused(Witness::Unknown, false));
+    // The leader may hold a token that its Secret no longer has.
+    assert!(is_refused(
+        verdict::credentials(Witness::Has, &Design::default()),
+        false
+    ));
+    let wrong_key = Symptom {
+        stage: Stage::Load,
+        ..symptom("cipher: message authentication failed")
+    };
+    assert!(matches!(
+        verdict::of_server(&wrong_key, Witness::Has, &Design::default()),
+        Some(Outcome::Failed(_))
+    ));
+}
+
+#[test]
+fn an_error_names_the_address_that_failed() {
+    for (error, expected) in [
+        (
+            r#"Put "https://kms:8200/v1/transit": dial tcp 192.0.2.7:8200: i/o timeout"#,
+            "192.0.2.7:8200",
+        ),
+        (
+            r#"error="Get \"https://registry/v2/\": dial tcp: lookup registry: i/o timeout""#,
+            "https://registry",
+        ),
+    ] {
+        assert_eq!(lack::address(&symptom(error)), Address::parse(expected));
+    }
+}
+
+fn change(aspect: Aspect) -> Change {
+    Change {
+        name: "part".to_owned(),
+        aspect,
+        from: Shown::Absent,
+        to: Shown::Hidden,
+    }
+}
+
+#[test]
+fn a_change_is_untested_if_neither_a_standby_nor_the_trial_has_it() {
+    let design = Design {
+        init_containers: vec!["plugins".to_owned()],
+        ..Design::default()
+    };
+    for (aspect, expected) in [
+        (Aspect::Placement, [Pass, Pass, Pass]),
+        (Aspect::Server, [Pass, Pass, Warn]),
+        (Aspect::Container("plugins".to_owned()), [Pass, Pass, Warn]),
+        (Aspect::Container("chown".to_owned()), [Pass, Warn, Warn]),
+        (Aspect::Liveness, [Warn, Warn, Warn]),
+    ] {
+        let change = change(aspect);
+        let cases = [(true, None), (false, Some(&design)), (false, None)];
+        assert_eq!(
+            cases
+                .map(|(has_spare, design)| coverage::finding([&change], has_spare, design).verdict),
+            expected,
+            "{change:?}"
+        );
+    }
+}
+
+#[test]
+fn a_connection_of_the_trial_proves_nothing_about_restricted_servers() {
+    for (restriction, server, is_proven) in [
+        (None, Witness::Unknown, true),
+        (Some("policy"), Witness::Unknown, false),
+        (Some("policy"), Witness::Has, true),
+    ] {
+        let destination = Destination {
+            purpose: Purpose::Seal,
+            address: Address::parse("kms:8200").expect("an address"),
+        };
         let design = Design {
-            is_proposal,
+            restriction: restriction.map(str::to_owned),
+            destinations: vec![Reach {
+                destination,
+                is_new: true,
+                server,
+            }],
             ..Design::default()
         };
-        let outcome = verdict::of_refusal(text.to_owned(), &design);
-        assert_eq!(matches!(outcome, Outcome::Failed(_)), is_failure, "{text}");
+        assert_eq!(coverage::proves_seal(&design), is_proven);
+        assert_eq!(
+            coverage::finding([], false, Some(&design)).verdict == Pass,
+            is_proven
+        );
     }
 }
 
@@ -205,12 +305,13 @@ fn a_pull_is_retried_and_a_full_node_is_only_a_limit() {
         verdict::of_pod(&pod, &design, late, late),
         Some(Outcome::Failed(_))
     ));
+    design.changes.push(change(Aspect::Placement));
     pod.unschedulable = Some("0/1 nodes are available".to_owned());
     assert!(matches!(
         verdict::of_pod(&pod, &design, late, late),
         Some(Outcome::Failed(_))
     ));
-    design.unchanged.placement = true;
+    design.changes.clear();
     assert!(matches!(
         verdict::of_pod(&pod, &design, late, late),
         Some(Outcome::NotRun(_))
@@ -271,11 +372,6 @@ fn a_trial_passes_only_for_what_it_has_tried() {
     assert_eq!(each(&design, &assignment), [[Pass], [Fail], [Fail], [Warn]]);
 
     design.replaced_key = None;
-    let changed = Design {
-        untried_changes: vec!["the resource requests".to_owned()],
-        ..Design::default()
-    };
-    assert_eq!(verdicts(&loaded, &changed, &assignment), [Warn]);
     assignment.required_devices.insert("log/".to_owned());
     assert_eq!(verdicts(&loaded, &design, &assignment), [Pass]);
     assert_eq!(verdicts(&not_run, &design, &assignment), [Warn, Fail]);

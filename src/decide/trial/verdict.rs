@@ -1,16 +1,16 @@
 //! Separates the failures that a real server would share from those of the trial's own pod.
 //!
-//! A failure counts against the change, unless a known difference between the two pods explains it.
+//! A failure counts against the change, unless the running image and configuration fail in the same
+//! way. That control cannot judge a new destination or file, so a running server is asked first.
 
 use std::time::Duration;
 
+use super::lack::{self, Lack, SILENT};
 use crate::{
-    decide::facts::{
-        pod_failure::{self, Class},
-        server_log,
-    },
+    decide::facts::pod_failure::{self, Class},
     model::{
-        trial::{Design, LeaderSeal, Outcome, Route, Stage, Symptom},
+        change::Aspect,
+        trial::{Control, Design, Outcome, Route, Stage, Symptom, Witness},
         workload::{ContainerState, Pod},
     },
 };
@@ -19,70 +19,6 @@ use crate::{
 const RETRIED: Duration = Duration::from_secs(15);
 /// How long an image pull and the init containers may take.
 const POD_START: Duration = Duration::from_secs(300);
-
-/// What a server's error says about something outside its pod.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Outside {
-    SealUnreachable,
-    /// A registry, an audit sink or the source of the pod's cloud identity.
-    OtherUnreachable,
-}
-
-fn outside(symptom: &Symptom) -> Option<Outside> {
-    let text = symptom.evidence.join(" ");
-    let says = |texts: &[&str]| texts.iter().any(|it| text.contains(it));
-    // An HSM or its client is usually attached to the node or to a sidecar.
-    let is_unreachable = says(&server_log::UNREACHABLE)
-        || says(&[
-            SILENT,
-            "network is unreachable",
-            "server misbehaving",
-            "CKR_",
-            "syslog delivery",
-        ]);
-    if says(&NO_IDENTITY) {
-        Some(Outside::OtherUnreachable)
-    } else if !is_unreachable {
-        None
-    } else if says(&["audit", "plugins"]) {
-        Some(Outside::OtherUnreachable)
-    } else {
-        Some(Outside::SealUnreachable)
-    }
-}
-
-/// The routes on which the connection in an error can have failed.
-fn routes(error: &str) -> &'static [Route] {
-    let says = |texts: &[&str]| texts.iter().any(|it| error.contains(it));
-    if says(&NO_IDENTITY) {
-        &[Route::Local, Route::Network]
-    } else if says(&["no such host"]) {
-        &[]
-    } else if says(&[
-        "127.0.0.1",
-        "[::1]",
-        "localhost",
-        "dial unix",
-        "CKR_",
-        "syslog delivery",
-    ]) {
-        &[Route::Local]
-    } else {
-        &[Route::Network]
-    }
-}
-
-const NO_IDENTITY: [&str; 3] = [
-    "NoCredentialProviders",
-    "find default credentials",
-    "DefaultAzureCredential",
-];
-const SILENT: &str = "no connection to the seal's service was established";
-
-/// Whether the verdict depends on the leader's own access to the seal's service.
-pub(crate) fn needs_leader(symptom: &Symptom, design: &Design) -> bool {
-    design.unchanged.seal && outside(symptom) == Some(Outside::SealUnreachable)
-}
 
 /// The directory whose files only a server's pod has, if this error is about one of those files.
 pub(crate) fn missing_directory<'a>(error: &str, design: &'a Design) -> Option<&'a str> {
@@ -105,39 +41,101 @@ pub(crate) fn missing_directory<'a>(error: &str, design: &'a Design) -> Option<&
         .then_some(directory)
 }
 
-/// Judges a failure of the server's process.
-pub(crate) fn of_server(symptom: Symptom, design: &Design, leader: LeaderSeal) -> Outcome {
-    let error = symptom.evidence.join(" ");
-    if let Some(directory) = missing_directory(&error, design) {
-        return Outcome::NotRun(format!(
-            "the server needs a file in {directory}, which only a real server's pod has ({error})"
-        ));
-    }
-    let difference = match (outside(&symptom), leader) {
-        (None, _) | (Some(Outside::SealUnreachable), LeaderSeal::Fails) => None,
-        (Some(Outside::SealUnreachable), LeaderSeal::Works) => {
-            Some("the leader reaches it with the same settings")
-        }
-        (Some(Outside::SealUnreachable), LeaderSeal::NotAsked) => Some(
+/// Why a connection on this route may work only for a server.
+fn difference(design: &Design, route: Route) -> Option<&str> {
+    let found = design
+        .isolation
+        .iter()
+        .find(|it| it.0 == Route::Any || it.0 == route);
+    found.map(|it| it.1.as_str())
+}
+
+/// Judges a connection that the trial cannot make. Returns `None` if a server may lack it too.
+pub(crate) fn of_connection(
+    what: &str,
+    route: Route,
+    server: Witness,
+    design: &Design,
+) -> Option<Outcome> {
+    let why = match (server, difference(design, route)) {
+        (Witness::Lacks, _) | (Witness::Unknown, None) => return None,
+        (_, Some(why)) => why,
+        (Witness::Has, None) => "a running server can",
+        (Witness::NotAsked, None) => {
             "the seal's settings are unchanged, so either the service is down or only the servers \
-             may reach it",
-        ),
-        (Some(_), _) => {
-            let explains =
-                |it: &&(Route, String)| it.0 == Route::Any || routes(&error).contains(&it.0);
-            design
-                .isolation
-                .iter()
-                .find(explains)
-                .map(|it| it.1.as_str())
+             may reach it"
         }
     };
-    match difference {
-        Some(why) => Outcome::NotRun(format!(
-            "its pod cannot reach a service, but {why} ({error})"
-        )),
-        None => Outcome::Failed(symptom),
+    Some(Outcome::NotRun(format!(
+        "its pod cannot reach {what}; {why}"
+    )))
+}
+
+/// What the leader's test of the seal shows about the trial's credentials. The leader can hold
+/// credentials that no new pod gets, so its success counts only if a mesh identifies the servers.
+pub(crate) fn credentials(leader: Witness, design: &Design) -> Witness {
+    match leader {
+        Witness::Has if difference(design, Route::Any).is_none() => Witness::Unknown,
+        other => other,
     }
+}
+
+/// Judges a failure of the server's process, or returns `None` if that needs a control.
+pub(crate) fn of_server(symptom: &Symptom, server: Witness, design: &Design) -> Option<Outcome> {
+    let error = symptom.evidence.join(" ");
+    if let Some(directory) = missing_directory(&error, design) {
+        return Some(Outcome::NotRun(format!(
+            "the server needs a file in {directory}, which only a real server's pod has ({error})"
+        )));
+    }
+    match lack::of(symptom) {
+        // The last stage depends only on the cluster's data.
+        _ if symptom.stage == Stage::Load
+            || error.to_lowercase().contains("decrypt")
+            || server == Witness::Lacks =>
+        {
+            Some(Outcome::Failed(symptom.clone()))
+        }
+        Some(Lack::Connection { route, .. }) => {
+            of_connection(&format!("a service ({error})"), route, server, design)
+        }
+        _ => None,
+    }
+}
+
+/// Whether two failures have the same cause. Times, ports and the wording of two versions can differ.
+pub(crate) fn is_same(trial: &Symptom, control: &Symptom, kind: Control) -> bool {
+    let text = |it: &Symptom| {
+        format!("{} {}", it.what, it.evidence.join(" ")).replace(char::is_numeric, "")
+    };
+    match (lack::of(trial), kind) {
+        // A mistake in the new configuration fails such a control too.
+        (
+            None
+            | Some(
+                Lack::SealAccess
+                | Lack::Connection {
+                    route: Route::Any, ..
+                },
+            ),
+            Control::SameConfig,
+        ) => false,
+        (None, _) => text(trial) == text(control),
+        (lack, _) => lack == lack::of(control),
+    }
+}
+
+/// Judges a failure that the running image and configuration have too.
+pub(crate) fn of_shared(mut symptom: Symptom, server: Witness, has_spare: bool) -> Outcome {
+    const SHARED: &str = "with the running image and configuration too";
+    if has_spare || server == Witness::Has {
+        return Outcome::NotRun(format!(
+            "it fails {SHARED}, so the change is not the cause ({})",
+            symptom.evidence.join(" ")
+        ));
+    }
+    symptom.what = format!("{} ({SHARED}, so any restart may fail)", symptom.what);
+    Outcome::Failed(symptom)
 }
 
 /// Describes a server that has neither failed nor made progress for `waited`.
@@ -170,19 +168,6 @@ fn failed(what: impl Into<String>, evidence: String) -> Outcome {
         what: what.into(),
         evidence: vec![evidence],
     })
-}
-
-/// Judges the API server's refusal to create the pod. The pod has the template's account, classes
-/// and security settings, so a refusal that names one of those also applies to a server's pod.
-pub(crate) fn of_refusal(text: String, design: &Design) -> Outcome {
-    let lacks_object = text.contains("error looking up service account")
-        || text.contains("no PriorityClass with name")
-        || text.contains("RuntimeClass") && text.contains("not found");
-    if lacks_object && !design.is_proposal || text.contains("violates PodSecurity") {
-        failed("Kubernetes refuses its pod", text)
-    } else {
-        Outcome::NotRun(format!("its pod cannot be created ({text})"))
-    }
 }
 
 /// Judges a pod whose server container is not running. Returns `None` while it may still start.
@@ -239,7 +224,11 @@ pub(crate) fn of_pod(
         Class::Volume if message.contains("not found") || message.contains("non-existent") => {
             "a Secret or ConfigMap that it mounts is missing"
         }
-        Class::Unschedulable if !design.unchanged.placement && !message.contains("Too many") => {
+        Class::Unschedulable
+            if design.alters(&Aspect::Placement)
+                && !message.contains("Too many")
+                && !message.contains("Insufficient") =>
+        {
             "no node matches its pod"
         }
         _ => return not_started(),

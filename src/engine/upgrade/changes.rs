@@ -25,6 +25,8 @@ pub(super) struct Changes {
     /// The names of the pods that have existed or were expected to exist.
     pods: BTreeSet<PodName>,
     no_return: bool,
+    /// The UIDs of the pods whose release got no answer, and may have taken effect.
+    pub(super) maybe_released: BTreeSet<String>,
 }
 
 impl Changes {
@@ -54,6 +56,7 @@ impl Changes {
                         then: then.and_then(|then| then.pod(pod.ordinal)),
                         is_first: !self.pods.contains(&pod.pod.name),
                         is_ours: history.released.contains_key(&pod.pod.uid)
+                            || self.maybe_released.contains(&pod.pod.uid)
                             || pod.ordinal >= now.replicas,
                     };
                     change.emit_change(before, observed, &mut events);

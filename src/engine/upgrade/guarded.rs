@@ -305,6 +305,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // accepted, so that a second one is not sent while the first is in progress.
             PortError::NoAnswer(_) => {
                 run_state.history.unanswered(action, now);
+                if let Action::Release { pod, .. } = action {
+                    run_state.changes.maybe_released.insert(pod.uid.clone());
+                }
                 self.pause(Duration::from_secs(1)).await;
                 Ok(())
             }

@@ -39,7 +39,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Freshness, Probes, Workloads},
+    ports::{BaoNodes, Clock, Freshness, Workloads},
 };
 
 /// How often a waiting run reads from the API server instead of the watch cache, so that a lost
@@ -61,7 +61,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         inspectors: Inspectors<'_>,
         freshness: Freshness,
     ) -> ControlFlow<End, Freshness> {
-        let (clock, probes) = (self.ports.clock, inspectors.probes);
+        let clock = self.ports.clock;
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         // A conflict resets `last_fresh` to zero. Bypass the watch cache then, because it is known
         // to be stale.
@@ -81,7 +81,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut decision = match self.disowned(ownership) {
             Some(halt) => Decision::Halt(halt),
-            None => self.decide(run_state, probes, &mut observed).await,
+            None => self.decide(run_state, inspectors, &mut observed).await,
         };
         if let Decision::Act(action) = &decision
             && self.run.until_no_return
@@ -109,7 +109,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // The decision used the watch cache or an old observation. Confirm it with a fresh read
             // from the API server.
             let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            let again = self.decide(run_state, probes, &mut fresh).await;
+            let again = self.decide(run_state, inspectors, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
                 match self.act(run_state, ownership, action.clone(), &fresh).await {
                     Ok(()) => return ControlFlow::Continue(Freshness::Watched),
@@ -278,7 +278,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     async fn decide(
         &self,
         run_state: &mut RunState,
-        probes: Option<&dyn Probes>,
+        Inspectors {
+            probes,
+            replacements,
+            ..
+        }: Inspectors<'_>,
         observed: &mut Observation,
     ) -> Decision {
         run_state.cause = None;
@@ -317,10 +321,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             decision =
                 Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;
         }
+        if let Some(sources) = replacements.zip(probes) {
+            decision =
+                Box::pin(self.with_new_pods_watched(sources, run_state, observed, decision)).await;
+        }
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
         }
-        // Test the seal last, so that the result is recent when the run acts.
+        // These two come last, so that their results are recent when the run acts.
+        if let Some(kube) = replacements {
+            decision =
+                Box::pin(self.with_replacement_checked(kube, run_state, observed, decision)).await;
+        }
         if let Some(probes) = probes {
             decision = Box::pin(self.with_seal_tested(probes, run_state, observed, decision)).await;
         }
@@ -332,6 +344,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Box::pin(self.warn_once(run_state, message)).await;
         }
         let now = self.ports.clock.monotonic();
+        if let Decision::Act(Action::Release { pod, .. }) = &decision {
+            run_state.history.stranded.decided(pod, now);
+        }
         if let Some((blockers, since)) = run_state.last_wait.take() {
             run_state.stopwatch.waited(&blockers, since, now);
         }

@@ -1,7 +1,7 @@
 //! The main loop. Repeats passes (observe, decide, then act or wait) until the run finishes, halts,
 //! or is asked to stop.
 
-use std::{ops::ControlFlow, pin::pin, time::Duration};
+use std::{ops::ControlFlow, pin::pin, rc::Rc, time::Duration};
 
 use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
@@ -17,6 +17,7 @@ use crate::{
     decide::{diagnosis::restore_path, facts::limits::STEP_DOWN_TIMEOUT},
     engine::{
         Kube, Ports,
+        deletion_gate::DeletionGate,
         emit::Events,
         examine::Examine,
         lease::Ownership,
@@ -32,7 +33,7 @@ use crate::{
         record::RunRecord,
         record_supplement::SharedSupplement,
     },
-    ports::{BaoNodes, Clock, Freshness, Probes, within_or},
+    ports::{BaoNodes, Clock, Freshness, Probes, Replacements, within_or},
 };
 
 /// One run of an upgrade.
@@ -66,6 +67,7 @@ pub struct Engine<'a, K, B, C> {
 #[derive(Clone, Copy)]
 pub(crate) struct Inspectors<'a> {
     pub(crate) probes: Option<&'a dyn Probes>,
+    pub(crate) replacements: Option<&'a dyn Replacements>,
     pub(crate) examiner: &'a dyn Examine,
     /// Adds the user's flags to a command that a warning suggests.
     pub(crate) complete: &'a dyn Fn(Command) -> Command,
@@ -79,6 +81,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let ports = self.ports;
         let inspectors = Inspectors {
             probes: None,
+            replacements: None,
             examiner: &ports,
             complete: &|it| it,
         };
@@ -113,7 +116,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit_start().await;
+        let send_by = inspectors.replacements.map(Replacements::send_by);
         let mut run_state = RunState {
+            gate: Rc::new(DeletionGate::new(send_by.unwrap_or_default())),
             cleanup,
             verifier,
             supplement,

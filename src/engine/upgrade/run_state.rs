@@ -33,6 +33,8 @@ pub(super) struct RunState {
     pub(super) mounts: super::mounts::Compared,
     pub(super) inspected: super::leader_mounts::Inspected,
     pub(super) seal: super::seal::SealState,
+    pub(super) replacements: super::replacement::Checked,
+    pub(super) stability: super::stability::Stability,
     pub(super) errors: super::server_errors::ServerErrors,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,

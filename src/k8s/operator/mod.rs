@@ -10,6 +10,7 @@ pub(super) mod hook;
 pub(super) mod job_spec;
 pub(super) mod jobs;
 pub(super) mod locked_objects;
+mod pending_spec;
 pub(super) mod profile;
 pub(super) mod public_service;
 mod references;

@@ -5,11 +5,12 @@ use std::rc::Rc;
 use kube::{ResourceExt as _, core::DynamicObject};
 use serde_json::{Value, json};
 
+use super::pending_spec;
 use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch, version_of},
-        names::PAUSE_REQUESTED,
+        names::{APPLIED_SPEC, PAUSE_REQUESTED},
         run_record::{RunWrite, pause_text},
         workload::ownership,
     },
@@ -30,7 +31,7 @@ impl<C: Clock + 'static> Kube<C> {
         write: RunWrite<'_>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let (annotations, paused) = match write {
+        let (mut annotations, paused) = match write {
             RunWrite::Begin { record, answered } => {
                 let mut annotations = self.record_annotation(cluster, record).await?;
                 if answered.is_some() {
@@ -48,6 +49,15 @@ impl<C: Clock + 'static> Kube<C> {
             }
             RunWrite::ClearPause { paused } => (json!({ PAUSE_REQUESTED: null }), paused),
         };
+        match paused {
+            Some(Some(true)) => {
+                if let Some(digests) = pending_spec::on_pause(&*self.object_of(cluster).await?) {
+                    annotations[APPLIED_SPEC] = json!(digests);
+                }
+            }
+            Some(_) => annotations[APPLIED_SPEC] = Value::Null,
+            None => {}
+        }
         let spec = paused.map(|paused| json!({ "paused": paused }));
         self.patch_main(cluster, Some(annotations), spec, mode)
             .await
@@ -148,6 +158,7 @@ impl<C: Clock + 'static> Kube<C> {
         body: &Value,
         mode: WriteMode,
     ) -> Result<Rc<DynamicObject>, PortError> {
+        self.send_by.check(self.clock.as_ref())?;
         let path = self.cluster_path();
         let stored: DynamicObject =
             wire::patch(&self.own, &self.what(), &path, kind, body, mode).await?;

@@ -346,7 +346,7 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             });
         }
         self.create_missing_claims(&object, pod, mode).await?;
-        let mut body = server_pod::manifest(&object, &set.update_revision, pod);
+        let mut body = super::replacement::manifest::of(&object, &set.update_revision, pod);
         if self.as_operator {
             return self.create_then_label(pod, body, mode).await;
         }
@@ -380,6 +380,7 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&pod.uid)) else {
             return Ok(());
         };
+        self.send_by.check(self.clock.as_ref())?;
         // Apply `--as-operator` or `--maintenance-override` to any pod. Only the operator's pods
         // need them, but the maintenance annotation does not harm the Helm chart's pods.
         match self

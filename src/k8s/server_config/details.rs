@@ -119,6 +119,7 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         .find(|it| labelled(file, it).next().is_some());
     let unclustered = Some("disable_clustering").filter(|it| is_true(file, it));
     details.raft_conflict = details.raft_conflict.or(ha_storage).or(unclustered);
+    super::inventory::merge(file, details);
     super::plugins::merge(file, &mut details.plugins);
     details.initializes_itself |= labelled(file, "initialize").next().is_some();
     let devices = labelled(file, "audit")

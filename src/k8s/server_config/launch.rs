@@ -172,6 +172,8 @@ impl Launch<'_> {
             }
         }
         sanitize(config);
+        found.details.is_partial = config.gap.is_some();
+        found.details.seal_type.clone_from(&config.seal);
         found
     }
 

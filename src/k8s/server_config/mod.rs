@@ -6,6 +6,7 @@ mod details;
 mod endpoints;
 mod environment;
 mod hcl;
+mod inventory;
 mod launch;
 mod listener_ca;
 mod manifest_text;

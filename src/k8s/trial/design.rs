@@ -1,7 +1,7 @@
 //! Designs the pod of a trial, and finds out how it differs from a server's. This only reads.
 
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
     rc::Rc,
 };
@@ -14,7 +14,7 @@ use kube::ResourceExt as _;
 use serde_json::{Value, json};
 
 use super::{
-    KubeTrial, Launcher, changes,
+    KubeTrial, Launcher, Variant,
     manifest::{Placement, Requests, Selection},
     network,
     volumes::RealVolumes,
@@ -22,16 +22,17 @@ use super::{
 use crate::{
     k8s::{
         adapter::Kube,
+        replacement::{Comparison, Rollout},
         server_config::{self, ConfigInput, Generated, Proposed, Source},
         workload::statefulsets,
     },
     model::{
         audit_device::AuditDevice,
+        change::{Aspect, Shown},
         cluster::Cluster,
         names::{PodName, Pool},
-        server_details::{Digest, ServerDetails},
-        trial::{self, Design, Outcome, Route},
-        workload::Workload,
+        server_details::{ConfigDetails, Digest, ServerDetails},
+        trial::{self, Control, Design, Outcome, Unchanged},
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -43,10 +44,9 @@ const UNVERIFIED: &str =
 #[derive(Clone, Copy)]
 pub(crate) struct Candidate<'a> {
     pub(crate) cluster: &'a Cluster,
-    pub(crate) workload: &'a Workload,
-    /// Replaces the image of the template.
-    pub(crate) image: Option<&'a str>,
-    pub(crate) proposed: Option<&'a Proposed>,
+    pub(crate) rollout: Rollout<'a>,
+    /// The cluster's audit devices, if they could be read.
+    pub(crate) audit_table: Option<&'a [AuditDevice]>,
     /// The paths of the new audit devices. `None` leaves every device out.
     pub(crate) new_devices: Option<&'a BTreeSet<String>>,
 }
@@ -57,8 +57,14 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         candidate: Candidate<'_>,
     ) -> Result<KubeTrial<'_, C>, PortError> {
-        let (cluster, workload, proposed) =
-            (candidate.cluster, candidate.workload, candidate.proposed);
+        let (
+            cluster,
+            Rollout {
+                workload,
+                image,
+                proposed,
+            },
+        ) = (candidate.cluster, candidate.rollout);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
         let current = current.await?.ok_or_else(missing)?;
@@ -69,10 +75,7 @@ impl<C: Clock + 'static> Kube<C> {
         let like = workload.outdated().next().or(workload.pods.first());
         let name = like.map_or_else(|| PodName::of(&workload.name, 0), |it| it.pod.name.clone());
         let pods = self.pods(Freshness::Watched).await?;
-        let running = pods
-            .iter()
-            .find(|it| it.name_any() == name.as_str())
-            .map(AsRef::as_ref);
+        let running = pods.iter().find(|it| it.name_any() == name.as_str());
         let details = self.server_details().into_iter().find(|it| it.pod == name);
         let details = details
             .ok_or_else(|| PortError::Other(format!("cannot read the configuration of {name}")))?;
@@ -80,12 +83,9 @@ impl<C: Clock + 'static> Kube<C> {
         let inputs = self
             .config_inputs(cluster, &name, (server, &volumes), proposed)
             .await?;
-        let files = needed_files(&details, &inputs);
+        let files = needed_files(&details.next, &inputs);
         let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
-        let image = candidate
-            .image
-            .or(server.image.as_deref())
-            .unwrap_or_default();
+        let image = image.or(server.image.as_deref()).unwrap_or_default();
         let placement = Placement {
             name: &trial::pod_name(&cluster.reference),
             cluster: &cluster.reference.name,
@@ -93,63 +93,131 @@ impl<C: Clock + 'static> Kube<C> {
             like: name.as_str(),
             node: like.and_then(|it| it.node.as_deref()),
         };
-        let manifests =
-            [Requests::None, Requests::OfTemplate].map(|it| selection.manifest(&placement, it));
-        let is_new = |path: &String| candidate.new_devices.is_some_and(|it| it.contains(path));
-        let new_devices: Vec<&AuditDevice> = details
-            .next
-            .audit
-            .iter()
-            .filter(|it| is_new(&it.path))
-            .collect();
+        let change = self.variant(&selection, &placement, inputs);
+        let is_new = |it: &&AuditDevice| {
+            candidate
+                .new_devices
+                .is_some_and(|new| new.contains(&it.path))
+        };
+        let new_devices: Vec<&AuditDevice> = details.next.audit.iter().filter(is_new).collect();
         let sinks = new_devices.iter().filter(|it| it.is_sink());
-        let launcher = Launcher::of(server, self.layout().config);
+        let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
+        let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
         let mut design = Design {
             audit_sinks: sinks.map(|it| it.path.clone()).collect(),
             is_proposal: proposed.is_some(),
+            replaced_key: self
+                .read_replaced_key(workload, &details, (server, &volumes))
+                .await,
+            obstacle: unverified.or(self
+                .unapplied(&change.manifests[0], proposed, &change.inputs)
+                .await),
             ..selection.design(&placement)
         };
-        if let Some((pod, next)) = running.zip(template.spec.as_ref()) {
-            design.untried_changes = changes::untried(pod, next, &details, &design.init_containers);
-            design.unchanged = changes::unchanged(pod, next, image, &details);
-            let mesh = changes::injected_sidecar(pod, next);
-            design.isolation.extend(mesh.map(|it| (Route::Any, it)));
+        let api_devices = api_devices(&details, candidate.audit_table);
+        let mut control = None;
+        if let Some(running) = running {
+            let compared = Box::pin(self.compare(&current, candidate.rollout, running)).await?;
+            add_changes(
+                &mut design,
+                &compared,
+                (image, &details),
+                api_devices.is_some(),
+            );
+            control = Box::pin(self.control_of(cluster, &compared, &placement, &details)).await;
+            let volumes = RealVolumes {
+                kube: self,
+                selection: &selection,
+                running,
+            };
+            Box::pin(volumes.check(&mut design, &details.next, &new_devices)).await;
+        } else {
+            design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
-        let policy = network::policy(self, &selection.labels(placement.cluster)).await;
-        design
-            .isolation
-            .extend(policy.map(|it| (Route::Network, it)));
-        design.replaced_key = self
-            .read_replaced_key(workload, &details, (server, &volumes))
-            .await;
-        let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
-        let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
-        design.obstacle = unverified.or(self.unapplied(&manifests[0], proposed, &inputs).await);
-        match running {
-            Some(running) => {
-                let volumes = RealVolumes {
-                    kube: self,
-                    selection: &selection,
-                    running,
-                };
-                Box::pin(volumes.check(&mut design, &details.next, &new_devices)).await;
-            }
-            None => {
-                design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
-            }
-        }
+        let (pods, labels) = (
+            (running.map(AsRef::as_ref), template),
+            selection.labels(placement.cluster),
+        );
+        let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
+        Box::pin(vantage.test_destinations(self, &details, &mut design)).await;
         Ok(KubeTrial {
             kube: self,
             design,
-            sources: self.source_digests(&manifests[0]).await,
-            manifests,
-            inputs,
-            launcher,
+            sources: self.source_digests(&change.manifests[0]).await,
+            change,
+            control,
+            runs_control: Cell::new(false),
+            vantage,
             like: name,
-            has_audit: candidate.new_devices.is_some(),
+            new_devices: candidate.new_devices.cloned(),
+            api_devices: api_devices.unwrap_or_default(),
             session: RefCell::default(),
             prepared: RefCell::new(Rc::default()),
         })
+    }
+
+    fn variant(
+        &self,
+        selection: &Selection<'_>,
+        placement: &Placement<'_>,
+        inputs: Vec<ConfigInput>,
+    ) -> Variant {
+        Variant {
+            manifests: [Requests::None, Requests::OfTemplate]
+                .map(|it| selection.manifest(placement, it)),
+            launcher: Launcher::of(selection.server, self.layout().config),
+            inputs,
+        }
+    }
+
+    /// The trial of what the running server started with.
+    async fn control_of(
+        &self,
+        cluster: &Cluster,
+        compared: &Comparison,
+        placement: &Placement<'_>,
+        details: &ServerDetails,
+    ) -> Option<(Control, Variant)> {
+        let (set, config) = (&compared.before, details.running.as_ref()?);
+        let (server, volumes) = (
+            statefulsets::server(set)?,
+            server_config::volumes_of(set, &details.pod),
+        );
+        let mut inputs = self
+            .config_inputs(cluster, &details.pod, (server, &volumes), None)
+            .await
+            .ok()?;
+        let copies = self.config_copies.borrow();
+        let copy = copies
+            .iter()
+            .rfind(|it| compared.running.metadata.uid.as_ref() == Some(&it.0.0));
+        for input in inputs.iter_mut().filter(|it| it.has_placeholders) {
+            input.files = copy.map(|it| vec![(Generated::Chart.key().to_owned(), it.1.clone())]);
+        }
+        let image = server.image.as_deref()?;
+        let (kind, config) = match config {
+            it if it.is_partial || it.is_assumed || details.next.is_partial => {
+                (Control::SameConfig, &details.next)
+            }
+            it if compared.is_unchanged() => (Control::Identical, it),
+            it => (Control::Exact, it),
+        };
+        let selection = Selection::new(
+            &set.spec.as_ref()?.template,
+            &volumes,
+            &needed_files(config, &inputs),
+        )?;
+        Some((
+            kind,
+            self.variant(
+                &selection,
+                &Placement {
+                    image,
+                    ..*placement
+                },
+                inputs,
+            ),
+        ))
     }
 
     async fn config_inputs(
@@ -222,10 +290,65 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
+fn add_changes(
+    design: &mut Design,
+    compared: &Comparison,
+    (image, details): (&str, &ServerDetails),
+    has_api_devices: bool,
+) {
+    design.changes.clone_from(&compared.changes);
+    let running = details.running.as_ref();
+    design.unchanged = Unchanged {
+        image: statefulsets::image(&compared.before).as_deref() == Some(image),
+        seal: running.is_some_and(|it| it.seal == details.next.seal)
+            && !design.alters(&Aspect::Routing),
+    };
+    // Such a listener requests its certificate through ACME, which a trial must not do.
+    let uses_acme = |it: &ConfigDetails| {
+        it.listeners
+            .iter()
+            .any(|it| !it.is_plain && it.certificate_file.is_none())
+    };
+    if uses_acme(&details.next) && !running.is_some_and(uses_acme) {
+        design
+            .untried_changes
+            .push("a listener with TLS but without a certificate".to_owned());
+    }
+    if !has_api_devices
+        && design
+            .changes
+            .iter()
+            .any(|it| it.aspect == Aspect::Files && it.from != Shown::Absent)
+    {
+        design
+            .untried_changes
+            .push("the files of any audit device that was created through the API".to_owned());
+    }
+}
+
+/// The file audit devices without a stanza. Every server opens their files, and a skeleton omits them.
+fn api_devices(details: &ServerDetails, table: Option<&[AuditDevice]>) -> Option<Vec<AuditDevice>> {
+    let running = details.running.as_ref().filter(|it| !it.is_partial)?;
+    let is_declared = |path: &str| {
+        running
+            .audit
+            .iter()
+            .chain(&details.next.audit)
+            .any(|it| it.path == path)
+    };
+    Some(
+        table?
+            .iter()
+            .filter(|it| it.file.is_some() && !is_declared(&it.path))
+            .cloned()
+            .collect(),
+    )
+}
+
 /// The files that the server reads from its pod.
-fn needed_files(details: &ServerDetails, inputs: &[ConfigInput]) -> Vec<String> {
-    let mut files = details.next.files.clone();
-    files.extend(details.next.plugins.directory.clone());
+fn needed_files(config: &ConfigDetails, inputs: &[ConfigInput]) -> Vec<String> {
+    let mut files = config.files.clone();
+    files.extend(config.plugins.directory.clone());
     files.extend(
         inputs
             .iter()

@@ -18,6 +18,8 @@ const ONLY_TO_VERIFY: &str = "RAFT_PATH RAFT_NODE_ID RAFT_RETRY_JOIN_AS_NON_VOTE
 pub(super) struct Launcher {
     /// The official image's entrypoint, which drops the privileges of root.
     uses_entrypoint: bool,
+    /// The operator's wrapper, which puts an IPv6 address in `BAO_API_ADDR` into brackets.
+    uses_wrapper: bool,
     /// The arguments of `bao server`, except `-config`.
     arguments: Vec<String>,
 }
@@ -37,7 +39,10 @@ impl Launcher {
         let (Generated::Chart, Some((before, rest))) =
             (generated, script.rsplit_once("bao server "))
         else {
-            return Self::default();
+            return Self {
+                uses_wrapper: matches!(generated, Generated::Operator),
+                ..Self::default()
+            };
         };
         let command = rest
             .split(['\n', ';', '&', '|', '>'])
@@ -58,6 +63,7 @@ impl Launcher {
         }
         Self {
             uses_entrypoint: before.contains(ENTRYPOINT),
+            uses_wrapper: false,
             arguments,
         }
     }
@@ -71,9 +77,13 @@ impl Launcher {
             format!("unset{}\n", names.collect::<Vec<_>>().concat())
         };
         let mut script = unset(NEVER);
+        if self.uses_wrapper {
+            // The trial has no wrapper, and the configuration has an address too.
+            script.push_str(&unset("API_ADDR"));
+        }
         let arguments = match stage {
             // The server loads its files in order, and exits at the one that does not exist.
-            Stage::Pod | Stage::Parse => {
+            Stage::Design | Stage::Pod | Stage::Parse => {
                 let files = (0..real_files)
                     .map(real_file)
                     .chain([format!("{DIRECTORY}/{END_OF_FILES}")]);
@@ -130,6 +140,22 @@ mod tests {
                 !script.contains("-dev") && !script.contains("real-"),
                 "{script}"
             );
+        }
+    }
+
+    #[test]
+    fn the_address_that_the_operators_wrapper_would_correct_is_not_passed() {
+        for (generated, expected) in [
+            (Generated::Operator, "\n"),
+            (Generated::Chart, "https://fd00::1:8200\n"),
+        ] {
+            let script =
+                Launcher::of(&Container::default(), generated).script(Stage::Verify, 1, &[]);
+            let output = std::process::Command::new("sh")
+                .args(["-c", &format!("bao() {{ echo $BAO_API_ADDR; }}\n{script}")])
+                .env("BAO_API_ADDR", "https://fd00::1:8200")
+                .output();
+            assert_eq!(output.expect("a shell").stdout, expected.as_bytes());
         }
     }
 }

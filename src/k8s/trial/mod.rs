@@ -1,6 +1,5 @@
 //! Implements `TrialPod`: creates the pod of a trial, configures it and runs its server.
 
-mod changes;
 mod design;
 mod launcher;
 mod manifest;
@@ -8,11 +7,16 @@ mod network;
 mod shell;
 mod volumes;
 
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+    time::Duration,
+};
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
 pub(crate) use self::design::Candidate;
@@ -31,12 +35,13 @@ use super::{
 use crate::{
     model::{
         audit_device::AuditDevice,
+        destination::Address,
         names::PodName,
         redact::{REDACTED, redacted, without_audit_entries},
         sanitize::without_escapes,
         server_details::Digest,
         storage::innermost,
-        trial::{self, Design, Stage},
+        trial::{self, Control, Design, Stage, Witness},
         workload,
     },
     ports::{
@@ -55,16 +60,26 @@ const LONGEST_LINE: usize = 1200;
 pub(crate) struct KubeTrial<'a, C> {
     kube: &'a Kube<C>,
     design: Design,
+    change: Variant,
+    control: Option<(Control, Variant)>,
+    runs_control: Cell<bool>,
+    vantage: network::Vantage,
+    /// The ConfigMaps and Secrets as they were when the trial was designed.
+    sources: BTreeMap<Source, Digest>,
+    like: PodName,
+    /// The paths of the new audit devices. `None` leaves every device out.
+    new_devices: Option<BTreeSet<String>>,
+    api_devices: Vec<AuditDevice>,
+    session: RefCell<Option<Rc<Mutex<Shell>>>>,
+    prepared: RefCell<Rc<Prepared>>,
+}
+
+/// The pod and the configuration of the change, or of the control.
+struct Variant {
     /// The pod without requests, and with those of the template.
     manifests: [Value; 2],
     inputs: Vec<ConfigInput>,
-    /// The ConfigMaps and Secrets as they were when the trial was designed.
-    sources: BTreeMap<Source, Digest>,
     launcher: Launcher,
-    like: PodName,
-    has_audit: bool,
-    session: RefCell<Option<Rc<Mutex<Shell>>>>,
-    prepared: RefCell<Rc<Prepared>>,
 }
 
 /// What the later stages need from the real configuration.
@@ -126,10 +141,17 @@ impl<C: Clock + 'static> Kube<C> {
 impl<C: Clock + 'static> KubeTrial<'_, C> {
     /// Names a ConfigMap or Secret that has changed since the trial was designed.
     pub(crate) async fn changed_source(&self) -> Option<String> {
-        let now = self.kube.source_digests(&self.manifests[0]).await;
+        let now = self.kube.source_digests(&self.change.manifests[0]).await;
         let has_changed =
             |(source, old): &(&Source, &Digest)| now.get(source).is_some_and(|it| it != *old);
         Some(self.sources.iter().find(has_changed)?.0.to_string())
+    }
+
+    fn variant(&self) -> &Variant {
+        match &self.control {
+            Some((_, control)) if self.runs_control.get() => control,
+            _ => &self.change,
+        }
     }
 
     fn shell(&self) -> Result<Rc<Mutex<Shell>>, PortError> {
@@ -173,7 +195,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     /// file that cannot be read has the error instead, which the server then reports itself.
     async fn real_files(&self) -> Result<Vec<(String, Result<String, String>)>, PortError> {
         let mut files = Vec::new();
-        for input in &self.inputs {
+        for input in &self.variant().inputs {
             let mut found = Vec::new();
             if let Some(given) = &input.files {
                 found.extend(
@@ -231,7 +253,7 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
         let create = async |body: &Value, mode| {
             wire::create::<Pod>(&kube.own, &what, &path, body, mode).await
         };
-        let [without_requests, with_requests] = &self.manifests;
+        let [without_requests, with_requests] = &self.variant().manifests;
         let (body, admitted) = match create(without_requests, WriteMode::DryRun).await {
             Err(error) if !error.is_transient() => (
                 with_requests,
@@ -285,8 +307,16 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
             }
             names.push(name);
         }
-        let keeps = |it: &AuditDevice| {
-            self.has_audit && (!it.is_sink() || self.design.audit_sinks.contains(&it.path))
+        for device in &self.api_devices {
+            let (path, file) = (json!(device.path.trim_end_matches('/')), json!(device.file));
+            let stanza =
+                format!("audit \"file\" {path} {{\n options {{\n file_path = {file}\n }}\n}}\n");
+            unusable = unusable.or(real.merge(&stanza).err());
+        }
+        let keeps = |it: &AuditDevice| match &self.new_devices {
+            None => false,
+            Some(new) if new.contains(&it.path) => !self.runs_control.get(),
+            Some(_) => !it.is_sink(),
         };
         let (leading, audit_devices) = real.to_lead(&format!("{DIRECTORY}/raft"), keeps);
         script.push_str(&write_file(&launcher::file(Stage::Lead), &leading));
@@ -329,10 +359,11 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
 
     async fn launch(&self, stage: Stage) -> Result<(), PortError> {
         let prepared = self.prepared.borrow().clone();
-        let mut script = self
-            .launcher
-            .script(stage, prepared.names.len(), &prepared.join_files);
-        if stage == Stage::Parse && self.inputs.iter().any(|it| it.has_placeholders) {
+        let mut script =
+            self.variant()
+                .launcher
+                .script(stage, prepared.names.len(), &prepared.join_files);
+        if stage == Stage::Parse && self.variant().inputs.iter().any(|it| it.has_placeholders) {
             // The chart's start script exits if it cannot write this copy of the configuration.
             script.insert_str(
                 0,
@@ -365,6 +396,27 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
             lines: lines.filter(|it| !it.is_empty()).collect(),
             exit_code,
         })
+    }
+
+    fn switch_to_control(&self) -> Option<Control> {
+        self.runs_control.set(true);
+        self.control.as_ref().map(|it| it.0)
+    }
+
+    async fn reaches(&self, address: &Address) -> Option<bool> {
+        network::connects(self.kube, &self.design.pod, address).await
+    }
+
+    async fn server_reaches(&self, address: &Address) -> Witness {
+        self.vantage.test(self.kube, address).await
+    }
+
+    async fn server_reads(&self, path: &str) -> Witness {
+        let command = ["/bin/sh", "-c", r#"[ -f "$1" ] && : <"$1""#, "sh", path];
+        self.kube
+            .exec(self.like.as_str(), &command)
+            .await
+            .map_or(Witness::Unknown, |_| Witness::Has)
     }
 
     async fn is_connected(&self) -> Result<bool, PortError> {

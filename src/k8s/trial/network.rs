@@ -1,32 +1,232 @@
-//! What limits the connections of the trial's pod, and which connections it has.
+//! How the connections of the trial's pod differ from a server's, and which each of them can make.
 
-use k8s_openapi::api::networking::v1::NetworkPolicy;
+use std::{collections::BTreeSet, time::Duration};
+
+use futures::future::join_all;
+use k8s_openapi::api::{
+    core::v1::{Pod, PodSpec, PodTemplateSpec},
+    networking::v1::NetworkPolicy,
+};
 use kube::{
     ResourceExt as _,
     api::ListParams,
     core::{Selector, SelectorExt as _},
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use super::manifest::LABEL;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean},
+    model::{
+        change::Aspect,
+        destination::{Address, Destination, Purpose},
+        plugin_settings::Contents,
+        server_details::ServerDetails,
+        trial::{Design, Outcome, Reach, Route, Stage, Symptom, Witness},
+    },
     ports::Clock,
 };
 
-/// Describes a NetworkPolicy that may block the connections of a pod with these labels.
-pub(super) async fn policy<C: Clock + 'static>(kube: &Kube<C>, labels: &Value) -> Option<String> {
-    let Ok(policies) = kube
+/// Opens a connection to host `$1` and port `$2`, and sends nothing. It prints nothing if the image
+/// has no tool for that, or if `$3` is set and a variable can redirect HTTP requests.
+const CONNECT: &str = r#"[ -z "$3" ] || [ -z "$HTTPS_PROXY$https_proxy$HTTP_PROXY$http_proxy$AWS_KMS_ENDPOINT" ] || exit 0
+connect() {
+    if command -v bash >/dev/null; then timeout 3 bash -c ': <"/dev/tcp/$0/$1"' "$1" "$2"
+    else nc -w 3 "$1" "$2" -e /bin/sh -c :; fi </dev/null 2>&1
+}
+if out=$(connect "$1" "$2" || { sleep 1; connect "$1" "$2"; }); then echo yes
+else case $out in *[Uu]sage:*|*" option"*|*"not found"*|*"No such file"*) ;; *) echo no ;; esac; fi"#;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(super) async fn connects<C: Clock + 'static>(
+    kube: &Kube<C>,
+    pod: &str,
+    address: &Address,
+) -> Option<bool> {
+    let (port, http) = (
+        address.port.to_string(),
+        if address.is_http { "http" } else { "" },
+    );
+    let command = ["/bin/sh", "-c", CONNECT, "sh", &address.host, &port, http];
+    let answer = kube
+        .exec_within(CONNECT_TIMEOUT, pod, &command)
+        .await
+        .ok()?;
+    (!answer.is_empty()).then(|| answer.trim() == "yes")
+}
+
+/// Tests connections from a running server, as far as the result also holds for its replacement.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Vantage {
+    pod: String,
+    proves_success: bool,
+    proves_failure: bool,
+}
+
+impl Vantage {
+    pub(super) async fn test<C: Clock + 'static>(
+        &self,
+        kube: &Kube<C>,
+        address: &Address,
+    ) -> Witness {
+        if !self.proves_success && !self.proves_failure {
+            return Witness::Unknown;
+        }
+        match connects(kube, &self.pod, address).await {
+            Some(true) if self.proves_success => Witness::Has,
+            Some(false) if self.proves_failure => Witness::Lacks,
+            _ => Witness::Unknown,
+        }
+    }
+
+    /// Tests the seal, the registries that a new pod downloads from, and the new audit sinks.
+    pub(super) async fn test_destinations<C: Clock + 'static>(
+        &self,
+        kube: &Kube<C>,
+        details: &ServerDetails,
+        design: &mut Design,
+    ) {
+        let plugins = &details.next.plugins;
+        let running = details.running.as_ref().filter(|it| !it.is_partial);
+        let is_new = |it: &Destination| {
+            matches!(it.purpose, Purpose::Audit(_))
+                || running.is_some_and(|old| !old.destinations.contains(it))
+        };
+        let needed = details
+            .next
+            .destinations
+            .iter()
+            .filter(|it| match &it.purpose {
+                Purpose::Seal => true,
+                Purpose::Plugin(_) => {
+                    plugins.downloads
+                        && !plugins.tolerates_failed_download
+                        && (is_new(it) || plugins.folder.contents == Contents::Nothing)
+                }
+                Purpose::Audit(path) => design.audit_sinks.contains(path),
+            });
+        design.destinations = join_all(needed.map(async |it| Reach {
+            destination: it.clone(),
+            is_new: is_new(it),
+            server: self.test(kube, &it.address).await,
+        }))
+        .await;
+        for Reach {
+            destination,
+            server,
+            ..
+        } in &design.destinations
+        {
+            match (server, &destination.purpose) {
+                (Witness::Lacks, _) => {
+                    design.obstacle = Some(Outcome::Failed(Symptom {
+                        stage: Stage::Design,
+                        what: format!("{} cannot connect to {destination}", self.pod),
+                        evidence: Vec::from_iter(design.restriction.clone()),
+                    }));
+                }
+                // The manifests can also open the policy, so only the upgrade can test that.
+                (Witness::Unknown, Purpose::Audit(path))
+                    if design.restriction.is_some() && !design.is_proposal =>
+                {
+                    design.unchecked_devices.insert(path.clone());
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Adds the policies and sidecars that apply to only one of the two pods. `labels` are the trial's.
+pub(super) async fn compare<C: Clock + 'static>(
+    kube: &Kube<C>,
+    (running, next): (Option<&Pod>, &PodTemplateSpec),
+    labels: &Value,
+    design: &mut Design,
+) -> Vantage {
+    let mut keeps_rules = true;
+    if let Ok(policies) = kube
         .api::<NetworkPolicy>()
         .list(&ListParams::default())
         .await
-    else {
-        return Some("you cannot list the NetworkPolicies that may apply to it".to_owned());
+    {
+        let of = |labels: &Value| limiting(&policies.items, labels);
+        let now = running.map(|it| of(&json!(it.labels())));
+        let then = of(&json!(next.metadata.as_ref().map(|it| &it.labels)));
+        keeps_rules = !design.alters(&Aspect::Identity) || now.as_ref() == Some(&then);
+        let (own, servers) = (of(labels), now.filter(|_| keeps_rules).unwrap_or(then));
+        design.isolation.extend(own.first().map(|it| {
+            (
+                Route::Network,
+                format!("NetworkPolicy {it} applies to it, so allow pods with the label {LABEL}"),
+            )
+        }));
+        // Policies only add permissions, so one that both pods have permits both.
+        let stricter = servers
+            .first()
+            .filter(|_| own.is_empty() || !own.is_subset(&servers));
+        design.restriction =
+            stricter.map(|it| format!("NetworkPolicy {it} limits the servers' connections"));
+    } else {
+        let why = "you cannot list the NetworkPolicies".to_owned();
+        design.isolation.push((Route::Network, why.clone()));
+        design.restriction = Some(why);
+    }
+    let Some(running) = running else {
+        return Vantage::default();
     };
-    let policy = policies.iter().find(|it| restricts(it, labels))?;
-    Some(format!(
-        "NetworkPolicy {} applies to it",
-        clean(&policy.name_any())
-    ))
+    let mesh = running
+        .spec
+        .as_ref()
+        .zip(next.spec.as_ref())
+        .and_then(injected_sidecar);
+    if let Some(name) = &mesh {
+        design
+            .isolation
+            .push((Route::Any, format!("it lacks sidecar {name}")));
+        design.restriction = Some(format!("sidecar {name} can limit the servers' connections"));
+    }
+    let keeps_route = keeps_rules && !design.alters(&Aspect::Routing);
+    let may_gain =
+        |it: &Aspect| matches!(it, Aspect::Identity | Aspect::Container(_) | Aspect::Start);
+    Vantage {
+        pod: running.name_any(),
+        // The proxy of a mesh accepts every connection.
+        proves_success: keeps_route && mesh.is_none(),
+        proves_failure: keeps_route
+            && !design.is_proposal
+            && !design.changes.iter().any(|it| may_gain(&it.aspect)),
+    }
+}
+
+/// Finds a sidecar that admission has added to a server's pod, such as the proxy of a service mesh.
+fn injected_sidecar((running, template): (&PodSpec, &PodSpec)) -> Option<String> {
+    let names = |spec: &PodSpec| -> BTreeSet<String> {
+        let init = spec
+            .init_containers
+            .iter()
+            .flatten()
+            .filter(|it| it.restart_policy.is_some());
+        spec.containers
+            .iter()
+            .chain(init)
+            .map(|it| clean(&it.name))
+            .collect()
+    };
+    names(running).difference(&names(template)).next().cloned()
+}
+
+/// The names of the egress policies of a pod, unless one of them allows everything.
+fn limiting(policies: &[NetworkPolicy], labels: &Value) -> BTreeSet<String> {
+    let own = policies.iter().filter(|it| restricts(it, labels));
+    let mut rules = own
+        .clone()
+        .filter_map(|it| it.spec.as_ref()?.egress.as_ref())
+        .flatten();
+    let is_open = rules.any(|it| it.to.is_none() && it.ports.is_none());
+    own.filter(|_| !is_open)
+        .map(|it| clean(&it.name_any()))
+        .collect()
 }
 
 fn restricts(policy: &NetworkPolicy, labels: &Value) -> bool {
@@ -52,8 +252,6 @@ pub(super) fn has_connection(tables: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -26,9 +26,9 @@ pub(super) struct RealVolumes<'a, C> {
     pub(super) running: &'a Pod,
 }
 
-fn failed(stage: Stage, what: String) -> Outcome {
+fn failed(what: String) -> Outcome {
     Outcome::Failed(Symptom {
-        stage,
+        stage: Stage::Design,
         what,
         evidence: Vec::new(),
     })
@@ -67,10 +67,10 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
                 None => drop(design.unchecked_devices.insert(path.clone())),
                 Some(false) => {
                     let what = format!(
-                        "a server cannot write to {}, the file of audit device {path}",
+                        "it cannot write to {}, the file of audit device {path}",
                         clean(file)
                     );
-                    design.obstacle = Some(failed(Stage::Lead, what));
+                    design.obstacle = Some(failed(what));
                 }
             }
         }
@@ -102,10 +102,10 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
                     .await
                 && !claims.iter().any(|it| it.name_any() == name)
             {
-                design.obstacle = Some(failed(
-                    Stage::Pod,
-                    format!("PersistentVolumeClaim {} does not exist", clean(&name)),
-                ));
+                design.obstacle = Some(failed(format!(
+                    "PersistentVolumeClaim {} does not exist",
+                    clean(&name)
+                )));
             }
         }
     }

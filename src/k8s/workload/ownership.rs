@@ -6,7 +6,10 @@ use kube::{ResourceExt, core::DynamicObject};
 use serde_json::{Value, json};
 
 use crate::{
-    k8s::{client::wire::MANAGER, names::PAUSE_REQUESTED},
+    k8s::{
+        client::wire::MANAGER,
+        names::{APPLIED_SPEC, PAUSE_REQUESTED},
+    },
     model::{record::RunRecord, sanitize::sanitized},
 };
 
@@ -82,10 +85,15 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     let mut changes = strip(object);
     let annotations = object.metadata.annotations.as_ref();
     let there = |key: &str| annotations.is_some_and(|all| all.contains_key(key));
-    if there(RunRecord::ANNOTATION) {
+    let digests = Some(APPLIED_SPEC).filter(|_| !there(PAUSE_REQUESTED));
+    for key in digests
+        .into_iter()
+        .chain([RunRecord::ANNOTATION])
+        .filter(|it| there(it))
+    {
         changes.push(json!({
             "op": "remove",
-            "path": format!("/metadata/annotations/{}", escape(RunRecord::ANNOTATION)),
+            "path": format!("/metadata/annotations/{}", escape(key)),
         }));
     }
     let now = object.data.pointer("/spec/paused");

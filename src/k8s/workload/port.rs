@@ -170,6 +170,7 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         if found.metadata.deletion_timestamp.is_some() {
             return Ok(());
         }
+        self.send_by.check(self.clock.as_ref())?;
         match wire::evict(&self.own, namespace, name, &pod.uid, mode).await {
             Ok(()) => Ok(()),
             Err(kube::Error::Api(status)) if not_served(&status, name) => {
@@ -182,6 +183,7 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
     async fn delete_pod(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
         let path = core_path(&self.reference.namespace, "pods", pod.name.as_str());
         let what = format!("pod {}", pod.name);
+        self.send_by.check(self.clock.as_ref())?;
         wire::delete(&self.locked, &what, &path, &pod.uid, mode).await
     }
 

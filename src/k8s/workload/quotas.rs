@@ -20,7 +20,7 @@ use crate::{
     ports::{Clock, Freshness, PortError},
 };
 
-type Amounts = BTreeMap<String, i64>;
+pub(in crate::k8s) type Amounts = BTreeMap<String, i64>;
 
 impl<C: Clock + 'static> Kube<C> {
     /// Reads the namespace's remaining quota, and estimates how much of it one new pod would use.
@@ -49,7 +49,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-fn mounts(pod: &Pod, claim: &str) -> bool {
+pub(in crate::k8s) fn mounts(pod: &Pod, claim: &str) -> bool {
     let volumes = pod
         .spec
         .iter()
@@ -64,7 +64,7 @@ pub(in crate::k8s) fn thousandths(quantity: &Quantity) -> Result<i64, PortError>
     })
 }
 
-fn quota(found: &ResourceQuota) -> Result<Quota, PortError> {
+pub(in crate::k8s) fn quota(found: &ResourceQuota) -> Result<Quota, PortError> {
     let spec = found.spec.as_ref();
     let scoped = spec.is_some_and(|spec| {
         spec.scope_selector.is_some() || spec.scopes.as_ref().is_some_and(|all| !all.is_empty())
@@ -90,7 +90,10 @@ fn quota(found: &ResourceQuota) -> Result<Quota, PortError> {
 }
 
 /// The quota usage of a pod and its claims, in thousandths.
-fn each(pod: &Pod, claims: &[&PersistentVolumeClaim]) -> Result<Amounts, PortError> {
+pub(in crate::k8s) fn each(
+    pod: &Pod,
+    claims: &[&PersistentVolumeClaim],
+) -> Result<Amounts, PortError> {
     let mut each = Amounts::new();
     let mut count = |name: &str, amount: i64| {
         let sum = each.entry(name.to_owned()).or_default();
@@ -126,7 +129,7 @@ fn each(pod: &Pod, claims: &[&PersistentVolumeClaim]) -> Result<Amounts, PortErr
     Ok(each)
 }
 
-fn requests(pod: &Pod) -> Result<Amounts, PortError> {
+pub(in crate::k8s) fn requests(pod: &Pod) -> Result<Amounts, PortError> {
     let mut sum = effective(pod, |it| it.requests.as_ref())?;
     add(&mut sum, overhead(pod))?;
     Ok(sum)

@@ -177,6 +177,7 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<StatefulSet, PortError> {
         let what = format!("statefulset {}", workload.name);
         let path = statefulset_path(&self.reference.namespace, &workload.name);
+        self.send_by.check(self.clock.as_ref())?;
         let stored: StatefulSet = wire::patch(&self.locked, &what, &path, kind, body, mode).await?;
         if mode == WriteMode::Real {
             let seen = std::rc::Rc::new(stored.clone());

@@ -136,6 +136,35 @@ impl Grants {
         });
     }
 
+    /// Adds the reads that compare a pod with its replacement. A run works without them.
+    pub(crate) fn allow_comparison(&mut self) {
+        for (group, resource, verb, why) in [
+            (
+                "apps",
+                "controllerrevisions",
+                "get",
+                "to show what the pod template changes",
+            ),
+            (
+                "",
+                "resourcequotas",
+                "list",
+                "to check the quota for a new pod",
+            ),
+        ] {
+            let rules = &mut self.roles[0].rules;
+            if !rules.iter().any(|it| it.allows(group, resource, verb, "")) {
+                rules.push(Rule {
+                    group,
+                    resource,
+                    objects: Vec::new(),
+                    verbs: vec![verb],
+                    why: vec![why],
+                });
+            }
+        }
+    }
+
     /// Adds the permissions for a trial, except those that the Role has.
     pub(crate) fn allow_trial(&mut self, cluster: &ClusterRef) {
         const WHY: &str = "to try a change on a throwaway server; omit with --no-trial";

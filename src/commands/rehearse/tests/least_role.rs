@@ -36,9 +36,15 @@ use crate::{
     },
 };
 
-/// Cluster-scoped permissions that baoctl can work without. It reads the CRD only to learn the
-/// field names of the installed operator version.
-const OPTIONAL: [&str; 2] = ["get customresourcedefinitions", "get nodes"];
+/// Permissions that baoctl can work without. The first two are cluster-scoped. It reads the CRD only
+/// to learn the field names of the installed operator version. The others check the new pods.
+const OPTIONAL: [&str; 5] = [
+    "get customresourcedefinitions",
+    "get nodes",
+    "create pods",
+    "get controllerrevisions",
+    "list resourcequotas",
+];
 
 /// Permissions that only real clusters need. Simulated servers require neither a port-forward nor a
 /// CA Secret.

@@ -18,6 +18,7 @@ mod own_entries;
 mod plugin_stanzas;
 mod recent_operators;
 mod repair;
+mod replacement;
 mod rolling_update;
 mod seal_service;
 mod stale_image;

@@ -1,0 +1,53 @@
+//! The changes to the spec that the operator applies after the run, without a trial or a safety gate.
+
+use super::{Preflight, Supplement, audit, if_applicable};
+use crate::{
+    decide::facts::downtime,
+    model::{check_id, finding::Finding, pending_spec::PendingSpec},
+};
+
+const SEPARATELY: &str =
+    "Revert that change for now, and apply it separately, before or after this upgrade";
+
+pub(super) fn check(preflight: &Preflight<'_>, pending: &PendingSpec) -> Finding {
+    const ID: &str = check_id::OPERATOR_SPEC;
+    if_applicable(preflight, ID, || match pending.warning() {
+        Some(message) => Finding::warn(ID, message).remedy(SEPARATELY),
+        None if pending.is_partial && !preflight.resuming => Finding::warn(
+            ID,
+            "the operator may not have applied the current spec. It applies any change besides \
+             the version later, without baoctl's checks",
+        ),
+        None => Finding::pass(ID, "no other change to the spec is known to be pending"),
+    })
+}
+
+/// Fails the checks that the same change fails on a chart cluster. An unfinished run must be able to end.
+pub(super) fn refuse(preflight: &Preflight<'_>, supplement: &Supplement, findings: &mut [Finding]) {
+    let pending = &supplement.pending_spec;
+    let is_fatal =
+        audit::is_irreversible(preflight, supplement) || downtime::is_unavoidable(preflight.run);
+    for finding in findings
+        .iter_mut()
+        .filter(|it| !it.verdict.stops() && !preflight.resuming)
+    {
+        let message = match finding.id.as_str() {
+            check_id::CONFIG_SEAL if pending.changes_seal => {
+                "spec.unseal names another seal or key, with which the servers would not unseal"
+                    .to_owned()
+            }
+            check_id::CONFIG_AUDIT if !pending.changed_devices.is_empty() => format!(
+                "spec.audit changes audit device {}, which OpenBao rejects, so no server could \
+                 lead",
+                pending.changed_devices.join(", ")
+            ),
+            check_id::CONFIG_AUDIT if !pending.new_devices.is_empty() && is_fatal => format!(
+                "spec.audit adds audit device {}, which no trial can try before the operator \
+                 applies it; if a leader cannot create it, no server can lead",
+                pending.new_devices.join(", ")
+            ),
+            _ => continue,
+        };
+        *finding = Finding::fail(&finding.id, message).remedy(SEPARATELY);
+    }
+}

@@ -1,0 +1,44 @@
+//! Whether the new pods can exist, and which of their changes nothing tests.
+
+use super::{Preflight, Supplement};
+use crate::{
+    decide::{
+        facts::downtime,
+        safety::replacement::{self, Situation},
+        trial::coverage,
+    },
+    model::{check_id::WORKLOAD_REPLACEMENT as ID, fact::Fact, finding::Finding},
+};
+
+pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+    let situation = Situation {
+        has_spare: !downtime::is_unavoidable(preflight.run),
+        is_proposal: supplement.is_proposal,
+    };
+    match (&supplement.failed_probe, &supplement.replacements) {
+        (Some(failure), _) => Finding::fail(
+            ID,
+            format!("no server is spare, and the new pod would fail {failure}"),
+        )
+        .remedy("Correct the probe in the pod template"),
+        (_, Some(Fact::Unknown(why))) => Finding::unknown(
+            ID,
+            format!("cannot check that the pods can be replaced: {why}"),
+        ),
+        (_, Some(Fact::Known(all))) => replacement::finding(all, situation),
+        (_, None) => replacement::finding(&[], situation),
+    }
+}
+
+/// The finding without a trial. The design of a trial replaces it.
+pub(super) fn untested(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+    let all = supplement
+        .replacements
+        .iter()
+        .filter_map(Fact::known)
+        .flatten();
+    let changes = all
+        .filter(|_| preflight.run.abandoned.is_none())
+        .flat_map(|it| &it.changes);
+    coverage::finding(changes, !downtime::is_unavoidable(preflight.run), None)
+}

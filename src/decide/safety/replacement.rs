@@ -1,0 +1,290 @@
+//! A working server is stopped only if its replacement can exist. Only what is certain stops a run.
+
+use super::{gates, verification};
+use crate::{
+    decide::{Decision, world::World},
+    model::{
+        action::{Action, Hold},
+        change::Aspect,
+        check_id::WORKLOAD_REPLACEMENT as ID,
+        command::Command,
+        finding::{Finding, Verdict},
+        names::{PodName, Pool},
+        next_step::NextStep,
+        record::RunRecord,
+        replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
+        waiver::Waiver,
+        workload::Workload,
+    },
+};
+
+const POD_SECURITY: &str = "violates PodSecurity";
+/// The errors for an object that a pod needs, and that a proposal can still create.
+const MISSING: [&str; 3] = [
+    "error looking up service account",
+    "no PriorityClass with name",
+    "pod rejected: RuntimeClass",
+];
+/// The errors of LimitRanges and quotas, which do not depend on who creates the pod.
+const OUT_OF_RANGE: [&str; 4] = [
+    " usage per Container is ",
+    " usage per Pod is ",
+    "limit to request ratio",
+    "failed quota",
+];
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Situation {
+    pub(crate) has_spare: bool,
+    pub(crate) is_proposal: bool,
+}
+
+pub(crate) fn is_waived(run: &RunRecord) -> bool {
+    run.waivers.contains(&Waiver::IgnoreCheck(ID.to_owned()))
+}
+
+/// The pods that the run has yet to stop. One that is already down has nothing to lose.
+pub(crate) fn pending(set: &Workload, run: &RunRecord) -> Vec<PodName> {
+    let old = set.pods.iter().filter(|it| {
+        run.kind().replaces_pods() && it.ready && !it.terminating && !gates::is_new(it, set, run)
+    });
+    old.map(|it| it.pod.name.clone()).collect()
+}
+
+/// The pods whose replacement a decision depends on. A step-down can be irreversible, so it needs all.
+pub(crate) fn to_check<'a>(
+    decision: &Decision,
+    world: &World<'a>,
+) -> Option<(&'a Workload, Vec<PodName>)> {
+    if !verification::advances(decision, world)
+        || verification::is_suspended(decision, world)
+        || is_waived(world.run)
+    {
+        return None;
+    }
+    let (pool, only) = match decision {
+        Decision::Act(Action::Release { pool, pod, .. }) => (*pool, Some(&pod.name)),
+        Decision::Act(Action::Hold {
+            pool,
+            hold: Hold::OnDelete,
+        }) => (*pool, None),
+        _ => (Pool::Voters, None),
+    };
+    let set = world.observed.workload(pool)?;
+    let mut pods = pending(set, world.run);
+    pods.retain(|it| only.is_none_or(|only| only == it));
+    (!pods.is_empty()).then_some((set, pods))
+}
+
+/// The most serious obstacle or doubt, with its pod.
+pub(crate) fn worst(all: &[Replacement], situation: Situation) -> Option<(&PodName, Finding)> {
+    let findings = all.iter().flat_map(|it| {
+        let quota = it.exceeded_quota.as_ref().map(|why| {
+            Finding::fail(
+                ID,
+                format!(
+                    "Kubernetes would refuse the replacement of {}: {why}",
+                    it.pod
+                ),
+            )
+            .remedy("Raise the quota, or lower the pod's requests and limits")
+        });
+        [admission(it, situation), quota, scheduling(it, situation)]
+            .into_iter()
+            .flatten()
+            .map(|finding| (&it.pod, finding))
+    });
+    findings.min_by_key(|it| (!it.1.verdict.stops(), it.1.verdict != Verdict::Warn))
+}
+
+pub(crate) fn finding(all: &[Replacement], situation: Situation) -> Finding {
+    match worst(all, situation) {
+        Some((_, finding)) => finding,
+        None if all.is_empty() => Finding::skipped(ID, "no running pod is to be replaced"),
+        None if all.iter().any(|it| it.admission != Admission::Accepted) => Finding::pass(
+            ID,
+            "a node accepts each new pod; admission cannot be tested as your user",
+        ),
+        None => Finding::pass(ID, "admission and a node accept each new pod"),
+    }
+}
+
+fn admission(replacement: &Replacement, situation: Situation) -> Option<Finding> {
+    let Admission::Refused { error, running } = &replacement.admission else {
+        return None;
+    };
+    let says = |texts: &[&str]| texts.iter().any(|it| error.contains(it));
+    let pod = &replacement.pod;
+    let doubt = match running {
+        _ if says(&MISSING) => situation
+            .is_proposal
+            .then_some("your change creates that object"),
+        _ if says(&OUT_OF_RANGE) => None,
+        Running::TemplateAccepted => None,
+        Running::PodRefused(own) if own.contains(POD_SECURITY) && says(&[POD_SECURITY]) => None,
+        Running::OnlyPodAccepted if replacement.changes.is_empty() => return None,
+        _ => Some(
+            "this rule, which also refuses the running template, exempts the StatefulSet \
+             controller",
+        ),
+    };
+    Some(match doubt {
+        Some(doubt) => Finding::warn(
+            ID,
+            format!("Kubernetes refuses a dry run of the replacement of {pod}: {error}"),
+        )
+        .remedy(format!("Check that {doubt}")),
+        None => Finding::fail(
+            ID,
+            format!("Kubernetes would refuse the replacement of {pod}: {error}"),
+        )
+        .remedy("Correct the pod template, or the object or policy that the error names"),
+    })
+}
+
+fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding> {
+    let pod = &replacement.pod;
+    let (node, why, elsewhere) = match &replacement.scheduling {
+        Scheduling::Possible => return None,
+        Scheduling::NotPermitted(objects) => {
+            let message = format!(
+                "baoctl cannot check that a node accepts the new pods, because you may not read \
+                 {objects}"
+            );
+            let moves = replacement
+                .changes
+                .iter()
+                .any(|it| it.aspect == Aspect::Placement);
+            let verdict = if moves || !situation.has_spare {
+                Verdict::Warn
+            } else {
+                Verdict::Skipped
+            };
+            return Some(Finding::new(ID, verdict, message));
+        }
+        Scheduling::Rejected {
+            node,
+            why,
+            elsewhere,
+        } => (node, why, elsewhere),
+    };
+    let certain = |rest: &str| {
+        Finding::fail(
+            ID,
+            format!("the replacement of {pod} cannot be scheduled: node {node} {why}, and {rest}"),
+        )
+    };
+    let finding = match elsewhere {
+        Elsewhere::Never { claim } => certain(&format!(
+            "the volume of claim {claim} cannot move to a node that accepts it"
+        )),
+        Elsewhere::OnLargerNode if !situation.has_spare => certain("no node is large enough"),
+        Elsewhere::OnLargerNode | Elsewhere::OnNewNode => Finding::warn(
+            ID,
+            format!(
+                "the replacement of {pod} stays Pending unless a node is added: node {node} \
+                 {why}, and no other node accepts it"
+            ),
+        ),
+        Elsewhere::Unknown => Finding::warn(
+            ID,
+            format!(
+                "the replacement of {pod} needs another node, because node {node} {why}; baoctl \
+                 cannot check that it can move"
+            ),
+        ),
+    };
+    Some(finding.steps([match why {
+        Rejection::Cordoned => NextStep::run(
+            "When the node's maintenance is over",
+            Command::new("kubectl", "uncordon").arg(node),
+        ),
+        Rejection::Taint(_) => {
+            NextStep::note("Remove the taint, or add a toleration to the pod template")
+        }
+        Rejection::Labels(_) | Rejection::Neighbor(_) => {
+            NextStep::note("Correct that rule in the pod template, or the labels of the nodes")
+        }
+        Rejection::TooSmall(_) | Rejection::Full(_) => {
+            NextStep::note("Lower the pod's requests, or add capacity first")
+        }
+    }]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Verdict::{Fail, Pass, Skipped, Warn};
+
+    /// The verdicts with and without a spare server.
+    fn verdicts(admission: Admission, scheduling: Scheduling, is_proposal: bool) -> [Verdict; 2] {
+        let all = [Replacement {
+            pod: PodName::of("prod", 0),
+            changes: Vec::new(),
+            probes: Vec::new(),
+            exceeded_quota: None,
+            admission,
+            scheduling,
+        }];
+        [true, false].map(|has_spare| {
+            finding(
+                &all,
+                Situation {
+                    has_spare,
+                    is_proposal,
+                },
+            )
+            .verdict
+        })
+    }
+
+    #[test]
+    fn a_refused_dry_run_stops_a_run_only_if_the_controller_would_be_refused_too() {
+        let refused = |error: &str| Running::PodRefused(error.to_owned());
+        for (error, running, is_proposal, expected) in [
+            ("webhook denied", Running::TemplateAccepted, false, Fail),
+            ("webhook denied", refused("webhook denied"), false, Warn),
+            (POD_SECURITY, Running::OnlyPodAccepted, false, Pass),
+            (POD_SECURITY, refused(POD_SECURITY), false, Fail),
+            (MISSING[0], refused(MISSING[0]), false, Fail),
+            (MISSING[0], Running::TemplateAccepted, true, Warn),
+        ] {
+            let admission = Admission::Refused {
+                error: error.to_owned(),
+                running,
+            };
+            assert_eq!(
+                verdicts(admission.clone(), Scheduling::Possible, is_proposal),
+                [expected; 2],
+                "{admission:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_pod_that_a_new_node_could_run_only_causes_a_warning() {
+        let rejected = |elsewhere| Scheduling::Rejected {
+            node: "a".to_owned(),
+            why: Rejection::Cordoned,
+            elsewhere,
+        };
+        for (scheduling, expected) in [
+            (
+                rejected(Elsewhere::Never {
+                    claim: "data".to_owned(),
+                }),
+                [Fail, Fail],
+            ),
+            (rejected(Elsewhere::OnLargerNode), [Warn, Fail]),
+            (rejected(Elsewhere::OnNewNode), [Warn, Warn]),
+            (rejected(Elsewhere::Unknown), [Warn, Warn]),
+            (Scheduling::NotPermitted("nodes"), [Skipped, Warn]),
+        ] {
+            assert_eq!(
+                verdicts(Admission::Accepted, scheduling.clone(), false),
+                expected,
+                "{scheduling:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! What a trial will show, and which changes nothing tests. Both are known before the confirmation.
+
+use std::collections::BTreeSet;
+
+use crate::model::{
+    change::{Aspect, Change},
+    check_id::CONFIG_UNTESTED as ID,
+    destination::Purpose,
+    finding::Finding,
+    trial::{Design, Outcome, Witness},
+};
+
+/// How many items a message names.
+const NAMED: usize = 5;
+
+/// Whether a trial that passes shows that a server can use the seal.
+pub(crate) fn proves_seal(design: &Design) -> bool {
+    let mut reached = design
+        .destinations
+        .iter()
+        .filter(|it| it.server == Witness::Has);
+    design.restriction.is_none() || reached.any(|it| it.destination.purpose == Purpose::Seal)
+}
+
+pub(crate) fn finding<'a>(
+    changes: impl IntoIterator<Item = &'a Change>,
+    has_spare: bool,
+    design: Option<&Design>,
+) -> Finding {
+    let trial = design.filter(|it| !matches!(it.obstacle, Some(Outcome::NotRun(_))));
+    let is_tested = |change: &&Change| match &change.aspect {
+        Aspect::Liveness => false,
+        Aspect::Inert | Aspect::Placement | Aspect::Probe => true,
+        _ if has_spare => true,
+        Aspect::Start => false,
+        Aspect::Container(name) => trial.is_some_and(|it| it.init_containers.contains(name)),
+        Aspect::Identity | Aspect::Routing | Aspect::Files | Aspect::Server => trial.is_some(),
+    };
+    let names = changes
+        .into_iter()
+        .filter(|it| !is_tested(it))
+        .map(|it| &it.name);
+    let left_out = trial
+        .iter()
+        .filter(|_| !has_spare)
+        .flat_map(|it| &it.untried_changes);
+    let names: BTreeSet<&String> = names.chain(left_out).collect();
+    let unchecked = listed(names.into_iter().cloned().collect())
+        .map(|it| format!("nothing tests your change to {it} before it can cause an outage"));
+    let unreached = trial.and_then(|design| {
+        // A standby uses the seal and the plugins, but creates no audit device.
+        let open = design.destinations.iter().filter(|it| {
+            it.is_new
+                && it.server == Witness::Unknown
+                && (!has_spare || matches!(it.destination.purpose, Purpose::Audit(_)))
+        });
+        let names = listed(open.map(|it| it.destination.to_string()).collect())?;
+        Some(format!(
+            "nothing tests whether a server reaches {names}: {}, and a test from inside a server \
+             (pods/exec) gave no result",
+            design.restriction.as_ref()?
+        ))
+    });
+    let parts: Vec<String> = unchecked.into_iter().chain(unreached).collect();
+    if parts.is_empty() {
+        return Finding::pass(ID, "no change is known to be untested");
+    }
+    Finding::warn(ID, parts.join("; "))
+        .remedy("Check that yourself, or try the change on another cluster first")
+}
+
+pub(super) fn listed(mut items: Vec<String>) -> Option<String> {
+    let more = items.len().saturating_sub(NAMED);
+    items.truncate(NAMED);
+    items.extend((more > 0).then(|| format!("and {more} more")));
+    (!items.is_empty()).then(|| items.join(", "))
+}

@@ -1,0 +1,149 @@
+//! Watches the containers of the new pods, and requests their probes before the kubelet does.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use super::{reconcile::Engine, run_state::RunState};
+use crate::{
+    decide::{
+        Decision,
+        safety::stability::{self, FirstSeen},
+        waiting::timeouts,
+        world::World,
+    },
+    engine::Kube,
+    model::{
+        halt::{Halt, HaltReason},
+        halt_cause::HaltCause,
+        observation::Observation,
+        probe::ProbeKind,
+        workload::{Pod, Workload},
+    },
+    ports::{BaoNodes, Clock, PortError, Probes, Replacements, within},
+};
+
+/// How long a probe must keep failing. A server that has just started can fail a correct one.
+const CONFIRMED: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// What is known about the new pods, by UID.
+#[derive(Debug, Default)]
+pub(super) struct Stability {
+    first_seen: BTreeMap<String, FirstSeen>,
+    passed_probes: BTreeSet<String>,
+    failing_since: BTreeMap<String, Duration>,
+}
+
+type Sources<'a> = (&'a dyn Replacements, &'a dyn Probes);
+
+impl Stability {
+    /// Returns a halt, or a wait that applies if the next step counts on the new pods.
+    async fn objection(
+        &mut self,
+        sources: Sources<'_>,
+        world: &World<'_>,
+        is_needed: bool,
+    ) -> Result<Option<Decision>, PortError> {
+        let (pods, mut found) = (stability::to_watch(world), Vec::new());
+        if pods
+            .iter()
+            .any(|(_, it)| is_needed || it.ready && !self.first_seen.contains_key(&it.pod.uid))
+        {
+            let details = sources.0.containers().await?;
+            for (_, pod) in pods.iter().filter(|it| it.1.ready) {
+                let exits = details.get(&pod.pod.name).map_or(&[][..], |it| &it.exits);
+                let seen = self
+                    .first_seen
+                    .entry(pod.pod.uid.clone())
+                    .or_insert_with(|| FirstSeen::new(exits, world.now));
+                let exits = exits.iter().filter(|_| is_needed);
+                found.extend(exits.filter_map(|it| {
+                    seen.objection(&pod.pod.name, it, (world.now, world.observed.at))
+                }));
+            }
+        }
+        for (set, pod) in pods {
+            if !self.passed_probes.contains(&pod.pod.uid) {
+                found.extend(self.probe(sources, (set, pod), world.now).await?);
+            }
+        }
+        Ok(found
+            .into_iter()
+            .min_by_key(|it| !matches!(it, Decision::Halt(_))))
+    }
+
+    async fn probe(
+        &mut self,
+        (kube, servers): Sources<'_>,
+        (set, pod): (&Workload, &Pod),
+        now: Duration,
+    ) -> Result<Option<Decision>, PortError> {
+        let (name, uid) = (&pod.pod.name, pod.pod.uid.clone());
+        let mut probes = kube.probes(set, name).await?;
+        probes.retain(|it| it.kind == ProbeKind::Liveness || !pod.ready);
+        let since = self.failing_since.remove(&uid).unwrap_or(now);
+        let Some(failure) = servers.failed_probe(pod, &probes).await? else {
+            self.passed_probes.insert(uid);
+            return Ok(None);
+        };
+        self.failing_since.insert(uid, since);
+        Ok(Some(if now.saturating_sub(since) < CONFIRMED {
+            Decision::unseen(
+                &format!("whether {name} stays up"),
+                &format!("it fails {failure}"),
+            )
+        } else {
+            Decision::Halt(
+                Halt::new(
+                    HaltReason::PodNotReady,
+                    format!("the new pod {name} fails {failure}"),
+                )
+                .about(name),
+            )
+        }))
+    }
+}
+
+impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+    /// Returns `decision` unchanged, unless a new pod has not stayed up, or will not.
+    pub(super) async fn with_new_pods_watched(
+        &self,
+        sources: Sources<'_>,
+        run_state: &mut RunState,
+        observed: &Observation,
+        decision: Decision,
+    ) -> Decision {
+        let is_needed = stability::is_needed(&decision, &self.world(run_state, observed));
+        let is_idle = matches!(decision, Decision::Wait { .. })
+            && run_state.history.pending_step_down().is_none();
+        if !is_needed && !is_idle {
+            return decision;
+        }
+        let mut state = std::mem::take(&mut run_state.stability);
+        let world = self.world(run_state, observed);
+        let found = within(
+            self.ports.clock,
+            TIMEOUT,
+            state.objection(sources, &world, is_needed),
+        )
+        .await;
+        let found = found.unwrap_or_else(|error| {
+            Some(Decision::unseen(
+                "whether the new pods stay up",
+                &error.to_string(),
+            ))
+        });
+        let decision = match found {
+            Some(halt @ Decision::Halt(_)) => {
+                run_state.cause = Some(HaltCause::Unstable);
+                halt
+            }
+            Some(wait) if is_needed => timeouts::bounded(wait, &world),
+            _ => decision,
+        };
+        run_state.stability = state;
+        decision
+    }
+}

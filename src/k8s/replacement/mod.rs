@@ -1,0 +1,269 @@
+//! Compares a running pod with its replacement, and asks Kubernetes whether that can exist. This only
+//! reads, and sends dry runs.
+
+mod admission;
+mod changes;
+pub(super) mod manifest;
+mod node_rules;
+mod probes;
+mod quota;
+mod scheduling;
+
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeMap, rc::Rc};
+
+use futures::future::{LocalBoxFuture, try_join_all};
+use k8s_openapi::api::{
+    apps::v1::{ControllerRevision, StatefulSet},
+    core::v1::{Pod, PodTemplateSpec},
+};
+use kube::ResourceExt as _;
+use serde_json::from_value;
+
+use self::changes::Baseline;
+use super::{
+    adapter::Kube,
+    client::wire,
+    names::{CONTAINER, is_name},
+    server_config::Proposed,
+};
+use crate::{
+    model::{
+        change::Change,
+        evidence::PodDetails,
+        names::{PodName, Pool},
+        probe::Probe,
+        replacement::Replacement,
+        workload::Workload,
+    },
+    ports::{Clock, Freshness, PortError, Replacements, SendBy, examine::ExamineKube as _},
+};
+
+/// Where the replacements of a StatefulSet's pods come from.
+#[derive(Clone, Copy)]
+pub(crate) struct Rollout<'a> {
+    pub(crate) workload: &'a Workload,
+    /// Replaces the image of the template.
+    pub(crate) image: Option<&'a str>,
+    pub(crate) proposed: Option<&'a Proposed>,
+}
+
+/// A running pod, and the StatefulSet with its template and with the next one.
+pub(super) struct Comparison {
+    pub(super) running: Rc<Pod>,
+    /// If the pod's revision cannot be read, the template is the pod itself.
+    pub(super) before: StatefulSet,
+    after: StatefulSet,
+    pub(super) changes: Vec<Change>,
+    probes: Vec<Probe>,
+}
+
+fn template(set: &StatefulSet) -> PodTemplateSpec {
+    set.spec
+        .as_ref()
+        .map(|it| it.template.clone())
+        .unwrap_or_default()
+}
+
+fn revision(pod: &Pod) -> &str {
+    pod.labels()
+        .get(manifest::REVISION)
+        .map_or("", String::as_str)
+}
+
+/// Returns `None` if the user may not send the request.
+fn if_permitted<T>(result: Result<T, PortError>) -> Result<Option<T>, PortError> {
+    match result {
+        Err(PortError::Forbidden(_)) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+impl Comparison {
+    pub(super) fn is_unchanged(&self) -> bool {
+        self.changes.is_empty() && template(&self.before).spec == template(&self.after).spec
+    }
+
+    /// The pod that `set` creates in place of the running one.
+    fn pod_of(&self, set: &StatefulSet) -> Result<Pod, PortError> {
+        let name = PodName(self.running.name_any());
+        let mut pod: Pod = from_value(manifest::of(set, revision(&self.running), &name))
+            .map_err(|_| PortError::Other(format!("cannot build the replacement of {name}")))?;
+        // Kubernetes copies a limit to a missing request in pods, but not in templates.
+        let spec = pod.spec.get_or_insert_default();
+        let containers = spec
+            .init_containers
+            .iter_mut()
+            .flatten()
+            .chain(&mut spec.containers);
+        for resources in containers.filter_map(|it| it.resources.as_mut()) {
+            for (resource, limit) in resources.limits.clone().into_iter().flatten() {
+                resources
+                    .requests
+                    .get_or_insert_default()
+                    .entry(resource)
+                    .or_insert(limit);
+            }
+        }
+        Ok(pod)
+    }
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Uses the details of the last `read_servers`, which must have had the same proposal.
+    pub(crate) async fn read_replacements(
+        &self,
+        rollout: Rollout<'_>,
+        names: &[PodName],
+    ) -> Result<Vec<Replacement>, PortError> {
+        let name = &rollout.workload.name;
+        let (live, pods, quotas) = futures::try_join!(
+            self.statefulset(name, Pool::Voters, Freshness::Watched),
+            self.pods(Freshness::Watched),
+            self.quotas(),
+        )?;
+        let live = live.ok_or_else(|| PortError::NotFound(format!("statefulset {name}")))?;
+        let selected = pods
+            .iter()
+            .filter(|it| names.contains(&PodName(it.name_any())));
+        try_join_all(selected.map(async |running| {
+            let compared = self.compare(&live, rollout, running).await?;
+            let (dry_run, node) =
+                futures::try_join!(Box::pin(self.dry_run(&compared)), self.node_of(running))?;
+            let before = compared.pod_of(&compared.before)?;
+            let after = compared.pod_of(&compared.after)?;
+            let pair = scheduling::Pair::new(running, &before, (&after, dry_run.admitted), &pods)?;
+            Ok(Replacement {
+                pod: PodName(running.name_any()),
+                exceeded_quota: quota::exceeded(
+                    running,
+                    (&before, &after),
+                    dry_run.quota_error.as_deref(),
+                    &quotas,
+                )?,
+                scheduling: Box::pin(self.scheduling(&pair, node)).await?,
+                admission: dry_run.admission,
+                changes: compared.changes,
+                probes: compared.probes,
+            })
+        }))
+        .await
+    }
+
+    pub(super) async fn compare(
+        &self,
+        live: &StatefulSet,
+        rollout: Rollout<'_>,
+        running: &Rc<Pod>,
+    ) -> Result<Box<Comparison>, PortError> {
+        let (old, baseline) = match Box::pin(self.template_of(live, running)).await? {
+            Some(old) => (old, Baseline::Template),
+            None => (admission::as_template(running), Baseline::Pod),
+        };
+        let (mut before, mut after) = (live.clone(), live.clone());
+        if let Some(proposed) = rollout.proposed {
+            after.spec.clone_from(&proposed.set.spec);
+        }
+        let spec = after
+            .spec
+            .get_or_insert_default()
+            .template
+            .spec
+            .get_or_insert_default();
+        if let Some(server) = spec.containers.iter_mut().find(|it| it.name == CONTAINER) {
+            server.image = rollout.image.map(str::to_owned).or(server.image.take());
+        }
+        let name = PodName(running.name_any());
+        let probes = self.probes_of(&name, spec);
+        let mut changes = changes::of_template((&old, baseline), &template(&after), &probes);
+        let details = self.server_details.borrow();
+        changes.extend(
+            details
+                .iter()
+                .filter(|it| it.pod == name)
+                .flat_map(changes::of_config),
+        );
+        before.spec.get_or_insert_default().template = old;
+        Ok(Box::new(Comparison {
+            running: Rc::clone(running),
+            before,
+            after,
+            changes,
+            probes,
+        }))
+    }
+
+    /// The template from which a pod was created, if that can be read.
+    async fn template_of(
+        &self,
+        live: &StatefulSet,
+        pod: &Pod,
+    ) -> Result<Option<PodTemplateSpec>, PortError> {
+        let name = revision(pod);
+        let is_live = live.status.as_ref().is_some_and(|it| {
+            it.observed_generation == live.metadata.generation
+                && it.update_revision.as_deref() == Some(name)
+        });
+        if let Some(known) = self.revisions.borrow().get(name) {
+            return Ok(known.clone());
+        }
+        let found = if is_live {
+            Some(template(live))
+        } else if is_name(name) {
+            let namespace = &self.reference.namespace;
+            let path = format!("/apis/apps/v1/namespaces/{namespace}/controllerrevisions/{name}");
+            let read =
+                wire::get::<ControllerRevision>(&self.own, "controllerrevisions", &path).await;
+            let data = if_permitted(read)?.flatten().and_then(|it| it.data);
+            data.and_then(|it| from_value(it.0.pointer("/spec/template")?.clone()).ok())
+        } else {
+            None
+        };
+        self.revisions
+            .borrow_mut()
+            .insert(name.to_owned(), found.clone());
+        Ok(found)
+    }
+}
+
+impl<C: Clock + 'static> Replacements for Kube<C> {
+    fn replacements<'a>(
+        &'a self,
+        workload: &'a Workload,
+        pods: &'a [PodName],
+    ) -> LocalBoxFuture<'a, Result<Vec<Replacement>, PortError>> {
+        let rollout = Rollout {
+            workload,
+            image: None,
+            proposed: None,
+        };
+        Box::pin(self.read_replacements(rollout, pods))
+    }
+
+    fn probes<'a>(
+        &'a self,
+        workload: &'a Workload,
+        pod: &'a PodName,
+    ) -> LocalBoxFuture<'a, Result<Vec<Probe>, PortError>> {
+        Box::pin(async move {
+            // A service mesh rewrites the pod's own probes, and forwards them to these.
+            let set = self
+                .statefulset(&workload.name, Pool::Voters, Freshness::Watched)
+                .await?;
+            let spec = set
+                .as_ref()
+                .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
+            Ok(spec.map(|it| self.probes_of(pod, it)).unwrap_or_default())
+        })
+    }
+
+    fn containers(&self) -> LocalBoxFuture<'_, Result<BTreeMap<PodName, PodDetails>, PortError>> {
+        Box::pin(self.pod_details())
+    }
+
+    fn send_by(&self) -> SendBy {
+        self.send_by.clone()
+    }
+}

@@ -1,0 +1,89 @@
+//! Whether a replacement fits into the quotas once the running pod is gone.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Pod, ResourceQuota};
+
+use super::if_permitted;
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::quantity::thousandths,
+        workload::quotas::{Amounts, each, quota},
+    },
+    model::room::Quota,
+    ports::{Clock, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(super) async fn quotas(&self) -> Result<Vec<Quota>, PortError> {
+        let listed = if_permitted(self.list::<ResourceQuota>("resourcequotas", "").await)?;
+        listed
+            .iter()
+            .flat_map(|it| &it.0)
+            .map(|it| quota(it))
+            .collect()
+    }
+}
+
+/// The `error` of a dry run accounts for scopes and for what admission adds, but names only one quota.
+pub(super) fn exceeded(
+    running: &Pod,
+    (before, after): (&Pod, &Pod),
+    error: Option<&str>,
+    quotas: &[Quota],
+) -> Result<Option<String>, PortError> {
+    let freed = each(running, &[])?;
+    let (before, after) = (each(before, &[])?, each(after, &[])?);
+    let listed = quotas.iter().filter(|it| !it.scoped).find_map(|quota| {
+        let limit = quota.limits.iter().find(|it| {
+            let (old, new) = (before.get(&it.resource), after.get(&it.resource));
+            // Admission treats an unchanged amount as it treated that of the running pod.
+            let needed = if old == new {
+                freed.get(&it.resource)
+            } else {
+                new
+            };
+            needed.is_some_and(|needed| is_short(&it.resource, *needed, it.left, &freed))
+        })?;
+        Some(describe(
+            &quota.name,
+            &limit.resource,
+            &limit.used,
+            &limit.hard,
+        ))
+    });
+    Ok(error.and_then(|it| in_error(it, &freed)).or(listed))
+}
+
+fn is_short(resource: &str, needed: i64, left: i64, freed: &Amounts) -> bool {
+    needed > 0 && needed > left.saturating_add(freed.get(resource).copied().unwrap_or_default())
+}
+
+fn describe(quota: &str, resource: &str, used: &str, hard: &str) -> String {
+    format!("quota {quota} has no room for it ({resource}: {used} of {hard} in use)")
+}
+
+/// Reads `exceeded quota: NAME, requested: cpu=2,pods=1, used: cpu=1,pods=3, limited: cpu=2,pods=3`.
+fn in_error(error: &str, freed: &Amounts) -> Option<String> {
+    let part = |label| error.split_once(label)?.1.split(", ").next();
+    let amounts = |label| -> Option<BTreeMap<&str, &str>> {
+        part(label)?
+            .split(',')
+            .map(|it| it.split_once('='))
+            .collect()
+    };
+    let (name, used, limited) = (
+        part("exceeded quota: ")?,
+        amounts(" used: ")?,
+        amounts(" limited: ")?,
+    );
+    amounts(" requested: ")?
+        .into_iter()
+        .find_map(|(resource, needed)| {
+            let (used, hard) = (used.get(resource)?, limited.get(resource)?);
+            let left = thousandths(hard)?.saturating_sub(thousandths(used)?);
+            (!error.ends_with('…') && is_short(resource, thousandths(needed)?, left, freed))
+                .then(|| describe(name, resource, used, hard))
+        })
+}

@@ -1,0 +1,31 @@
+//! What a run asks Kubernetes before it stops a pod, and after the replacement has started.
+
+use std::collections::BTreeMap;
+
+use futures::future::LocalBoxFuture;
+
+use super::{PortError, SendBy};
+use crate::model::{
+    evidence::PodDetails, names::PodName, probe::Probe, replacement::Replacement,
+    workload::Workload,
+};
+
+/// This is separate from `Workloads`, which is public and cannot use crate-private types.
+pub(crate) trait Replacements {
+    fn replacements<'a>(
+        &'a self,
+        workload: &'a Workload,
+        pods: &'a [PodName],
+    ) -> LocalBoxFuture<'a, Result<Vec<Replacement>, PortError>>;
+
+    /// The probes that the template gives this pod.
+    fn probes<'a>(
+        &'a self,
+        workload: &'a Workload,
+        pod: &'a PodName,
+    ) -> LocalBoxFuture<'a, Result<Vec<Probe>, PortError>>;
+
+    fn containers(&self) -> LocalBoxFuture<'_, Result<BTreeMap<PodName, PodDetails>, PortError>>;
+
+    fn send_by(&self) -> SendBy;
+}
