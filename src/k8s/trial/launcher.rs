@@ -13,12 +13,16 @@ const ONLY_TO_VERIFY: &str = "RAFT_PATH RAFT_NODE_ID RAFT_RETRY_JOIN_AS_NON_VOTE
                               ADVERTISE_ADDR CLUSTER_ADDR CLUSTER_INTERFACE REDIRECT_ADDR \
                               REDIRECT_INTERFACE LOG_LEVEL LOG_FORMAT";
 
+/// The operator's wrapper puts an IPv6 address into brackets, and the trial has no wrapper.
+const ADD_BRACKETS: &str = r#"case $BAO_API_ADDR in *]*) ;; *://*:*:*)
+    rest=${BAO_API_ADDR#*://}; BAO_API_ADDR="${BAO_API_ADDR%%://*}://[${rest%:*}]:${rest##*:}" ;; esac
+"#;
+
 /// How the template starts the server.
 #[derive(Debug, Default)]
 pub(super) struct Launcher {
     /// The official image's entrypoint, which drops the privileges of root.
     uses_entrypoint: bool,
-    /// The operator's wrapper, which puts an IPv6 address in `BAO_API_ADDR` into brackets.
     uses_wrapper: bool,
     /// The arguments of `bao server`, except `-config`.
     arguments: Vec<String>,
@@ -78,8 +82,7 @@ impl Launcher {
         };
         let mut script = unset(NEVER);
         if self.uses_wrapper {
-            // The trial has no wrapper, and the configuration has an address too.
-            script.push_str(&unset("API_ADDR"));
+            script.push_str(ADD_BRACKETS);
         }
         let arguments = match stage {
             // The server loads its files in order, and exits at the one that does not exist.
@@ -144,18 +147,23 @@ mod tests {
     }
 
     #[test]
-    fn the_address_that_the_operators_wrapper_would_correct_is_not_passed() {
-        for (generated, expected) in [
-            (Generated::Operator, "\n"),
-            (Generated::Chart, "https://fd00::1:8200\n"),
+    fn an_ipv6_address_gets_brackets_only_where_a_real_pod_adds_them() {
+        for (generated, host, expected) in [
+            (Generated::Operator, "fd00::1", "[fd00::1]"),
+            (Generated::Operator, "[fd00::1]", "[fd00::1]"),
+            (Generated::Operator, "192.0.2.1", "192.0.2.1"),
+            (Generated::Chart, "fd00::1", "fd00::1"),
         ] {
             let script =
                 Launcher::of(&Container::default(), generated).script(Stage::Verify, 1, &[]);
             let output = std::process::Command::new("sh")
                 .args(["-c", &format!("bao() {{ echo $BAO_API_ADDR; }}\n{script}")])
-                .env("BAO_API_ADDR", "https://fd00::1:8200")
+                .env("BAO_API_ADDR", format!("https://{host}:8200"))
                 .output();
-            assert_eq!(output.expect("a shell").stdout, expected.as_bytes());
+            assert_eq!(
+                output.expect("a shell").stdout,
+                format!("https://{expected}:8200\n").as_bytes()
+            );
         }
     }
 }
