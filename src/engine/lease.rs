@@ -22,6 +22,10 @@ use super::{
 /// How long to retry acquiring the Lease while the API server is busy or unavailable.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// The timeout for one request. A timeout closes the connection, so the next request needs three round
+/// trips, and must have time for them on a slow link.
+const REQUEST: Duration = Duration::from_secs(4);
+
 /// How many times to try releasing the Lease.
 const RELEASES: u32 = 3;
 
@@ -208,14 +212,14 @@ impl Ownership {
             clock.wall(),
             WriteMode::Real,
         );
-        match within(clock, Duration::from_secs(3), write).await {
+        match within(clock, REQUEST, write).await {
             Ok(lease) => {
                 self.state.replace(LeaseState::taken(lease, sent));
             }
             Err(PortError::Conflict { .. } | PortError::NotFound(_)) => {
                 // Either another run took the Lease, or an earlier renewal succeeded and its
                 // response was lost. Read the Lease to find out which.
-                match within(clock, Duration::from_secs(3), kube.lease()).await {
+                match within(clock, REQUEST, kube.lease()).await {
                     Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                         let mut state = self.state.borrow_mut();
                         state.lease = lease;
@@ -288,13 +292,13 @@ impl Ownership {
                 clock.wall(),
                 WriteMode::Real,
             );
-            let Err(error) = within(clock, Duration::from_secs(3), write).await else {
+            let Err(error) = within(clock, REQUEST, write).await else {
                 return;
             };
             tracing::debug!(%error, "could not release the Lease");
             // Read the Lease before retrying. A renewal may have been in flight when the run ended,
             // so the stored Lease may be newer than our copy.
-            match within(clock, Duration::from_secs(3), kube.lease()).await {
+            match within(clock, REQUEST, kube.lease()).await {
                 Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                     self.state.borrow_mut().lease = lease;
                 }
