@@ -98,6 +98,7 @@ fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
 fn is_about_health(check: &str) -> bool {
     [
         check_id::WORKLOAD_REPLICAS_READY,
+        check_id::WORKLOAD_DISRUPTION_BUDGET,
         check_id::BAO_UNSEALED,
         check_id::RAFT_IN_SYNC,
     ]
