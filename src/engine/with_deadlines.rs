@@ -39,7 +39,8 @@ use crate::{
     },
     ports::{
         BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Lease, Leases, PodEvidence,
-        PortError, Progress, Workloads, WriteMode, of_requests, while_answered, within, within_or,
+        PortError, Progress, Workloads, WriteMode, of_requests, within, within_each_answer,
+        within_or,
     },
 };
 
@@ -244,8 +245,7 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
 
 impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
-        let call = Box::pin(self.port.seal_status(pod));
-        while_answered(self.clock, PROBE, call)
+        within_each_answer(self.clock, PROBE, Box::pin(self.port.seal_status(pod)))
             .await
             .map_err(PortError::NoAnswer)?
     }
@@ -279,7 +279,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     }
 
     async fn probe(&self, pod: &Pod) -> NodeView {
-        let view = while_answered(self.clock, PROBE, Box::pin(self.port.probe(pod))).await;
+        let view = within_each_answer(self.clock, PROBE, Box::pin(self.port.probe(pod))).await;
         view.unwrap_or_else(|why| NodeView::unknown(&why))
     }
 

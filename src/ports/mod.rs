@@ -23,7 +23,7 @@ pub(crate) use probes::Probes;
 pub(crate) use replacements::Replacements;
 pub(crate) use send_by::SendBy;
 pub(crate) use verify::{Execution, VerifyCommand};
-pub(crate) use within::while_answered;
+pub(crate) use within::within_each_answer;
 pub use within::{of_requests, within, within_or};
 
 use std::{collections::BTreeMap, time::Duration};

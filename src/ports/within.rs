@@ -61,7 +61,7 @@ pub fn within_or<T, C: Clock>(
 
 /// Like `within`, but the timeout restarts whenever the call is woken, as by a response. A call of
 /// several requests then works on a slow connection, and a silent server still costs only `limit`.
-pub(crate) async fn while_answered<T>(
+pub(crate) async fn within_each_answer<T>(
     clock: &impl Clock,
     limit: Duration,
     mut call: Pin<Box<impl Future<Output = T>>>,
