@@ -26,9 +26,9 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     match result {
         Document::PreflightReport(report) => preflight_table::write(out, look, report),
         Document::UpgradePlan(document) => {
-            match &document.plan {
-                Some(plan) => plan_table::write(out, look, plan)?,
-                None => preflight_table::notable(out, look, &document.findings)?,
+            preflight_table::notable(out, look, &document.findings)?;
+            if let Some(plan) = &document.plan {
+                plan_table::write(out, look, plan)?;
             }
             Steps::of(&document.next_steps, &document.next).section(out, look, "Next")
         }
