@@ -1,6 +1,6 @@
 //! A TCP service that a server must reach to start or to lead.
 
-use std::fmt;
+use std::{fmt, net::IpAddr};
 
 use http::Uri;
 
@@ -29,6 +29,11 @@ pub(crate) struct Address {
 }
 
 impl Address {
+    pub(crate) fn is_local(&self) -> bool {
+        let address = self.host.parse::<IpAddr>();
+        self.host == "localhost" || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+    }
+
     /// Parses an HTTP URL, or `HOST:PORT`.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let uri: Uri = text.parse().ok()?;

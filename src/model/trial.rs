@@ -93,6 +93,8 @@ pub(crate) struct Design {
     pub(crate) destinations: Vec<Reach>,
     /// Why a server may not reach a service that the trial reaches.
     pub(crate) restriction: Option<String>,
+    /// Whether a policy limits the trial, which lacks the servers' allowances and has none of its own.
+    pub(crate) is_fenced: bool,
     /// What the trial leaves out although it has the same kind of thing, such as a new claim.
     pub(crate) untried_changes: Vec<String>,
     /// The paths of the audit devices whose real volume or destination could not be checked.

@@ -28,13 +28,21 @@ pub(crate) fn finding<'a>(
     design: Option<&Design>,
 ) -> Finding {
     let trial = design.filter(|it| !matches!(it.obstacle, Some(Outcome::NotRun(_))));
+    // A trial that cannot reach its seal or its plugins does not start.
+    let starts = trial.is_some_and(|design| {
+        !design.is_fenced
+            || design
+                .destinations
+                .iter()
+                .all(|it| matches!(it.destination.purpose, Purpose::Audit(_)))
+    });
     let is_tested = |change: &&Change| match &change.aspect {
         Aspect::Liveness => false,
         Aspect::Inert | Aspect::Placement | Aspect::Probe => true,
         _ if has_spare => true,
         Aspect::Start => false,
         Aspect::Container(name) => trial.is_some_and(|it| it.init_containers.contains(name)),
-        Aspect::Identity | Aspect::Routing | Aspect::Files | Aspect::Server => trial.is_some(),
+        Aspect::Identity | Aspect::Routing | Aspect::Files | Aspect::Server => starts,
     };
     let names = changes
         .into_iter()
@@ -56,8 +64,7 @@ pub(crate) fn finding<'a>(
         });
         let names = listed(open.map(|it| it.destination.to_string()).collect())?;
         Some(format!(
-            "nothing tests whether a server reaches {names}: {}, and a test from inside a server \
-             (pods/exec) gave no result",
+            "nothing tests whether a new server reaches {names}: {}",
             design.restriction.as_ref()?
         ))
     });

@@ -283,6 +283,14 @@ fn a_connection_of_the_trial_proves_nothing_about_restricted_servers() {
             }],
             ..Design::default()
         };
+        let fenced = Design {
+            is_fenced: true,
+            ..design.clone()
+        };
+        assert_eq!(
+            coverage::finding([&change(Aspect::Server)], false, Some(&fenced)).verdict,
+            Warn
+        );
         assert_eq!(coverage::proves_seal(&design), is_proven);
         assert_eq!(
             coverage::finding([], false, Some(&design)).verdict == Pass,

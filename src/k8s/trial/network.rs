@@ -43,6 +43,9 @@ pub(super) async fn connects<C: Clock + 'static>(
     pod: &str,
     address: &Address,
 ) -> Option<bool> {
+    if pod.is_empty() {
+        return None;
+    }
     let (port, http) = (
         address.port.to_string(),
         if address.is_http { "http" } else { "" },
@@ -58,9 +61,12 @@ pub(super) async fn connects<C: Clock + 'static>(
 /// Tests connections from a running server, as far as the result also holds for its replacement.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Vantage {
+    /// Empty if no server runs.
     pod: String,
     proves_success: bool,
     proves_failure: bool,
+    /// A new or changed container can listen on the pod's own addresses.
+    may_gain_listener: bool,
 }
 
 impl Vantage {
@@ -69,12 +75,17 @@ impl Vantage {
         kube: &Kube<C>,
         address: &Address,
     ) -> Witness {
-        if !self.proves_success && !self.proves_failure {
-            return Witness::Unknown;
-        }
-        match connects(kube, &self.pod, address).await {
+        self.judge(address, connects(kube, &self.pod, address).await)
+    }
+
+    fn judge(&self, address: &Address, has_connected: Option<bool>) -> Witness {
+        match has_connected {
             Some(true) if self.proves_success => Witness::Has,
-            Some(false) if self.proves_failure => Witness::Lacks,
+            Some(false)
+                if self.proves_failure && !(self.may_gain_listener && address.is_local()) =>
+            {
+                Witness::Lacks
+            }
             _ => Witness::Unknown,
         }
     }
@@ -105,18 +116,21 @@ impl Vantage {
                 }
                 Purpose::Audit(path) => design.audit_sinks.contains(path),
             });
-        design.destinations = join_all(needed.map(async |it| Reach {
-            destination: it.clone(),
-            is_new: is_new(it),
-            server: self.test(kube, &it.address).await,
-        }))
-        .await;
-        for Reach {
-            destination,
-            server,
-            ..
-        } in &design.destinations
-        {
+        let results =
+            join_all(needed.map(async |it| (it, connects(kube, &self.pod, &it.address).await)));
+        for (destination, has_connected) in results.await {
+            let server = self.judge(&destination.address, has_connected);
+            if (server, has_connected) == (Witness::Unknown, Some(false)) {
+                design.restriction = Some(format!(
+                    "{} cannot connect to {destination} before this change",
+                    self.pod
+                ));
+            }
+            design.destinations.push(Reach {
+                destination: destination.clone(),
+                is_new: is_new(destination),
+                server,
+            });
             match (server, &destination.purpose) {
                 (Witness::Lacks, _) => {
                     design.obstacle = Some(Outcome::Failed(Symptom {
@@ -144,7 +158,7 @@ pub(super) async fn compare<C: Clock + 'static>(
     labels: &Value,
     design: &mut Design,
 ) -> Vantage {
-    let mut keeps_rules = true;
+    let (mut keeps_rules, mut has_policy) = (true, false);
     if let Ok(policies) = kube
         .api::<NetworkPolicy>()
         .list(&ListParams::default())
@@ -161,6 +175,11 @@ pub(super) async fn compare<C: Clock + 'static>(
                 format!("NetworkPolicy {it} applies to it, so allow pods with the label {LABEL}"),
             )
         }));
+        let is_admitted = policies
+            .iter()
+            .any(|it| json!(it.spec).to_string().contains(LABEL));
+        design.is_fenced = !own.is_empty() && own != servers && !is_admitted;
+        has_policy = !servers.is_empty();
         // Policies only add permissions, so one that both pods have permits both.
         let stricter = servers
             .first()
@@ -186,16 +205,22 @@ pub(super) async fn compare<C: Clock + 'static>(
             .push((Route::Any, format!("it lacks sidecar {name}")));
         design.restriction = Some(format!("sidecar {name} can limit the servers' connections"));
     }
-    let keeps_route = keeps_rules && !design.alters(&Aspect::Routing);
-    let may_gain =
-        |it: &Aspect| matches!(it, Aspect::Identity | Aspect::Container(_) | Aspect::Start);
+    let is_on_host =
+        |it: &Option<PodSpec>| it.as_ref().is_some_and(|it| it.host_network == Some(true));
+    let keeps_route = keeps_rules
+        && !design.alters(&Aspect::Routing)
+        && is_on_host(&running.spec) == is_on_host(&next.spec);
+    // A firewall that baoctl cannot see may admit the new labels. A NetworkPolicy would still apply.
+    let may_gain_access = design.is_proposal || design.alters(&Aspect::Identity) && !has_policy;
     Vantage {
         pod: running.name_any(),
         // The proxy of a mesh accepts every connection.
         proves_success: keeps_route && mesh.is_none(),
-        proves_failure: keeps_route
-            && !design.is_proposal
-            && !design.changes.iter().any(|it| may_gain(&it.aspect)),
+        proves_failure: keeps_route && !may_gain_access,
+        may_gain_listener: design
+            .changes
+            .iter()
+            .any(|it| matches!(it.aspect, Aspect::Container(_))),
     }
 }
 

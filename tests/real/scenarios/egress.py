@@ -51,6 +51,9 @@ def one_server(ctx: Context) -> Entry:
         with untouched(cluster):
             cluster.helm_upgrade(egress_ports=())
             user.refused("trial.server", kms.address, *RESTART)
+            # The policy also applies to a pod with another label.
+            cluster.patch("statefulsets", "prod", {"spec": {"template": {"metadata": {"labels": {"team": "a"}}}}})
+            user.refused("trial.server", kms.address, DOWNTIME)
 
             cluster.helm_upgrade(egress_ports=(kms.server_port,), extra_config=plugin, plugin_volume=True)
             user.refused("trial.server", registry.address, DOWNTIME)
