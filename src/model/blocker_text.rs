@@ -320,7 +320,7 @@ impl fmt::Display for Blocker {
                 f.write_str("the disruption budget does not currently allow an eviction")
             }
             Self::EvictionRefused { pod, why } => {
-                write!(f, "the eviction of {pod} was refused: {why}")
+                write!(f, "{pod} cannot be evicted yet: {why}")
             }
         }
     }

@@ -86,6 +86,8 @@ pub(crate) enum Elsewhere {
     Never {
         claim: String,
     },
+    /// The pod names the nodes that it may run on, so no new one would match.
+    OnlyNamedNodes,
     OnNewNode,
     /// No node is large enough, so more nodes of the same kinds would not help.
     OnLargerNode,

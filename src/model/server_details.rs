@@ -68,6 +68,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) destinations: Vec<Destination>,
     /// The ports of all TCP listeners, including their cluster ports.
     pub(crate) ports: BTreeSet<u16>,
+    /// The ports of the listeners that require a client certificate.
+    pub(crate) mutual_tls_ports: BTreeSet<u16>,
     pub(crate) seal_type: Option<String>,
 }
 

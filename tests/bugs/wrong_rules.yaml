@@ -17,9 +17,9 @@
 
 - file: src/k8s/workload/ownership.rs
   rule: |
-    if there(RunRecord::ANNOTATION) {
+    .filter(|it| there(it))
   wrong: |
-    if there(RunRecord::ANNOTATION) && !bugs::has(Bug::LeavesAnnotation) {
+    .filter(|it| there(it) && !bugs::has(Bug::LeavesAnnotation))
 
 - file: src/k8s/workload/ownership.rs
   rule: |

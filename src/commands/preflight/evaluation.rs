@@ -28,6 +28,7 @@ use crate::{
         finding::Finding,
         intent::Intent,
         observation::Observation,
+        probe::Target,
         record::RunRecord,
         replacement::Replacement,
         run_kind::RunKind,
@@ -251,10 +252,15 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             .iter()
             .filter(|it| is_due && it.changes.iter().any(|it| it.aspect == Aspect::Probe))
         {
+            // The new configuration can enable the web interface.
+            let mut probes = it.probes.clone();
+            if it.changes.iter().any(|it| it.aspect == Aspect::Server) {
+                probes.retain(|it| !matches!(&it.target, Target::Path(path) if path == "/" || path.starts_with("/ui")));
+            }
             let request = self
                 .session
                 .nodes
-                .failed_probe(survey.observed.pod(&it.pod)?, &it.probes);
+                .failed_probe(survey.observed.pod(&it.pod)?, &probes);
             if let Ok(Some(failure)) =
                 within(&kubernetes.clock, kubernetes.request_timeout, request).await
             {

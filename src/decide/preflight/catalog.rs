@@ -66,7 +66,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::WORKLOAD_DOWNTIME, All, "the cluster stays available, or you accepted downtime"),
     (check_id::WORKLOAD_REPLACEMENT, All, "admission, the quotas and a node accept the replacement of each pod"),
     (check_id::WORKLOAD_STORAGE, All, "the Raft data is on a persistent volume, at the same path in the new pods"),
-    (check_id::CONFIG_CHANGES, All, "the new pods get the same settings as the running ones"),
+    (check_id::CONFIG_CHANGES, All, "the new pods keep their storage, seal, plugins, listeners and addresses"),
     (check_id::CONFIG_SEAL, All, "the seal's type and key stay the same"),
     (check_id::CONFIG_PLUGINS, All, "the new and the old version can start with the plugin stanzas"),
     (check_id::CONFIG_AUDIT, All, "no audit stanza conflicts with a device, and none is new and untried in an irreversible upgrade"),

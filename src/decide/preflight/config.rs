@@ -1,5 +1,7 @@
 //! Helpers for the checks of the server configuration, and the check that lists its changes.
 
+use std::collections::BTreeSet;
+
 use super::{Preflight, Supplement};
 use crate::{
     decide::{facts::downtime, safety::gates},
@@ -88,6 +90,24 @@ pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) ->
         }
         if !changes.is_empty() {
             return Finding::warn(ID, changes.join("; "));
+        }
+        let replacements = supplement
+            .replacements
+            .iter()
+            .filter_map(Fact::known)
+            .flatten();
+        let others: BTreeSet<&str> = replacements
+            .flat_map(|it| &it.changes)
+            .map(|it| it.name.as_str())
+            .collect();
+        if !others.is_empty() {
+            return Finding::pass(
+                ID,
+                format!(
+                    "the new pods differ in: {}",
+                    Vec::from_iter(others).join(", ")
+                ),
+            );
         }
         let mut configs = servers
             .iter()

@@ -11,6 +11,7 @@ use crate::{
         finding::{Finding, Verdict},
         names::{PodName, Pool},
         next_step::NextStep,
+        probe::Target,
         record::RunRecord,
         replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
         waiver::Waiver,
@@ -25,8 +26,9 @@ const MISSING: [&str; 3] = [
     "no PriorityClass with name",
     "pod rejected: RuntimeClass",
 ];
-/// The errors of LimitRanges and quotas, which do not depend on who creates the pod.
-const OUT_OF_RANGE: [&str; 4] = [
+/// The errors of validation, LimitRanges and quotas, which do not depend on who creates the pod.
+const OUT_OF_RANGE: [&str; 5] = [
+    "\" is invalid: ",
     " usage per Container is ",
     " usage per Pod is ",
     "limit to request ratio",
@@ -89,10 +91,15 @@ pub(crate) fn worst(all: &[Replacement], situation: Situation) -> Option<(&PodNa
             )
             .remedy("Raise the quota, or lower the pod's requests and limits")
         });
-        [admission(it, situation), quota, scheduling(it, situation)]
-            .into_iter()
-            .flatten()
-            .map(|finding| (&it.pod, finding))
+        [
+            admission(it, situation),
+            quota,
+            scheduling(it, situation),
+            probe(it),
+        ]
+        .into_iter()
+        .flatten()
+        .map(|finding| (&it.pod, finding))
     });
     findings.min_by_key(|it| (!it.1.verdict.stops(), it.1.verdict != Verdict::Warn))
 }
@@ -142,6 +149,20 @@ fn admission(replacement: &Replacement, situation: Situation) -> Option<Finding>
     })
 }
 
+/// Without a change, the running pod shows that something answers its probes.
+fn probe(replacement: &Replacement) -> Option<Finding> {
+    replacement.probes.iter().find_map(|it| match &it.target {
+        Target::Unserved(why) if !replacement.changes.is_empty() => {
+            let message = format!(
+                "the replacement of {} would fail its {} probe: {why}",
+                replacement.pod, it.kind
+            );
+            Some(Finding::fail(ID, message).remedy("Correct the probe or the listener"))
+        }
+        _ => None,
+    })
+}
+
 fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding> {
     let pod = &replacement.pod;
     let (node, why, elsewhere) = match &replacement.scheduling {
@@ -160,7 +181,14 @@ fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding
             } else {
                 Verdict::Skipped
             };
-            return Some(Finding::new(ID, verdict, message));
+            let remedy = NextStep::note(
+                "To check that, use a ClusterRole that can get and list nodes, persistentvolumes \
+                 and pods",
+            );
+            return Some(
+                Finding::new(ID, verdict, message)
+                    .steps((verdict == Verdict::Warn).then_some(remedy)),
+            );
         }
         Scheduling::Rejected {
             node,
@@ -178,6 +206,9 @@ fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding
         Elsewhere::Never { claim } => certain(&format!(
             "the volume of claim {claim} cannot move to a node that accepts it"
         )),
+        Elsewhere::OnlyNamedNodes => {
+            certain("no node that the pod selects by name accepts it and its volumes")
+        }
         Elsewhere::OnLargerNode if !situation.has_spare => certain("no node is large enough"),
         Elsewhere::OnLargerNode | Elsewhere::OnNewNode => Finding::warn(
             ID,
@@ -246,6 +277,12 @@ mod tests {
             ("webhook denied", refused("webhook denied"), false, Warn),
             (POD_SECURITY, Running::OnlyPodAccepted, false, Pass),
             (POD_SECURITY, refused(POD_SECURITY), false, Fail),
+            (
+                "Pod \"prod-0\" is invalid: spec",
+                refused("the same"),
+                false,
+                Fail,
+            ),
             (MISSING[0], refused(MISSING[0]), false, Fail),
             (MISSING[0], Running::TemplateAccepted, true, Warn),
         ] {

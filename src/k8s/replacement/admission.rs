@@ -77,7 +77,8 @@ impl<C: Clock + 'static> Kube<C> {
 
     async fn admit(&self, mut pod: Pod) -> Result<Answer, PortError> {
         // Under the running pod's name, the API server would not return the admitted pod.
-        let name = format!("{}-dry-run", pod.name_any());
+        let real_name = pod.name_any();
+        let name = format!("{real_name}-dry-run");
         let what = format!("pod {name}");
         pod.metadata.name = Some(name.clone());
         let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
@@ -97,7 +98,7 @@ impl<C: Clock + 'static> Kube<C> {
         };
         let text = text
             .trim_start_matches(&format!("pods \"{name}\" is forbidden: "))
-            .to_owned();
+            .replace(&name, &real_name);
         Ok(if text.contains("cannot create resource") {
             Answer::NotPermitted
         } else if text.contains("exceeded quota") {

@@ -179,7 +179,7 @@ pub(super) fn of_template(
             .unwrap_or(&path[1..]);
         Change {
             name: name(path),
-            aspect: aspect(path, new.is_null(), probes),
+            aspect: aspect(path, (old, new), probes),
             from: shown(old),
             to: shown(new),
         }
@@ -200,7 +200,9 @@ fn name(mut path: &[&str]) -> String {
 }
 
 /// `path` starts at the pod's spec, its metadata or the server's container.
-fn aspect(path: &[&str], is_removed: bool, probes: &[Probe]) -> Aspect {
+fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspect {
+    let is_removed = new.is_null();
+    let limit = |it: &Value| it.as_str().and_then(thousandths).unwrap_or(i64::MAX);
     let selects_service = |name: &str| {
         let parts = [
             "PROXY",
@@ -212,6 +214,8 @@ fn aspect(path: &[&str], is_removed: bool, probes: &[Probe]) -> Aspect {
         parts.iter().any(|it| name.to_uppercase().contains(it))
     };
     match *path {
+        // A trial has none of the data, so it needs less memory than a server.
+        ["resources", "limits", "memory"] if limit(new) < limit(old) => Aspect::Start,
         [.., "resources", "requests", _]
         | [
             "affinity" | "nodeSelector" | "tolerations" | "priorityClassName",

@@ -50,11 +50,29 @@ fn mismatch(pod: &PodSpec, node: &Node, counts: &dyn Fn(&str) -> bool) -> Option
     if labels.any(|(key, value)| counts(key) && node.labels().get(key) != Some(value)) {
         return Some(Rejection::Labels("nodeSelector"));
     }
+    (!selects(required(pod)?, node, counts)).then_some(Rejection::Labels("node affinity"))
+}
+
+fn required(pod: &PodSpec) -> Option<&NodeSelector> {
     let affinity = pod.affinity.as_ref()?.node_affinity.as_ref()?;
-    let required = affinity
+    affinity
         .required_during_scheduling_ignored_during_execution
-        .as_ref()?;
-    (!selects(required, node, counts)).then_some(Rejection::Labels("node affinity"))
+        .as_ref()
+}
+
+/// Whether a pod may run only on nodes that it lists by name.
+pub(super) fn names_nodes(pod: &PodSpec) -> bool {
+    let lists_names = |it: &NodeSelectorRequirement| {
+        it.operator == "In" && [NAME, HOSTNAME].contains(&it.key.as_str())
+    };
+    pod.node_selector
+        .as_ref()
+        .is_some_and(|it| it.contains_key(HOSTNAME))
+        || required(pod).is_some_and(|it| {
+            it.node_selector_terms
+                .iter()
+                .all(|term| requirements(term).any(lists_names))
+        })
 }
 
 fn tolerates(pod: &PodSpec, taint: &Taint) -> bool {

@@ -53,6 +53,11 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
         let Some(get) = &probe.http_get else {
             return config.map(|_| Target::OpenPort);
         };
+        if config.is_some_and(|it| it.mutual_tls_ports.contains(&port)) {
+            return Some(Target::Unserved(format!(
+                "port {port} requires a client certificate, and the kubelet has none"
+            )));
+        }
         let is_plain = get.scheme.as_deref() != Some("HTTPS");
         let mut listeners = config
             .iter()

@@ -280,6 +280,8 @@ impl<C: Clock + 'static> Kube<C> {
                 .is_some_and(|it| !it.is_empty())
             {
                 Elsewhere::Unknown
+            } else if node_rules::names_nodes(&pair.next) {
+                Elsewhere::OnlyNamedNodes
             } else if list.iter().all(is_too_small) {
                 Elsewhere::OnLargerNode
             } else {

@@ -1,3 +1,5 @@
+//! Tests the comparison of templates, and the rules for quotas, nodes and probes.
+
 use std::rc::Rc;
 
 use k8s_openapi::api::core::v1::{Node, Pod};
@@ -223,7 +225,8 @@ fn anti_affinity_ignores_the_pod_that_is_replaced() {
 #[test]
 fn a_probe_needs_a_listener_with_its_port_and_scheme() {
     let config = ConfigDetails {
-        ports: [8200].into(),
+        ports: [8200, 8443].into(),
+        mutual_tls_ports: [8443].into(),
         listeners: vec![ApiListener {
             interface: Interface::All,
             port: 8200,
@@ -246,8 +249,20 @@ fn a_probe_needs_a_listener_with_its_port_and_scheme() {
     assert_eq!(target(json!({ "port": 80, "host": "elsewhere" })), None);
     for get in [
         json!({ "port": 8300 }),
+        json!({ "port": 8443, "scheme": "HTTPS" }),
         json!({ "port": 8200, "scheme": "HTTPS" }),
     ] {
         assert!(matches!(target(get), Some(Target::Unserved(_))));
+    }
+}
+
+#[test]
+fn only_a_real_server_tests_a_lower_memory_limit() {
+    let limited = |memory| json!({ "resources": { "limits": { "memory": memory } } });
+    for (memory, expected) in [("24Mi", Aspect::Start), ("2Gi", Aspect::Server)] {
+        assert_eq!(
+            server_changes(limited("1Gi"), limited(memory), Baseline::Template)[0].aspect,
+            expected
+        );
     }
 }

@@ -32,6 +32,9 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
         let api = port("address").unwrap_or(DEFAULT_PORT);
         let cluster = port("cluster_address").unwrap_or(api.saturating_add(1));
         details.ports.extend([api, cluster]);
+        if is_true(body, "tls_require_and_verify_client_cert") && !is_true(body, "tls_disable") {
+            details.mutual_tls_ports.insert(api);
+        }
     }
     details.destinations.extend(destinations(file));
 }

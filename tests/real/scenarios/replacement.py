@@ -84,7 +84,15 @@ def one_server(ctx: Context) -> Entry:
         # The volume can move, and an autoscaler could add a matching node.
         cluster.helm_upgrade(liveness_path=PROBE_PATH, node_selector={"pool": "absent"})
         expect(user.run("preflight", DOWNTIME), "warn", "node", REPLACEMENT)
+        cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": "absent"})
+        user.refused(REPLACEMENT, "by name", DOWNTIME)
         cluster.helm_upgrade(node_selector=None)
+
+        limits = {"limits": [{"type": "Container", "default": {"cpu": "50m"}}]}
+        ranges = "/api/v1/namespaces/vault/limitranges"
+        ctx.stack.api("POST", ranges, {"metadata": {"name": "small"}, "spec": limits})
+        user.refused(REPLACEMENT, "cpu limit", DOWNTIME)
+        ctx.stack.api("DELETE", f"{ranges}/small")
 
         for field, original in (("serviceAccountName", "prod"), ("priorityClassName", None)):
             cluster.patch("statefulsets", "prod", {"spec": {"template": {"spec": {field: "absent"}}}})

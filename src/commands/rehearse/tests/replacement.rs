@@ -42,7 +42,9 @@ fn a_run_names_the_fields_that_changed_while_the_operator_was_paused() {
     let mut cluster = Cluster::new("name: spec\nto: 2.7.2");
     cluster.request_pause();
     let audit = json!([{ "type": "file", "path": "log", "fileOptions": { "filePath": "/log" } }]);
-    cluster.patch(RESOURCE, json!({ "spec": { "audit": audit, "version": "2.7.2", "image": "docker.io/openbao/openbao:2.7.2" } }), "argocd");
+    let spec =
+        json!({ "audit": audit, "version": "2.7.2", "image": "docker.io/openbao/openbao:2.7.2" });
+    cluster.patch(RESOURCE, json!({ "spec": spec }), "argocd");
     assert_eq!(cluster.checked("config.audit").verdict, Verdict::Fail);
     cluster.patch(
         RESOURCE,
