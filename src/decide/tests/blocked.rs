@@ -126,7 +126,10 @@ fn the_advice_for_a_leaderless_chart_cluster_keeps_the_on_delete_strategy() {
 #[test]
 fn an_idle_cluster_without_a_token_asks_for_a_write() {
     let mut world = chart();
-    world.pass(Duration::from_secs(10));
+    // One long gap after the fixture's own would look like a slow connection.
+    for _ in 0..10 {
+        world.pass(Duration::from_secs(1));
+    }
     assert_eq!(
         codes(&world.clone().decide()),
         ["NotCaughtUp"; 2],
