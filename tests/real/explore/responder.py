@@ -22,7 +22,7 @@ _ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
 _PATIENCE_SECONDS = 45
 # A pod keeps serving for some seconds after the command that stops it.
 _EFFECT_SECONDS = 8
-_ONLY_READS = {"describe", "get", "logs", "ls", "unseal", "history", "wait"}
+_ONLY_READS = {"describe", "get", "logs", "ls", "history", "wait"}
 
 
 @dataclass
@@ -78,6 +78,8 @@ def _remedies(result: commands.Document) -> list[Command]:
             return False
         if command[0] == "baoctl":
             return command[1] in ("repair", "restore", "migrate", "resume", "pause") or command[2:3] == ["rolling"]
+        if "operator unseal" in " ".join(command):
+            return False
         return bool({"kubectl", "helm"} & set(command)) and not _ONLY_READS & set(command)
 
     return [it for it in printed(result) if changes(it)]

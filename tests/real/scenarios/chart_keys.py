@@ -32,7 +32,8 @@ def given(ctx, killed=False, mistaken=False):
     told = {wait["pod"]: wait for run in runs for event in run.events for wait in _waits(event)}
     for pod in cluster.shape.pods():
         check(pod in told, f"nobody was told that {pod} needs its keys")
-        check(told[pod]["unseal"].startswith(f"kubectl -n {cluster.namespace} exec -it {pod} "), f"{told[pod]}")
+        check(told[pod]["unseal"].startswith("kubectl ")
+              and all(it in told[pod]["unseal"] for it in (f"-n {cluster.namespace} ", f"exec -it {pod} ")), f"{told[pod]}")
         check(told[pod]["keys"]["needed"] == len(cluster.keys), f"{told[pod]}")
     return entry(frm, to, [refused, *runs], beside)
 

@@ -69,7 +69,9 @@ def remedies(result: Document) -> list[Document]:
     def is_remedy(program: str, words: list[str]) -> bool:
         if program == "baoctl":
             return words[0] in ("repair", "restore", "upgrade", "resume")
-        return "kubectl" in (program, *words) and not {"describe", "get", "logs", "unseal"} & set(words)
+        if "operator unseal" in " ".join(words):
+            return False
+        return "kubectl" in (program, *words) and not {"describe", "get", "logs"} & set(words)
 
     steps = [step for it in problems(result) for step in it.get("nextSteps", ())] if result.get("assessment") else []
     steps = [it for it in (*steps, *advice(result)) if "command" in it]

@@ -97,10 +97,13 @@ def _enter_keys(cluster: ChartCluster, command: list[str]) -> None:
     """Run a printed unseal command once for each key."""
     separator = command.index("--")
     kubectl = ["-i" if it == "-it" else it for it in command[1:separator]]
+    in_pod = command[separator + 1 :]
+    if in_pod[:2] == ["sh", "-c"] and len(in_pod) == 3:
+        in_pod = ["sh", "-c", f'{in_pod[2]} "$1"', "sh"]
     for key in cluster.keys:
         # `bao` prompts only on a terminal, and an argument of kubectl would reach the API server's audit log.
         # After a migration's last key, the command can fail although the server is unsealed.
-        script = ("sh", "-c", '"$@" "$(cat)"', "sh", *command[separator + 1 :])
+        script = ("sh", "-c", '"$@" "$(cat)"', "sh", *in_pod)
         cluster.stack.kubectl(*kubectl, "--", *script, input=key, check=False)
 
 

@@ -112,7 +112,8 @@ class Migration(Case):
         """Run the commands in order. If baoctl refuses or halts, continue with the commands that it prints."""
         for _ in range(_MOST_ATTEMPTS):
             # The key holder unseals the server.
-            chosen = [it for it in commands if declining not in " ".join([*it, instruction(it)]) and "unseal" not in it]
+            chosen = [it for it in commands if declining not in " ".join([*it, instruction(it)])]
+            chosen = [it for it in chosen if "operator unseal" not in " ".join(it)]
             if any(NEW_VERSION in it for it in chosen):
                 # That command is the alternative to the plain migration.
                 chosen = [it for it in chosen if "migrate" not in it or {NEW_VERSION, "--write-values"} & set(it)]
