@@ -33,6 +33,7 @@ class Dialogue(Terminal):
         super().__init__(script, folder, environment, _SECONDS)
         self._ctx, self._folder, self._read_to = ctx, folder, 0
         self.questions = 0
+        self.unasked: dict[str, str] = {}
 
     @property
     def text(self) -> str:
@@ -42,6 +43,9 @@ class Dialogue(Terminal):
     def read_to(self, wanted: str) -> str:
         """Wait for new text, and return what appeared up to it."""
         while (at := self.text.find(wanted, self._read_to)) < 0:
+            for question in [it for it in self.unasked if it in self.text[self._read_to :]]:
+                self.questions += 1
+                self.press(self.unasked.pop(question) + ENTER)
             if not self._read():
                 self._save()
                 raise AssertionError(f"baoctl never printed {wanted!r}: {self.text[-2500:]}")
@@ -54,6 +58,10 @@ class Dialogue(Terminal):
         self.questions += 1
         self.press(keys if keys == CTRL_C else keys + ENTER)
         return before
+
+    def answer_when_asked(self, answers: Mapping[str, str]) -> None:
+        """Answer each of these questions once, in any order, while waiting for other text."""
+        self.unasked.update(answers)
 
     def apply_values(self, cluster: ChartCluster, request: str = "") -> None:
         """Make the change that baoctl shows in the values, and run the Helm commands that it prints."""

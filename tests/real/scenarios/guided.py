@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
+import tempfile
+import textwrap
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+from fixture import chart_release
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
 from fixture.waiting import until
-from stack import images
+from stack import helm, images
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, built, check, entry, watched
@@ -21,15 +25,17 @@ from .chart_rolling_update import check_strategy_restored
 from .dialogue import CTRL_C, Dialogue, commands
 from .locked import locked
 from .rest import pod_uids
+from .restarted import renewed
 from .terminal import shell
 
 FROM, TO = "2.6.2", "2.7.2"
-_USAGE, _REFUSED, _DECLINED, _INTERRUPTED, _TERMINATED = 2, 3, 8, 130, 143
+_USAGE, _REFUSED, _PAUSED, _DECLINED, _INTERRUPTED, _TERMINATED = 2, 3, 7, 8, 130, 143
 _PLAN_ROWS = 40
 _AUDIT_LOG = "/openbao/data/audit.log"
 _AUDIT = f'audit "file" "log" {{ options {{ file_path = "{_AUDIT_LOG}" }} }}\n'
 _ROOT_MAY = ("auth/token/lookup-self", "sys/policies/acl/baoctl-", "auth/token/create")
 _CONFIRMATION = f"[type {TO} to accept]"
+_UPGRADE_ANSWERS = {"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""}
 
 
 class _User:
@@ -41,7 +47,9 @@ class _User:
             ctx, FROM, TO, release="openbao", keep_root_token=root_tokens.append, **values
         )
         self.ctx, self.root = ctx, root_tokens[0]
-        self.folder, self.environment = shell(ctx)
+        # The scenario's directory can be in a Git work tree, which changes the default snapshot file.
+        self._scratch = tempfile.TemporaryDirectory()
+        self.folder, self.environment = Path(self._scratch.name), shell(ctx)[1]
 
     def start(self, line: str = "baoctl upgrade", **variables: str) -> Dialogue:
         return Dialogue(self.ctx, self.folder, {**self.environment, **variables}, line)
@@ -77,7 +85,8 @@ class _User:
         printed = commands(output.split("in a pipeline")[1])
         check(printed, f"no command for a pipeline is printed: {output}")
         for command in printed:
-            Baoctl(self.ctx, *command[1:], environment={"BAO_TOKEN": self.cluster.token()}).finish()
+            words = [self.folder / it if it.endswith(".snap") else it for it in command[1:]]
+            Baoctl(self.ctx, *words, environment={"BAO_TOKEN": self.cluster.token()}).finish()
 
     def check_ordinary_work(self) -> None:
         """Check the result, and that it survives the next `helm upgrade` and a restart of every pod."""
@@ -102,14 +111,11 @@ def default_install(ctx: Context) -> Entry:
     with KeyHolder(user.cluster, after=2):
         dialogue = user.start(TEST_COLUMNS="80")
         dialogue.answer("Upgrade to:", TO)
-        dialogue.answer("Migrate to Raft?", "y")
-        dialogue.answer("plain HTTP?", "y")
-        dialogue.answer("Token for", user.root)
+        dialogue.answer_when_asked({"Migrate to Raft?": "y", "plain HTTP?": "y", "Token for": user.root})
+        dialogue.answer_when_asked(_UPGRADE_ANSWERS)
         dialogue.apply_values(user.cluster)
         dialogue.answer("[y/N]", "y")
-        dialogue.answer("Accept the downtime?", "y")
-        dialogue.answer("unseal each new pod?", "y")
-        dialogue.answer("Snapshot file:", "")
+        check(not dialogue.unasked, f"the migration started before these questions: {list(dialogue.unasked)}")
         dialogue.apply_values(user.cluster)
         dialogue.answer(_CONFIRMATION, TO)
         user.run_pipeline(user.finish(dialogue))
@@ -131,7 +137,7 @@ def shamir(ctx: Context) -> Entry:
             dialogue.answer("Snapshot file:", "")
             dialogue.read_to("trial: starting pod")
             dialogue.apply_values(cluster)
-            plan = dialogue.answer(_CONFIRMATION, TO).split("preflight:")[1]
+            plan = dialogue.answer(_CONFIRMATION, TO).split("preflight:")[-1]
             output = user.finish(dialogue)
         rows = len(plan.splitlines())
         check(rows <= _PLAN_ROWS, f"the plan has {rows} rows")
@@ -334,7 +340,7 @@ def late_restart(ctx: Context) -> Entry:
     dialogue.press(TO + "\r")
     check("has restarted with" in user.finish(dialogue, _REFUSED), "the refusal does not name the restart")
     cluster.helm_upgrade(old)
-    words = ("restore", *ON, "prod.snap.early", "--reinitialize", "--allow-plain-http", "--yes")
+    words = ("restore", *ON, user.folder / "prod.snap.early", "--reinitialize", "--allow-plain-http", "--yes")
     Baoctl(ctx, *words, output="json").finish()
     check(set(cluster.versions().values()) == {FROM}, f"the server runs {cluster.versions()}")
     check_secret(cluster)
@@ -346,8 +352,8 @@ def disturbed_migration(ctx: Context, is_held: bool) -> Entry:
     strategy = "RollingUpdate" if is_held else "OnDelete"
     user = _User(ctx, standalone=True, replicas=1, shamir=True, update_strategy=strategy, config_annotation=is_held)
     cluster, dialogue = user.cluster, user.start(f"baoctl upgrade vault/prod -n vault --to {TO} --allow-plain-http")
-    dialogue.answer("Migrate to Raft?", "y")
-    dialogue.answer("Token for", user.root)
+    answers = {"Migrate to Raft?": "y", "Token for": user.root, **_UPGRADE_ANSWERS}
+    dialogue.answer_when_asked(answers)
     dialogue.apply_values(cluster)
     if is_held:
         (patch,) = commands(dialogue.read_to("waiting until the server"), "kubectl")
@@ -359,14 +365,9 @@ def disturbed_migration(ctx: Context, is_held: bool) -> Entry:
         until(lambda: cluster.node(0).uid != uid, 60, "the pod is recreated")
         until(lambda: cluster.object("pods", "prod-0")["status"]["containerStatuses"][0]["restartCount"], 60, "a crash")
         dialogue = user.start(shlex.join(again))
-        dialogue.answer("Migrate to Raft?", "y")
+        dialogue.answer_when_asked(answers)
     with KeyHolder(cluster):
         dialogue.answer("[y/N]", "y")
-        if not is_held:
-            dialogue.answer("Token for", user.root)
-        for question in ("Accept the downtime?", "unseal each new pod?"):
-            dialogue.answer(question, "y")
-        dialogue.answer("Snapshot file:", "")
         dialogue.apply_values(cluster)
         dialogue.answer(_CONFIRMATION, TO)
         user.finish(dialogue)
@@ -374,16 +375,82 @@ def disturbed_migration(ctx: Context, is_held: bool) -> Entry:
     return entry(FROM, TO, replicas=1, exit_code=0)
 
 
+def umbrella(ctx: Context, dependency: str) -> Entry:
+    """The user works in the parent chart's directory, and first runs Helm without the new values."""
+    user = _User(ctx, replicas=1, dependency=dependency)
+    cluster, state = user.cluster, user.folder
+    user.folder = chart = chart_release.umbrella(ctx.stack, cluster.values)
+    dialogue = user.start(f"baoctl upgrade -n vault --to {TO} --allow-plain-http", XDG_STATE_HOME=str(state))
+    dialogue.answer_when_asked({"Token for": user.root, **_UPGRADE_ANSWERS})
+    request = dialogue.read_to("waiting until your values are applied")
+    (snippet,) = map(textwrap.dedent, re.findall(r"(?:^ +[\w-]+:\n)+ +tag: .*\n", request, re.M))
+    check(snippet.startswith(f"{dependency}:"), f"the values are not below {dependency}: {snippet}")
+    (command,) = commands(request, "helm upgrade")
+    # Helm ignores --version for a directory.
+    if "--version" in command:
+        check(chart_release.UMBRELLA_VERSION in command, f"the version is not the parent's: {command}")
+    words = [{"CHART": str(chart), "VALUES": "-"}.get(it, it) for it in command[1:]]
+    helm.run(ctx.stack.kubeconfig, ctx.stack.workdir, *words, stdin="{}")
+    dialogue.read_to("did not change the pod template")
+    helm.run(ctx.stack.kubeconfig, ctx.stack.workdir, *words, stdin=snippet)
+    dialogue.answer(_CONFIRMATION, TO)
+    user.finish(dialogue)
+    check(not (stray := list(chart.rglob("*.snap*"))), f"the chart contains {stray}")
+    saved = list((state / "baoctl").rglob("*.snap"))
+    check(saved and str(saved[0]) in dialogue.text, f"no snapshot in the state directory is printed: {saved}")
+    check(set(cluster.versions().values()) == {TO}, f"the server runs {cluster.versions()}")
+    check_secret(cluster)
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
+def pending_change(ctx: Context) -> Entry:
+    """The template has a new variable and the same version. The user accepts the menu's first entry."""
+    user = _User(ctx, replicas=1)
+    cluster, pods = user.cluster, pod_uids(user.cluster)
+    cluster.helm_upgrade(environment=(("TZ", "UTC"),))
+    dialogue = user.start("baoctl upgrade -n vault --allow-plain-http")
+    # The entry of each version says whether it is reversible.
+    menu = dialogue.answer("reversible,", "")
+    check("pending change" in menu, f"the pending change does not precede the versions: {menu}")
+    dialogue.answer_when_asked({"Token for": user.root, **_UPGRADE_ANSWERS})
+    dialogue.answer("[y/N]", "y")
+    user.finish(dialogue)
+    renewed(pods, cluster)
+    check(set(cluster.versions().values()) == {FROM}, f"the server runs {cluster.versions()}")
+    return entry(FROM, FROM, replicas=1, exit_code=0)
+
+
+def paused(ctx: Context) -> Entry:
+    """Another process runs `pause` while the guide waits for the values."""
+    user = _User(ctx, replicas=1)
+    pods, dialogue = pod_uids(user.cluster), user.start_answered()
+    dialogue.read_to("waiting until your values are applied")
+    Baoctl(ctx, "pause", *ON, "--reason", "change freeze", output="json").finish()
+    dialogue.limit(30)
+    user.finish(dialogue, _PAUSED)
+    check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+    check(pod_uids(user.cluster) == pods, "the pod was replaced")
+    return entry(FROM, FROM, replicas=1, exit_code=_PAUSED)
+
+
 def _run_bao(user: _User, printed: list[list[str]]) -> None:
     server = user.cluster.node(0)
-    images.extract_bao(TO, user.folder / "bin" / "bao")
+    images.extract_bao(TO, user.ctx.workdir / "bin" / "bao")
     login = {"BAO_ADDR": f"http://{server.address}:{server.port}", "BAO_TOKEN": user.root}
     for command in printed:
         user.finish(user.start(shlex.join(command), **login))
-    (user.folder / "bin" / "bao").unlink()
+    (user.ctx.workdir / "bin" / "bao").unlink()
 
 
 SCENARIOS = [
+    *(
+        Scenario(
+            name, GROUP, f"the guide with the dependency {key}", partial(umbrella, dependency=key), needs_chart=True
+        )
+        for name, key in (("chart-umbrella", "openbao"), ("chart-umbrella-alias", "secrets"))
+    ),
+    Scenario("guided-pending-change", GROUP, "the guide offers a pending change first", pending_change),
+    Scenario("guided-paused", GROUP, "`pause` stops a guide that waits for the values", paused),
     Scenario("guided-default", GROUP, "one command migrates and upgrades a default install", default_install),
     Scenario("guided-shamir", GROUP, "one command upgrades three Shamir servers", shamir, ci=True),
     Scenario("guided-rolling-update", GROUP, "the guide with RollingUpdate and TLS, interrupted", rolling_update),

@@ -35,6 +35,10 @@ class Terminal:
         """All that its screen has shown."""
         return self._seen.decode(errors="replace")
 
+    def limit(self, seconds: float) -> None:
+        """Kill the command if it still runs after this time."""
+        self._deadline = time.monotonic() + seconds
+
     def press(self, keys):
         os.write(self._screen, keys.encode())
 
@@ -53,10 +57,13 @@ class Terminal:
         return os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
 
     def _read(self):
-        while not select.select([self._screen], [], [], 1)[0]:
-            if time.monotonic() > self._deadline:
-                os.kill(self._pid, 9)
-                return False
+        # A spinner writes all the time, so the deadline must also apply while there is output.
+        while time.monotonic() <= self._deadline:
+            if select.select([self._screen], [], [], 1)[0]:
+                break
+        else:
+            os.kill(self._pid, 9)
+            return False
         try:
             got = os.read(self._screen, 65536)
         except OSError:
