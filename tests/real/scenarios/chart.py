@@ -85,7 +85,7 @@ def rolled(ctx, kill_at=None):
     cluster = upgraded(ctx, frm, to, leader=1)
     before = pod_uids(cluster)
     (typed,) = filter(OF_THE_CHART, commands())
-    typed = (*shlex.split(typed)[1:], "--yes", *login_flags(ctx, cluster))
+    typed = (*shlex.split(typed.replace(" --yes", ""))[1:], "--yes", *login_flags(ctx, cluster))
     access(ctx, cluster)
     runs = []
     with served(ctx, cluster, to) as beside:

@@ -1,4 +1,4 @@
-"""The Job of --step-down-via job cannot pull its image."""
+"""The Job of --step-down-via job: its permissions, and an image that it cannot pull."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from stack.scenarios_run import Context
 from .base import Baoctl, Scenario, built, check, entry, resume, upgrade, watched
 from .chart_case import Entry
 from .events import on, started
+from .printed_role import printed_role
 from .typed import advised, type_in
 
 _FROM, _TO = "2.6.2", "2.7.2"
@@ -83,7 +84,19 @@ def expires(ctx: Context) -> Entry:
     return entry(_FROM, _TO, [run, resumed], beside)
 
 
+def with_printed_role(ctx: Context) -> Entry:
+    cluster, _ = built(ctx, _FROM, (_TO, EXECUTOR), upgrade_spec={"image": EXECUTOR})
+    via_job = ("--step-down-via", "job")
+    with printed_role(ctx, *via_job) as kubeconfig, watched(ctx, cluster, _TO) as beside:
+        run = upgrade(ctx, _TO, *via_job, kubeconfig=kubeconfig)
+        run.until(started("stepDown"))
+        until(lambda: _jobs(cluster), 30, "the Job exists")
+        run.finish()
+    return entry(_FROM, _TO, [run], beside)
+
+
 SCENARIOS = [
+    Scenario("step-down-job-role", 1, "the printed Role permits a step-down Job", with_printed_role),
     Scenario("step-down-job-stuck", 1, "a step-down Job that cannot start halts the run and is deleted", halts),
     Scenario("step-down-job-fixed", 1, "the printed resume works after the image is corrected", resumes_after_fix),
     Scenario("step-down-job-killed", 1, "a step-down Job expires after baoctl is killed", expires),

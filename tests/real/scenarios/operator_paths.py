@@ -1,0 +1,209 @@
+"""The usual upgrades of an operator cluster. Each runs beside the stand-in, and beside the real operator."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import threading
+import time
+from collections.abc import Iterator
+from functools import partial
+from typing import Any, NamedTuple
+
+from fixture import ColouredStandIn, OperatorStandIn, names, resource
+from fixture.cluster import OpenBaoCluster
+from fixture.operated import build_operated
+from fixture.resource_watch import ResourceWatch
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Baoctl, Scenario, built, check, entry, image_of
+from .dialogue import Dialogue, commands
+from .events import done, on
+from .locked import locked
+from .operated import FROM, GROUP, TO, Entry
+from .terminal import shell
+
+_REFUSED, _PAUSED = 3, 7
+_RESTORE_SECONDS = 5
+_UNATTENDED = ("--as-operator", "--yes")
+_CONSENTS = {"Impersonate the operator?": "y", "Accept the downtime?": "y", "Snapshot file:": ""}
+
+
+class _Reported(NamedTuple):
+    """What a dashboard would read from the status."""
+
+    phase: str
+    upgrading: str
+    has_run: bool
+    blue_green: str
+    completed: list[int]
+
+    @classmethod
+    def of(cls, found: dict[str, Any]) -> _Reported:
+        status = found["status"]
+        upgrade, blue_green = status.get("upgrade") or {}, (status.get("blueGreen") or {}).get("phase", "Idle")
+        upgrading = next((it["status"] for it in status["conditions"] if it["type"] == "Upgrading"), "")
+        has_run = bool(upgrade or status.get("operationLock")) or blue_green != "Idle"
+        return cls(status["phase"], upgrading, has_run, blue_green, upgrade.get("completedPods") or [])
+
+    @property
+    def shows_upgrade(self) -> bool:
+        return (self.phase, self.upgrading) == ("Upgrading", "True")
+
+
+@contextlib.contextmanager
+def _operated(
+    ctx: Context, is_real: bool, version: str = FROM, to: str = TO, self_init: bool = True, **shape: Any
+) -> Iterator[OpenBaoCluster]:
+    """Yield a cluster that was never upgraded, with its operator and the admission lock."""
+    if is_real:
+        yield built(ctx, version, to, make=build_operated, namespace=ctx.name, self_init=self_init, **shape)[0]
+        return
+    cluster, _ = built(ctx, version, to, **shape)
+    if not self_init:
+        cluster.admin("DELETE", "sys/auth/jwt-operator")
+        cluster.patch("openbaoclusters", cluster.name, {"spec": {"selfInit": None}})
+        resource.apply_status(cluster.api, cluster.shape, names.WORKLOAD, {"initialized": True, "workload": {}})
+    stand_in = ColouredStandIn if cluster.shape.blue_green else OperatorStandIn
+    with locked(cluster, "before0.4"), stand_in(cluster):
+        yield cluster
+
+
+def _start(ctx: Context, cluster: OpenBaoCluster, command: str, *flags: str, output: str = "ndjson") -> Baoctl:
+    return Baoctl(ctx, *command.split(), cluster.name, "-n", cluster.namespace, *flags, output=output)
+
+
+def _check_finished(cluster: OpenBaoCluster) -> None:
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    idle = _Reported("Running", "False", False, "Idle", [])
+    until(lambda: _Reported.of(cluster.resource()) == idle, 30, "the status reports no upgrade")
+    found = cluster.resource()
+    state = (found["spec"]["image"], found["status"]["currentVersion"], bool(found["spec"].get("paused")))
+    check(state == (image_of(TO), TO, False), f"spec.image, currentVersion and spec.paused are {state}")
+
+
+@contextlib.contextmanager
+def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]:
+    """Check the phase and the condition while the status has a run. The history is saved in status.txt."""
+    history: list[tuple[float, _Reported]] = []
+    stopped, began = threading.Event(), time.monotonic()
+    ResourceWatch(cluster, lambda it: history.append((time.monotonic() - began, _Reported.of(it))), stopped).start()
+    try:
+        yield
+        _check_finished(cluster)
+    finally:
+        stopped.set()
+        (ctx.workdir / "status.txt").write_text("".join(f"{at:7.3f} {it}\n" for at, it in history))
+    check(any(it.has_run for _, it in history), "the watch saw no run")
+    wrong_for = 0.0
+    for (start, reported), (end, _) in zip(history, history[1:]):
+        wrong_for = wrong_for + end - start if reported.has_run and not reported.shows_upgrade else 0.0
+        check(wrong_for <= _RESTORE_SECONDS, f"for {wrong_for:.1f} s until second {end:.1f}, the status was {reported}")
+
+
+def rolling_status(ctx: Context, is_real: bool) -> Entry:
+    """The run is killed at its first pod, resumed, paused at its second pod, and resumed again."""
+    with _operated(ctx, is_real) as cluster, _shown_as_upgrading(ctx, cluster):
+        killed = _start(ctx, cluster, "upgrade rolling", "--to", TO, *_UNATTENDED)
+        killed.until(on("podTerminating"))
+        # A killed process cannot restore the status, so it gets the time to do that first.
+        time.sleep(_RESTORE_SECONDS)
+        killed.kill()
+        paused = _start(ctx, cluster, "resume", *_UNATTENDED)
+        paused.until(done("release"))
+        _start(ctx, cluster, "pause").finish()
+        printed = [it["pod"] for it in paused.finish(_PAUSED).result["pods"]]
+        at_exit = _Reported.of(cluster.resource())
+        # The operator's reaction to the last write can arrive after the exit.
+        time.sleep(2)
+        for reported in (at_exit, _Reported.of(cluster.resource())):
+            stored = {f"{cluster.name}-{it}" for it in reported.completed}
+            check(printed and stored.issuperset(printed), f"baoctl completed {printed}, but the status is {reported}")
+            check(reported.shows_upgrade, f"after the pause, the status is {reported}")
+        last = _start(ctx, cluster, "resume", "--end-pause", *_UNATTENDED).finish()
+    return entry(FROM, TO, [killed, paused, last])
+
+
+def blue_green_status(ctx: Context, is_real: bool) -> Entry:
+    with _operated(ctx, is_real, blue_green=True) as cluster, _shown_as_upgrading(ctx, cluster):
+        run = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED).finish()
+        cluster.until_gone(cluster.shape.pods())
+    return entry(FROM, TO, [run])
+
+
+def _raise_only_version(cluster: OpenBaoCluster, is_real: bool) -> None:
+    """Leave the operator's upgrade stuck, because the only server has no successor as leader."""
+    cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": TO}}, "kubectl-patch")
+    if is_real:
+        until(lambda: cluster.resource()["status"]["upgrade"]["lastErrorReason"], 150, "the upgrade fails", every=1)
+        return
+    now = resource.now()
+    operator = cluster.api.acting_as(names.OPERATOR_USER, names.OPERATOR_GROUPS)
+    partition = {"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}
+    operator.merge(cluster.shape.path("statefulsets", cluster.name), partition, names.PATCHES)
+    upgrade = {"fromVersion": FROM, "targetVersion": TO, "currentPartition": 1, "startedAt": now}
+    upgrade |= {"lastErrorReason": "UpgradeFailed", "lastErrorMessage": "the step-down timed out", "lastErrorAt": now}
+    lock = {"operation": "Upgrade", "holder": names.UPGRADE_LOCK_HOLDER, "acquiredAt": now, "renewedAt": now}
+    status = {"adminOps": {}, "upgrade": upgrade, "operationLock": lock}
+    resource.apply_status(cluster.api, cluster.shape, names.ADMINOPS, status)
+
+
+def printed_take_over(ctx: Context, is_real: bool) -> Entry:
+    folder, environment = shell(ctx)
+    terminal = partial(Dialogue, ctx, folder, environment)
+    with _operated(ctx, is_real, replicas=1) as cluster:
+        _raise_only_version(cluster, is_real)
+        status = terminal(f"baoctl status -n {cluster.namespace}").finish()
+        printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
+        check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
+        terminal(f"{printed.pop()} --yes").finish()
+        _check_finished(cluster)
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
+def _follow_guide(ctx: Context, cluster: OpenBaoCluster, required: dict[str, str]) -> Entry:
+    folder, environment = shell(ctx)
+    dialogue = Dialogue(ctx, folder, environment, f"baoctl upgrade -n {cluster.namespace}")
+    dialogue.answer_when_asked({**_CONSENTS, **required})
+    dialogue.answer("[y/N]", "y")
+    dialogue.finish(0, tuple(cluster.secrets()))
+    check(not (missing := required.keys() & dialogue.unasked), f"the guide did not ask {missing}")
+    _check_finished(cluster)
+    return entry(FROM, TO, replicas=1, exit_code=0, questions=dialogue.questions)
+
+
+def guided_take_over(ctx: Context, is_real: bool) -> Entry:
+    with _operated(ctx, is_real, replicas=1) as cluster:
+        _raise_only_version(cluster, is_real)
+        return _follow_guide(ctx, cluster, {"Take over": "y"})
+
+
+def first_token(ctx: Context, is_real: bool) -> Entry:
+    with _operated(ctx, is_real, replicas=1, self_init=False) as cluster:
+        return _follow_guide(ctx, cluster, {"Upgrade to:": TO, "Token for": cluster.token()})
+
+
+def first_trial(ctx: Context, is_real: bool) -> Entry:
+    without_ldap = "2.7.2"
+    with _operated(ctx, is_real, TO, without_ldap, replicas=1) as cluster:
+        cluster.admin("POST", "sys/auth/corp", {"type": "ldap"})
+        flags = ("--to", without_ldap, "--as-operator", "--allow-downtime", "--accept-one-way", "--allow-no-snapshot")
+        run = _start(ctx, cluster, "preflight", "--trial", *flags, output="json").finish(_REFUSED)
+        failed = [it for it in run.result["findings"] if it["verdict"] == "fail"]
+        check(any("trial" in it["id"] and "auth/corp/" in str(it) for it in failed), f"the failed checks are {failed}")
+    return entry(TO, TO, [run], replicas=1)
+
+
+SCENARIOS = [
+    Scenario(f"{prefix}-{name}", GROUP, summary, partial(body, is_real=is_real), needs_operator=is_real)
+    for prefix, is_real in (("stand-in", False), ("operator", True))
+    for name, summary, body in (
+        ("status-rolling", "the status shows a killed, resumed and paused run", rolling_status),
+        ("status-bluegreen", "the status shows a blue/green run", blue_green_status),
+        ("take-over-printed", "one printed command finishes an upgrade that lacks its image", printed_take_over),
+        ("take-over-guided", "the guide finishes an upgrade that lacks its image", guided_take_over),
+        ("first-token", "without self-initialization, the guide asks for a token", first_token),
+        ("first-trial", "a trial before the first upgrade finds an LDAP mount", first_trial),
+    )
+]

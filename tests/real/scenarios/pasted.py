@@ -1,0 +1,111 @@
+"""Commands that users paste into a shell: the printed unseal command, and the README's pipeline commands."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import time
+from functools import partial
+
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from . import readme
+from .base import Scenario, built, check, entry, image_of, watched
+from .chart import ca_file, served, token
+from .chart_case import GROUP, Entry, check_secret, installed
+from .dialogue import Dialogue
+from .terminal import shell
+
+OLDER, FROM, TO = "2.6.1", "2.6.2", "2.7.2"
+
+
+def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
+    """The certificate lacks 127.0.0.1, and the pod has no BAO_CACERT."""
+    hosts = ("*.prod-internal.vault.svc", "*.prod-internal.vault.svc.cluster.local")
+    cluster = installed(ctx, OLDER, FROM, tls=True, shamir=True, replicas=1, tls_names=hosts)
+    folder, environment = shell(ctx)
+    terminal = partial(Dialogue, ctx, folder, {**environment, **token(cluster)})
+    flags = "-n vault" if is_ca_mounted else f"-n vault --ca-cert {ca_file(ctx, cluster).name}"
+
+    def unseal_as_printed_by(command: str) -> None:
+        dialogue = terminal(f"baoctl {command} {flags}")
+        shown = dialogue.read_to("bao operator unseal") + dialogue.read_to("\n")
+        printed = re.findall(r"kubectl .*exec -it .*bao operator unseal.*", shown)
+        check(printed, f"the command is not on one line: {shown}")
+        check(not re.search("skip.verify", printed[0], re.I), f"the command skips verification: {printed[0]}")
+        for key in cluster.keys:
+            prompt = terminal(printed[0])
+            prompt.read_to("will be hidden")
+            # `bao` turns the echo off only after it has printed the prompt.
+            time.sleep(0.5)
+            prompt.press(f"{key}\r")
+            prompt.finish(0, (key,))
+        dialogue.finish()
+        cluster.wait()
+
+    def restart() -> None:
+        uid = cluster.delete_pod(0)
+        until(lambda: (it := cluster.node(0)).uid != uid and it.health(), 90, "the new server responds")
+        unseal_as_printed_by("status")
+
+    if not is_ca_mounted:
+        cluster.patch("secrets", "prod-tls", {"data": {"ca.crt": None}})
+        # The running pod would keep the file for up to a minute.
+        restart()
+    cluster.helm_upgrade(image_of(FROM))
+    unseal_as_printed_by("upgrade rolling --wait-for-unseal --allow-downtime --no-trial --yes")
+    if is_ca_mounted:
+        restart()
+    check(set(cluster.versions().values()) == {FROM}, f"the server runs {cluster.versions()}")
+    check_secret(cluster)
+    return entry(OLDER, FROM, replicas=1, exit_code=0)
+
+
+def _run_without_terminal(ctx: Context, paragraph: str, **variables: str) -> None:
+    """Run the first upgrade that follows this text in the README."""
+    lines = readme.console_lines(readme.README.read_text().split(f"**{paragraph}**")[1])
+    line = next(it for it in lines if it.startswith("baoctl upgrade rolling"))
+    folder, environment = shell(ctx)
+    ctx.say(f"  $ {line}")
+    run = subprocess.run(
+        ["bash", "-c", line],
+        cwd=folder,
+        env={**environment, **variables},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        start_new_session=True,
+        timeout=420,
+    )
+    check(run.returncode == 0, f"`{line}` exits {run.returncode}: {run.stderr[-2000:]}")
+
+
+def chart_pipeline(ctx: Context) -> Entry:
+    cluster = installed(ctx, FROM, TO, tls=True, http_readiness=True)
+    cluster.helm_upgrade(image_of(TO))
+    with served(ctx, cluster, TO) as beside:
+        _run_without_terminal(ctx, "With the Helm chart", **token(cluster))
+    return entry(FROM, TO, [], beside, exit_code=0)
+
+
+def operator_pipeline(ctx: Context) -> Entry:
+    cluster, _ = built(ctx, FROM, TO)
+    with watched(ctx, cluster, TO) as beside:
+        _run_without_terminal(ctx, "With the operator")
+    return entry(FROM, TO, [], beside, exit_code=0)
+
+
+SCENARIOS = [
+    Scenario("unseal-mounted-ca", GROUP, "the unseal command with TLS", partial(unseal_with_tls, is_ca_mounted=True)),
+    Scenario(
+        "unseal-given-ca",
+        GROUP,
+        "the unseal command if the pod has no CA",
+        partial(unseal_with_tls, is_ca_mounted=False),
+    ),
+    Scenario("pipeline-chart", GROUP, "the README's command for the chart, without a terminal", chart_pipeline),
+    Scenario(
+        "pipeline-operator", GROUP, "the README's command for the operator, without a terminal", operator_pipeline
+    ),
+]
