@@ -14,6 +14,12 @@ from stack import images, main, operator, scenarios_run
 from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
+    "operator-status-rolling",
+    "operator-status-bluegreen",
+    "operator-take-over-printed",
+    "operator-take-over-guided",
+    "operator-first-token",
+    "operator-first-trial",
     "operator-reverted",
     "operator-repair",
     "operator-rolling-stuck",
