@@ -48,6 +48,13 @@ impl World {
         self.look = Look { at: now, of, view };
     }
 
+    /// Compares the status with what baoctl has just printed.
+    pub(crate) fn check_status(&mut self, completed: &[String]) {
+        if let Some(resource) = self.kubernetes.object(&self.keys.resource) {
+            self.oracle.reported_progress(resource, completed, self.now);
+        }
+    }
+
     /// Builds a view of the cluster's actual current state.
     pub(super) fn view(&mut self) -> View {
         let set = self.set_seen();

@@ -9,6 +9,7 @@ use crate::{
     event::{Event, EventKind},
     model::{
         check_id,
+        exit_code::ExitCode,
         finding::{Finding, Verdict},
         halt::HaltReason,
         names::PodName,
@@ -141,6 +142,11 @@ impl Renderer for EventTap {
             self.world.lock().oracle.halts();
             told.halt = Some(halt.reason);
         }
+        if matches!(event.event, EventKind::LeaderChanged { planned: true, .. })
+            || matches!(&event.event, EventKind::PodDone { timings, .. } if timings.total_ms() > 0)
+        {
+            self.world.lock().check_status(&[]);
+        }
         // Before this event, show any faults that have not been shown yet.
         let strikes = self.world.lock().untold_strikes();
         told.show_strikes(&strikes)?;
@@ -149,6 +155,13 @@ impl Renderer for EventTap {
 
     /// Stores the result instead of showing it, because another process may follow.
     fn close(&mut self, result: &Document) -> io::Result<()> {
+        if let Document::UpgradeResult(run) = result
+            && run.exit_code == ExitCode::Paused
+            && run.run.is_some()
+        {
+            let completed: Vec<String> = run.pods.iter().map(|it| it.pod.to_string()).collect();
+            self.world.lock().check_status(&completed);
+        }
         self.told.borrow_mut().result = Some(result.clone());
         Ok(())
     }

@@ -240,6 +240,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     let inspectors = Inspectors {
         probes: Some(&session.nodes),
         replacements: Some(session.kubernetes.kube.as_ref()),
+        phase: Some(session.kubernetes.kube.as_ref()),
         examiner: &examiner,
         complete: &|it| suggestions.command(it),
     };

@@ -10,3 +10,4 @@ pub(crate) mod rendering;
 pub(crate) mod restore_lock;
 pub mod rollout_hold;
 pub mod safe_to_unpause;
+pub(crate) mod shown_phase;

@@ -29,7 +29,17 @@ pub(crate) fn publish_meanwhile(
     cluster: &Cluster,
     decision: Decision,
 ) -> Decision {
-    let is_urgent = match &decision {
+    if is_urgent(&decision, world) {
+        return decision;
+    }
+    match publish(world, cluster) {
+        Some(publish) if !takes_back_for_a_moment(&publish, &decision, world) => publish,
+        _ => decision,
+    }
+}
+
+pub(super) fn is_urgent(decision: &Decision, world: &World<'_>) -> bool {
+    match decision {
         Decision::Act(_) => true,
         Decision::Wait { blockers } => {
             world.history.pending_step_down().is_some()
@@ -38,13 +48,6 @@ pub(crate) fn publish_meanwhile(
                     .any(|blocker| passes_at_once(blocker, world))
         }
         Decision::Halt(_) | Decision::Reached(_) | Decision::Done => false,
-    };
-    if is_urgent {
-        return decision;
-    }
-    match publish(world, cluster) {
-        Some(publish) if !takes_back_for_a_moment(&publish, &decision, world) => publish,
-        _ => decision,
     }
 }
 

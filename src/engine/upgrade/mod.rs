@@ -25,6 +25,7 @@ mod replacement;
 mod run_state;
 mod seal;
 mod server_errors;
+mod shown_phase;
 mod stability;
 mod stall;
 mod stopwatch;

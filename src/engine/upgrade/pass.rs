@@ -14,7 +14,7 @@ use crate::{
         Decision,
         facts::versions::is_one_way,
         observed::voters_from_logs::learn,
-        operator::operation_lock::is_only_locked,
+        operator::{operation_lock::is_only_locked, shown_phase},
         safety::{irreversible, leader_candidates},
         steps::{hung_step_down, no_old_leader},
         strategy::{self, safe_point},
@@ -74,7 +74,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let seen = clock.monotonic();
         match self.asked_to_stop(run_state, &observed, one_way).await {
             Some(End::Stopped { why, safe: true }) => {
-                return self.stopped(run_state, ownership, why).await;
+                return self.stopped(run_state, ownership, inspectors, why).await;
             }
             Some(end) => return ControlFlow::Break(end),
             None => {}
@@ -96,6 +96,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 why: StopReason::TimedOut,
                 safe: false,
             });
+        }
+        if shown_phase::may_precede(&decision, &self.world(run_state, &observed))
+            && Box::pin(self.show_phase(run_state, ownership, inspectors, &observed)).await
+        {
+            return ControlFlow::Continue(Freshness::Watched);
         }
         // Before evicting a hung leader, observe again without waiting for it: the other servers'
         // responses grew stale while the request to the leader timed out.
@@ -143,7 +148,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Decision::Reached(until) => {
                 let why = StopReason::Reached(until);
-                return self.stopped(run_state, ownership, why).await;
+                return self.stopped(run_state, ownership, inspectors, why).await;
             }
             Decision::Done if self.driver_change == DriverChange::ToOperator => {
                 let why = StopReason::HandedOver;
@@ -218,12 +223,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
+        inspectors: Inspectors<'_>,
         why: StopReason,
     ) -> ControlFlow<End, Freshness> {
         run_state.cancel_verification();
         let left = Box::pin(self.leave(run_state, ownership)).await;
         let is_seen = |seen: &Observation| seen.cluster.known().and(seen.voters.known()).is_some();
         let safe = !run_state.history.begun || left.as_ref().is_some_and(is_seen);
+        if let Some(left) = left {
+            let seen = (left, is_one_way(&self.run.from, &self.run.target.version));
+            Box::pin(self.leave_status(run_state, ownership, inspectors, seen)).await;
+        }
         ControlFlow::Break(End::Stopped { why, safe })
     }
 
@@ -235,7 +245,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ownership: &Ownership,
         inspectors: Inspectors<'_>,
     ) -> ControlFlow<End, Freshness> {
-        let stopped = self.stopped(run_state, ownership, StopReason::AtTheDoor);
+        let stopped = self.stopped(run_state, ownership, inspectors, StopReason::AtTheDoor);
         let stopped = stopped.await;
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
         let record = Box::new(RunRecord {

@@ -33,7 +33,7 @@ use crate::{
         record::RunRecord,
         record_supplement::SharedSupplement,
     },
-    ports::{BaoNodes, Clock, Freshness, Probes, Replacements, within_or},
+    ports::{BaoNodes, Clock, Freshness, Phase, Probes, Replacements, within_or},
 };
 
 /// One run of an upgrade.
@@ -68,6 +68,7 @@ pub struct Engine<'a, K, B, C> {
 pub(crate) struct Inspectors<'a> {
     pub(crate) probes: Option<&'a dyn Probes>,
     pub(crate) replacements: Option<&'a dyn Replacements>,
+    pub(crate) phase: Option<&'a dyn Phase>,
     pub(crate) examiner: &'a dyn Examine,
     /// Adds the user's flags to a command that a warning suggests.
     pub(crate) complete: &'a dyn Fn(Command) -> Command,
@@ -82,6 +83,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let inspectors = Inspectors {
             probes: None,
             replacements: None,
+            phase: None,
             examiner: &ports,
             complete: &|it| it,
         };

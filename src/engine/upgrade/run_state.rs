@@ -36,6 +36,7 @@ pub(super) struct RunState {
     pub(super) replacements: super::replacement::Checked,
     pub(super) stability: super::stability::Stability,
     pub(super) errors: super::server_errors::ServerErrors,
+    pub(super) phase_writes: super::shown_phase::PhaseWrites,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,
     pub(super) pods: Vec<(PodName, PodTimings)>,

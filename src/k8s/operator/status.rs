@@ -117,15 +117,24 @@ pub(crate) fn running(
     progress: &Progress,
     now: Timestamp,
 ) {
-    plane.insert("phase".to_owned(), json!("Upgrading"));
     let message = format!(
         "Rolling upgrade from {} to {} (partition={})",
         progress.from, progress.target, progress.current_partition
     );
+    upgrading(object, plane, &message, now);
+}
+
+pub(crate) fn upgrading(
+    object: &DynamicObject,
+    plane: &mut Map<String, Value>,
+    message: &str,
+    now: Timestamp,
+) {
+    plane.insert("phase".to_owned(), json!("Upgrading"));
     condition(
         object,
         plane,
-        ["Upgrading", "True", "InProgress", &message],
+        ["Upgrading", "True", "InProgress", message],
         now,
     );
     not_degraded(object, plane, now);

@@ -3,6 +3,7 @@
 
 use std::rc::Rc;
 
+use futures::future::LocalBoxFuture;
 use kube::core::DynamicObject;
 use serde_json::{Map, Value, json};
 
@@ -12,7 +13,8 @@ use crate::{
         adapter::Kube,
         client::wire::{self, Patch, version_of},
     },
-    ports::{Clock, PortError, WriteMode},
+    model::cluster::Cluster,
+    ports::{Clock, Phase, PortError, WriteMode},
 };
 
 /// How many times to try writing the phase and conditions. The paused operator reacts to each of
@@ -142,6 +144,22 @@ impl<C: Clock + 'static> Kube<C> {
 
     fn status_path(&self) -> String {
         format!("{}/status", self.cluster_path())
+    }
+}
+
+impl<C: Clock + 'static> Phase for Kube<C> {
+    fn show_upgrading<'a>(
+        &'a self,
+        cluster: &'a Cluster,
+        message: &'a str,
+    ) -> LocalBoxFuture<'a, Result<(), PortError>> {
+        Box::pin(async move {
+            let (object, now) = (self.object_of(cluster).await?, self.clock.wall());
+            let written = self.add(object, WriteMode::Real, |object, plane| {
+                status::upgrading(object, plane, message, now)
+            });
+            written.await.map(drop)
+        })
     }
 }
 

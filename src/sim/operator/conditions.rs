@@ -100,7 +100,22 @@ fn degraded(status: &Map<String, Value>) -> Said {
     )
 }
 
+/// The phase of a blue/green upgrade that is in progress.
+pub(super) fn blue_green_phase(status: &Map<String, Value>) -> Option<&str> {
+    status.get("blueGreen")?["phase"]
+        .as_str()
+        .filter(|it| *it != "Idle")
+}
+
 fn upgrading(status: &Map<String, Value>) -> Said {
+    if let Some(phase) = blue_green_phase(status) {
+        return said(
+            "Upgrading",
+            "True",
+            "InProgress",
+            format!("Blue/green upgrade phase {phase}"),
+        );
+    }
     let Some(upgrade) = status.get("upgrade") else {
         return said(
             "Upgrading",

@@ -193,7 +193,7 @@ impl Operator {
             self.rolling.notice(now, rng);
         }
         if main || old.progress != self.seen.progress || old.errors != self.seen.errors {
-            self.status.notice(now, rng);
+            self.status.notice(object, now, rng);
         }
     }
 

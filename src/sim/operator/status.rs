@@ -22,6 +22,15 @@ const NOTICE: (Duration, Duration) = (Duration::from_millis(35), Duration::from_
 /// in between.
 const PASS: (Duration, Duration) = (Duration::from_millis(3), Duration::from_millis(12));
 
+/// The same two delays while the cluster is paused. The controller then reads before a client's next
+/// write, and undoes that write.
+const PAUSED_NOTICE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(10));
+const PAUSED_PASS: (Duration, Duration) = (Duration::from_millis(25), Duration::from_millis(110));
+
+fn is_paused(object: &Value) -> bool {
+    object["spec"]["paused"] == true
+}
+
 /// The operator's status controller.
 #[derive(Debug, Default)]
 pub(super) struct Status {
@@ -37,8 +46,13 @@ impl Status {
     }
 
     /// Schedules a reconciliation because a watched field changed.
-    pub(super) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
-        self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
+    pub(super) fn notice(&mut self, object: &Value, now: SimTime, rng: &mut SimRng) {
+        let delay = if is_paused(object) {
+            PAUSED_NOTICE
+        } else {
+            NOTICE
+        };
+        self.queue.wake(now + rng.between(delay.0, delay.1));
     }
 
     pub(super) fn advance(
@@ -59,7 +73,12 @@ impl Status {
         }
         // The next reconciliation starts only after the current one finishes.
         if self.written.is_none() && self.queue.take(now) {
-            let at = now + rng.between(PASS.0, PASS.1);
+            let delay = if client.resource().is_some_and(is_paused) {
+                PAUSED_PASS
+            } else {
+                PASS
+            };
+            let at = now + rng.between(delay.0, delay.1);
             self.written = read(client, leader).map(|written| (at, written));
         }
     }
@@ -71,7 +90,7 @@ fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>>
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
     let status = status_field_owners::status(object);
     let mut mine = status_field_owners::STATUS.of(&status);
-    let saids = if object.pointer("/spec/paused") == Some(&Value::Bool(true)) {
+    let saids = if is_paused(object) {
         conditions::paused()
     } else {
         // In a blue/green cluster, only the blue StatefulSet's pods are counted.
@@ -96,7 +115,8 @@ fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>>
         };
         let phase = if conditions::failure(&status).is_some() {
             "Failed"
-        } else if status.contains_key("upgrade") {
+        } else if status.contains_key("upgrade") || conditions::blue_green_phase(&status).is_some()
+        {
             "Upgrading"
         } else if ready as u64 == replicas {
             "Running"

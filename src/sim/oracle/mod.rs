@@ -13,6 +13,7 @@ mod reported;
 mod rollout;
 mod rules;
 mod safeguard;
+mod shown_status;
 mod success;
 mod verdict;
 mod view;
@@ -174,6 +175,7 @@ pub struct Oracle {
     pods: BTreeSet<String>,
     /// The time of the last injected fault.
     last_fault: Option<SimTime>,
+    faults: u32,
 }
 
 impl Oracle {
@@ -188,6 +190,7 @@ impl Oracle {
     /// Records an injected fault.
     pub fn fault(&mut self, at: SimTime, what: &str) {
         self.last_fault = Some(at);
+        self.faults += 1;
         self.note(at, what);
     }
 

@@ -161,6 +161,13 @@ const RULES: &[Rule] = &[
         unjudged: None,
     },
     Rule {
+        id: "S20",
+        of: Of::Both,
+        says: "the OpenBaoCluster shows Upgrading while a run holds its lock, and lists the \
+               completed pods when the run pauses",
+        unjudged: None,
+    },
+    Rule {
         id: "R1",
         of: Of::Rolling,
         says: "the pod template changes only after the rollout is observed to be locked",

@@ -1,0 +1,69 @@
+//! Keeps `Upgrading` in the phase and the conditions while a run holds the operation lock (S20).
+//!
+//! Even a paused operator writes back the status that it has read, which undoes a write that lands
+//! in between (`docs/facts/operator.md` P19).
+
+use super::{operation_lock::is_driven_by, published_progress};
+use crate::{
+    decide::{Decision, world::World},
+    model::{action::Action, blocker::Blocker, cluster::Cluster, intent::DriverChange},
+};
+
+/// The cluster, if its status is this run's to write. A failure in `status.upgrade` stays until the
+/// run publishes its progress, because it also holds the operator back.
+fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
+    let cluster = world.observed.cluster.known()?;
+    let upgrade = cluster.status.upgrade.as_ref();
+    (world.run.kind().replaces_operator()
+        && world.driver_change != DriverChange::ToOperator
+        && !world.history.completed
+        && is_driven_by(world.run, cluster)
+        && upgrade.is_none_or(|it| it.failure_reason.is_none()))
+    .then_some(cluster)
+}
+
+/// The message of the `Upgrading` condition, if the status does not show it.
+pub(crate) fn missing(world: &World<'_>) -> Option<String> {
+    let (status, run) = (&in_progress(world)?.status, world.run);
+    let (from, to) = (run.leaves(), &run.target.version);
+    let message = match &status.upgrade {
+        Some(it) => format!(
+            "Rolling upgrade from {} to {} (partition={})",
+            it.from_version, it.target_version, it.current_partition
+        ),
+        None if run.is_restart() => format!("Rolling restart on {to}"),
+        None if run.kind().changes_membership() => {
+            format!("Blue/green upgrade from {from} to {to}")
+        }
+        None => format!("Rolling upgrade from {from} to {to}"),
+    };
+    let is_shown = status.phase.as_deref() == Some("Upgrading")
+        && status
+            .condition("Upgrading")
+            .is_some_and(|it| it.status == "True" && it.message == message);
+    (!is_shown).then_some(message)
+}
+
+/// Whether `decision` can wait for a write that only informs users.
+pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
+    match decision {
+        Decision::Act(action) => matches!(action, Action::TakeSnapshot { .. }),
+        // The final status follows this wait.
+        Decision::Wait { blockers } if matches!(blockers[..], [Blocker::NotStill { .. }]) => {
+            !world.history.operator_quiet
+        }
+        Decision::Wait { .. } => !published_progress::is_urgent(decision, world),
+        Decision::Halt(_) | Decision::Reached(_) | Decision::Done => false,
+    }
+}
+
+/// The write that a stopping run still owes for the pods that it has completed.
+pub(crate) fn last_progress(world: &World<'_>) -> Option<Action> {
+    let cluster = in_progress(world).filter(|_| world.history.published.is_some())?;
+    let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
+    let Decision::Act(action) = published_progress::publish(world, cluster)? else {
+        return None;
+    };
+    matches!(&action, Action::Publish { completed_pods, .. } if completed_pods.iter().any(|it| !stored.contains(it)))
+        .then_some(action)
+}

@@ -1,0 +1,91 @@
+//! Writes `Upgrading` to the OpenBaoCluster's status whenever an observation lacks it.
+
+use std::time::Duration;
+
+use super::{
+    reconcile::{Engine, Inspectors},
+    run_state::RunState,
+};
+use crate::{
+    decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase},
+    engine::{Kube, lease::Ownership},
+    model::observation::Observation,
+    ports::{BaoNodes, Clock, Freshness, within},
+};
+
+/// Each write restarts the wait for an idle operator, so baoctl must not compete with another writer forever.
+const WRITES: u32 = 30;
+const INTERVAL: Duration = Duration::from_millis(250);
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How often a stopping run corrects the status.
+const CORRECTIONS: u32 = 4;
+
+#[derive(Debug, Default)]
+pub(super) struct PhaseWrites {
+    count: u32,
+    not_before: Duration,
+}
+
+impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+    /// Returns whether it has sent a write, which outdates `observed`. A failure does not stop the run.
+    pub(super) async fn show_phase(
+        &self,
+        run_state: &mut RunState,
+        ownership: &Ownership,
+        inspectors: Inspectors<'_>,
+        observed: &Observation,
+    ) -> bool {
+        let message = shown_phase::missing(&self.world(run_state, observed));
+        let (clock, writes) = (self.ports.clock, &mut run_state.phase_writes);
+        let (Some(message), Some(port), Some(cluster)) =
+            (message, inspectors.phase, observed.cluster.known())
+        else {
+            return false;
+        };
+        if writes.count >= WRITES
+            || clock.monotonic() < writes.not_before
+            || ownership.fenced(clock).is_some()
+        {
+            return false;
+        }
+        let write = within(clock, TIMEOUT, port.show_upgrading(cluster, &message));
+        let pause = match self.while_held(ownership, write).await {
+            Ok(()) => INTERVAL,
+            Err(error) => {
+                tracing::debug!(%error, "could not set the phase");
+                TIMEOUT
+            }
+        };
+        (writes.count, writes.not_before) = (writes.count + 1, clock.monotonic() + pause);
+        true
+    }
+
+    /// Nothing updates the status after the run has stopped, so it must first show what the run has printed.
+    pub(super) async fn leave_status(
+        &mut self,
+        run_state: &mut RunState,
+        ownership: &Ownership,
+        inspectors: Inspectors<'_>,
+        (mut observed, one_way): (Observation, bool),
+    ) {
+        for _ in 0..CORRECTIONS {
+            run_state.phase_writes.not_before = Duration::ZERO;
+            let has_written = match shown_phase::last_progress(&self.world(run_state, &observed)) {
+                Some(action) => self
+                    .act(run_state, ownership, action, &observed)
+                    .await
+                    .is_ok(),
+                None => {
+                    self.show_phase(run_state, ownership, inspectors, &observed)
+                        .await
+                }
+            };
+            if !has_written {
+                return;
+            }
+            self.ports.clock.sleep(STILL_ACKNOWLEDGED).await;
+            observed = self.observe(run_state, Freshness::Fresh, one_way).await;
+        }
+    }
+}
