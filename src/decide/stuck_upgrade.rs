@@ -67,9 +67,21 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessm
         }
     };
     let mut problems = operator_problems(cluster, stage);
+    if declared::corrected_image(cluster, observed).is_some() {
+        problems.insert(
+            0,
+            format!(
+                "spec.version is {}, but spec.image is still {}",
+                run.target.version, run.target.image
+            ),
+        );
+    }
     if stage == Stage::Declared && !is_renamed(&run, cluster) {
         let command = Command::baoctl(upgrade_subcommand(cluster), &cluster.reference);
-        let command = command.args(snapshot_flag(&run, &beginning));
+        let command = command
+            .args(declared::downtime_flag(cluster))
+            .optional("--image", declared::corrected_image(cluster, observed))
+            .args(snapshot_flag(&run, &beginning));
         let next = vec![NextStep::run("To run the declared upgrade", command)];
         return Recovery { problems, next };
     }
@@ -133,7 +145,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         None => "To finish the upgrade",
     };
     let resume = match cluster.run {
-        Fact::Known(None) => beginning.command("resume"),
+        Fact::Known(None) => declared::finishing(cluster, observed),
         _ => run.resume_command(&cluster.reference),
     };
     let resume = NextStep::run(description, resume.args(snapshot_flag(run, beginning)));

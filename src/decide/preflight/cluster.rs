@@ -2,6 +2,7 @@
 
 use super::{Preflight, evaluate_fact, of_cluster};
 use crate::{
+    decide::run_choice::declared,
     decide::{
         diagnosis::another_target,
         operator::{at_rest::asks_for_target, pinned_target},
@@ -13,10 +14,11 @@ use crate::{
 };
 
 /// What to do about an upgrade that the operator has not finished.
-fn take_over(cluster: &Cluster) -> [NextStep; 2] {
+fn take_over(preflight: &Preflight<'_>, cluster: &Cluster) -> [NextStep; 2] {
     [
-        NextStep::note(
-            "Wait for the operator, or pass --take-over to pause it and continue its upgrade",
+        NextStep::run(
+            "Wait for the operator, or pause it and continue its upgrade",
+            declared::finishing(cluster, &preflight.survey.observed),
         ),
         NextStep::run(
             "To see why the upgrade is stuck and how to roll back",
@@ -230,7 +232,7 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         .steps([if lock.may_be_taken_over() {
             NextStep::run(
                 "Wait for the operation to finish. If the operator is stuck, take over",
-                Command::baoctl("resume", &cluster.reference).arg("--take-over"),
+                declared::finishing(cluster, &preflight.survey.observed),
             )
         } else {
             NextStep::note(
@@ -278,7 +280,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
     if let Some(phase) = blue_green {
         let message = format!("the operator's blue/green upgrade is in phase {phase}");
-        return Finding::fail(ID, message).steps(take_over(cluster));
+        return Finding::fail(ID, message).steps(take_over(preflight, cluster));
     }
     match &cluster.status.upgrade {
         None => Finding::pass(ID, "none"),
@@ -297,7 +299,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
                 upgrade.from_version, upgrade.target_version, upgrade.current_partition
             ),
         )
-        .steps(take_over(cluster)),
+        .steps(take_over(preflight, cluster)),
     }
 }
 

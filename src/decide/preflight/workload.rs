@@ -3,14 +3,15 @@
 use super::{Preflight, Problems, disruption_budget, evaluate_fact, if_applicable, print_role};
 use crate::decide::steps::chart_partition;
 use crate::{
+    decide::run_choice::declared,
     decide::safety::gates,
     model::{
         check_id,
-        command::Command,
         fact::Fact,
         finding::{Finding, Verdict},
         kube_node::KubeNode,
         names::Pool,
+        next_step::NextStep,
         remark,
         survey::Permission,
         waiver::Waiver,
@@ -258,10 +259,12 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             ),
         )
         .remedy("Wait for the current rollout to finish")
-        .run(
-            "To finish it with baoctl instead",
-            Command::baoctl("resume", &preflight.intent.cluster).arg("--take-over"),
-        )
+        .steps(preflight.survey.observed.cluster.known().map(|it| {
+            NextStep::run(
+                "To finish it with baoctl instead",
+                declared::finishing(it, &preflight.survey.observed),
+            )
+        }))
     }
 }
 

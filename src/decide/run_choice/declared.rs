@@ -5,6 +5,7 @@ use crate::{
     decide::facts::{image_version, versions::is},
     model::{
         cluster::Cluster,
+        command::Command,
         fact::Fact,
         image::{repository, tag},
         node::NodeView,
@@ -37,6 +38,49 @@ pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> 
         return Some(Stage::Started);
     }
     differs(cluster, observed).then_some(Stage::Declared)
+}
+
+/// A baoctl command, with the flags that it needs if the upgrade has no run record.
+pub(super) fn command(
+    subcommand: &'static str,
+    cluster: &Cluster,
+    observed: &Observation,
+) -> Command {
+    let command = Command::baoctl(subcommand, &cluster.reference);
+    match stage(cluster, observed) {
+        Some(_) => command.arg("--take-over").args(downtime_flag(cluster)),
+        None => command,
+    }
+}
+
+pub(crate) fn downtime_flag(cluster: &Cluster) -> Option<&'static str> {
+    (cluster.spec.replicas <= 2 && !cluster.spec.blue_green).then_some("--allow-downtime")
+}
+
+/// The image of `spec.version`, if `spec.image` was left at an older version. It is a placeholder if it
+/// cannot be derived.
+pub(crate) fn corrected_image(cluster: &Cluster, observed: &Observation) -> Option<String> {
+    let (image, to) = (
+        cluster.spec.image.as_deref()?,
+        cluster.spec.version.parse().ok()?,
+    );
+    let tag = image_version::contradiction(image, &to, observed).filter(|it| *it < to)?;
+    Some(swap_tag(image, &tag, &to).unwrap_or_else(|| "IMAGE".to_owned()))
+}
+
+/// The command that finishes the operator's upgrade.
+pub(crate) fn finishing(cluster: &Cluster, observed: &Observation) -> Command {
+    let start = |subcommand| {
+        Command::baoctl(subcommand, &cluster.reference)
+            .arg("--take-over")
+            .args(downtime_flag(cluster))
+    };
+    match corrected_image(cluster, observed).filter(|_| !cluster.spec.blue_green) {
+        Some(image) => start("upgrade rolling")
+            .flag("--to", &cluster.spec.version)
+            .flag("--image", image),
+        None => start("resume"),
+    }
 }
 
 fn has_pod_of_other_image(voters: &Workload) -> bool {

@@ -39,8 +39,7 @@ impl Beginning<'_> {
     /// The baoctl command for `subcommand`, with `--take-over` if the cluster has a pending or
     /// started upgrade without a run record.
     pub(crate) fn command(&self, subcommand: &'static str) -> Command {
-        let take_over = declared::stage(self.cluster, self.observed).map(|_| "--take-over");
-        Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
+        declared::command(subcommand, self.cluster, self.observed)
     }
 
     /// The next step that tells the user to change the image in the tool that manages a Helm chart

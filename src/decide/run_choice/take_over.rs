@@ -174,7 +174,13 @@ pub(super) fn required(beginning: &Beginning<'_>, subcommand: &'static str) -> R
         "the unfinished upgrade from {} to {to} is the operator's; nothing was changed",
         from.unwrap_or("an unknown version")
     ))
-    .run(purpose, beginning.command(subcommand))
+    .run(
+        purpose,
+        match subcommand {
+            "resume" => declared::finishing(cluster, beginning.observed),
+            _ => beginning.command(subcommand),
+        },
+    )
     .run(
         "To see why it is stuck",
         Command::baoctl("status", &cluster.reference),
