@@ -1,7 +1,7 @@
 //! Obtains, renews and revokes OpenBao tokens.
 
 use std::{
-    cell::{Cell, RefCell},
+    cell::{Cell, OnceCell, RefCell},
     path::PathBuf,
     rc::Rc,
     time::Duration,
@@ -167,6 +167,10 @@ pub(super) struct Tokens<J, C> {
     /// A fallback source. It is used only if OpenBao refuses `first` before `first` has provided
     /// any token.
     pub(super) spare: Option<TokenSource<J>>,
+    /// Whether no token may be used yet, because another one may replace it.
+    pub(super) is_withheld: Cell<bool>,
+    /// Takes the place of both sources.
+    pub(super) replacement: OnceCell<TokenSource<J>>,
     choice: Cell<Choice>,
     /// Whether the user has been told that the spare token is being tried.
     is_spare_reported: Cell<bool>,
@@ -197,6 +201,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         Self {
             first: source,
             spare: None,
+            is_withheld: Cell::new(false),
+            replacement: OnceCell::new(),
             choice: Cell::new(Choice::Open),
             is_spare_reported: Cell::new(false),
             is_root: Cell::new(false),
@@ -219,7 +225,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             .spare
             .as_ref()
             .filter(|_| self.choice.get() == Choice::Spare);
-        spare.unwrap_or(&self.first)
+        self.replacement.get().or(spare).unwrap_or(&self.first)
     }
 
     /// Describes the token's source for messages.
@@ -260,6 +266,11 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         caller: &Caller<T>,
         pod: &Pod,
     ) -> Result<Rc<Session>, PortError> {
+        if self.is_withheld.get() {
+            return Err(PortError::NoAnswer(
+                "the token has not been checked yet".to_owned(),
+            ));
+        }
         let _turn = self.turn.lock().await;
         let current = self.current.borrow().clone();
         let now = self.clock.monotonic();

@@ -65,6 +65,12 @@ pub struct BaoClient<T, J, C> {
     pub(super) seal_worked_at: Cell<Option<Duration>>,
 }
 
+impl<T, J, C> BaoClient<T, J, C> {
+    pub(crate) fn has_shamir_seal(&self) -> bool {
+        self.seal_type.borrow().as_deref() == Some(crate::model::server_config::SHAMIR)
+    }
+}
+
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Creates a client. It does not log in until a request needs a token.
     pub fn new(transport: T, clock: C, source: TokenSource<J>) -> Self {

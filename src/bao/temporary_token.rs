@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{
-    auth::Jwt,
+    auth::{Jwt, TokenSource},
     call::{Call, refusal, whole},
     client::BaoClient,
     transport::Transport,
@@ -65,6 +65,37 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                 && (may(&path, "create") || may(&path, "update"))
                 && may(CREATE, "update")
                 && may(CREATE, "sudo"))
+    }
+
+    /// Sends no token until `release_token`. Only a leader can tell whether it is an administrator's.
+    pub(crate) fn withhold_token(&self) {
+        self.tokens.is_withheld.set(true);
+    }
+
+    pub(crate) fn release_token(&self, replacement: Option<TokenSource<J>>) {
+        if let Some(source) = replacement {
+            self.tokens.replacement.get_or_init(|| source);
+        }
+        self.tokens.is_withheld.set(false);
+    }
+
+    /// Removes the token of an earlier command, as an administrator. Like `create_temporary_token`, which
+    /// must follow, this lets the client use a root token.
+    pub(crate) async fn remove_temporary_token(
+        &self,
+        leader: &Pod,
+        policy: &str,
+        accessor: &str,
+    ) -> Result<(), PortError> {
+        self.allow_root_token();
+        let revocation = Call::post(
+            "auth/token/revoke-accessor",
+            Some(&json!({ "accessor": accessor })),
+        )?;
+        // This fails if the token has expired. Without its policy, the token is useless in any case.
+        let _ = self.change_as_user(leader, revocation).await;
+        self.change_as_user(leader, Call::delete(&policy_path(policy)))
+            .await
     }
 
     /// Creates the policy and its token. The client is consumed, because it would now accept a root

@@ -35,8 +35,9 @@ use crate::{
     model::{
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
-        endpoint::{DEFAULT_PORT, Endpoint, Endpoints},
+        endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
         names::{PodName, PodRef},
+        pod_client::{PodClient, PodClients},
         workload::Pod,
     },
     ports::{Clock, Dial, PortError, Stream},
@@ -76,6 +77,7 @@ pub struct TlsTransport<D, C> {
     endpoints: Option<Rc<Endpoints>>,
     token_scope: Option<Box<TokenScope>>,
     connections: Connections,
+    pub(crate) clients: PodClients,
 }
 
 impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
@@ -101,6 +103,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             endpoints: None,
             token_scope: None,
             connections: Connections::default(),
+            clients: PodClients::default(),
         })
     }
 
@@ -145,8 +148,45 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         Some(connection)
     }
 
-    /// Dials the pod, or continues a dial that an earlier caller left pending.
     async fn connect(&self, pod: &Pod) -> Result<Connection, PortError> {
+        let connection = self.dial_pod(pod).await?;
+        self.clients.record(
+            pod.pod.name.as_str(),
+            self.client_in(pod, connection.certificates.first()),
+        );
+        Ok(connection)
+    }
+
+    /// How a client in the pod reaches the listener that has presented `certificate`.
+    fn client_in(&self, pod: &Pod, certificate: Option<&CertificateDer<'_>>) -> PodClient {
+        let (port, endpoints) = (self.endpoint(pod).port, self.endpoints.as_ref());
+        let scheme = certificate.map_or("http", |_| "https");
+        let is_default = port == DEFAULT_PORT && certificate.is_none() == pod.plain_http;
+        PodClient {
+            address: endpoints.filter(|_| !is_default).map(|it| match it.route {
+                Route::PortForward => format!("{scheme}://127.0.0.1:{port}"),
+                Route::Direct => format!("{scheme}://{}", self.authority(pod)),
+            }),
+            certificate_file: certificate
+                .and(endpoints)
+                .and_then(|it| it.certificate_of(pod).cloned()),
+            server_name: certificate.map(|it| self.verified_name(pod, Some(it))),
+        }
+    }
+
+    /// baoctl accepts several names for a pod, but another client checks only the one it is given.
+    fn verified_name(&self, pod: &Pod, certificate: Option<&CertificateDer<'_>>) -> String {
+        let connector = self.connector.as_ref();
+        let requested = connector.and_then(|it| it.server_name.clone());
+        let requested = requested.unwrap_or_else(|| self.names.of(&pod.pod.name));
+        let verified = connector
+            .zip(certificate)
+            .and_then(|(connector, it)| connector.verified_name(it, &requested));
+        verified.unwrap_or(requested)
+    }
+
+    /// Dials the pod, or continues a dial that an earlier caller left pending.
+    async fn dial_pod(&self, pod: &Pod) -> Result<Connection, PortError> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
             return Err(PortError::NoAnswer(format!("waiting to reconnect: {why}")));
@@ -450,16 +490,9 @@ impl<D: Dial + 'static, C: Clock> RepairTransport for TlsTransport<D, C> {
         let certificate = connection.certificates.first().cloned();
         self.connections.put(&pod.pod, connection);
         let scheme = certificate.as_ref().map_or("http", |_| "https");
-        let connector = self.connector.as_ref();
-        let requested = connector.and_then(|it| it.server_name.clone());
-        let requested = requested.unwrap_or_else(|| self.names.of(&pod.pod.name));
-        // baoctl accepts several names for a pod, but another server checks only the one it is given.
-        let verified = connector
-            .zip(certificate.as_ref())
-            .and_then(|(connector, it)| connector.verified_name(it, &requested));
         Ok(PeerRoute {
             address: format!("{scheme}://{}", self.authority(pod)),
-            server_name: verified.unwrap_or(requested),
+            server_name: self.verified_name(pod, certificate.as_ref()),
             certificate,
         })
     }

@@ -8,9 +8,10 @@ use super::{
     Cli, Command, Parsed,
     output::OutputArgs,
     target::TargetArgs,
-    typed::Typed,
+    typed::{self, Typed},
     upgrade::{RollingArgs, UpgradeCommand},
 };
+use crate::model::command;
 
 /// The flags that answer a question in advance, or that waive a check. The others, such as
 /// `--dry-run`, ask for something else than the guided upgrade does.
@@ -23,6 +24,7 @@ const ANSWERS: &[&str] = &[
     "--wait-for-unseal",
     "--accept-one-way",
     "--ignore-check",
+    "--take-over",
     "--no-trial",
     "--log-file",
 ];
@@ -38,10 +40,19 @@ pub(crate) struct GuideCli {
 }
 
 impl GuideCli {
+    /// Whether `upgrade rolling` has this flag, and the guide does not.
+    pub(crate) fn lacks(flag: &str) -> bool {
+        let rolling = command::Command::new(command::Command::BAOCTL, "upgrade rolling");
+        typed::accepts(&rolling, flag)
+            && !Typed::default().with(flag).only_selects_access_or(ANSWERS)
+    }
+
     /// Returns `None` for any other command line.
     pub(crate) fn of(arguments: &[OsString]) -> Option<Self> {
         // A flag's value can also be this word.
-        let mut positions = (1..arguments.len()).filter(|at| arguments[*at] == "upgrade");
+        let mut positions = (1..arguments.len()).filter(|at| {
+            arguments[*at] == "upgrade" && arguments.get(at + 1).is_none_or(|it| it != "rolling")
+        });
         positions.find_map(|at| {
             let mut words = arguments.to_vec();
             words.insert(at + 1, "rolling".into());
@@ -108,7 +119,6 @@ mod tests {
             "--dry-run",
             "--restart",
             "--yes",
-            "--take-over",
             "--to 2.7.2 --set-image",
             "--verify true",
             "--no-token",

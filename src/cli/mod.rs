@@ -45,6 +45,7 @@ use crate::model::rights::RecoveryPurpose;
 
 use self::{
     fleet::FleetCommand,
+    guide::GuideCli,
     output::OutputArgs,
     preflight::PreflightArgs,
     rbac::RbacArgs,
@@ -113,16 +114,28 @@ pub(crate) struct CliSupplement {
     pub(crate) self_init: bool,
     /// Whether `rbac --rolling-update` was given.
     pub(crate) rolling_update: bool,
+    /// The value of `rbac --step-down-via`.
+    pub(crate) step_down: change::StepDownArg,
     /// Whether `pause --require-hold` was given.
     pub(crate) requires_hold: bool,
 }
 
-/// A parsed command line. The recovery commands (`snapshot`, `restore` and `repair`) have their own
-/// variant, because the public `Command` does not include them.
+/// A parsed command line. The public `Command` includes neither the recovery commands nor the guide.
 #[derive(Debug, Clone)]
 pub(crate) enum Parsed {
     Released(Cli, CliSupplement),
     Recovery(RecoveryCli),
+    Guide(GuideCli),
+}
+
+impl Parsed {
+    /// Parses any command line.
+    pub(crate) fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        match GuideCli::of(arguments) {
+            Some(cli) => Ok(Self::Guide(cli)),
+            None => Cli::supplemented(arguments),
+        }
+    }
 }
 
 impl Cli {
@@ -138,7 +151,7 @@ impl Cli {
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
         match Self::supplemented(arguments)? {
             Parsed::Released(cli, _) => Ok(cli),
-            Parsed::Recovery(_) => Err(clap::Error::raw(
+            Parsed::Recovery(_) | Parsed::Guide(_) => Err(clap::Error::raw(
                 ErrorKind::InvalidSubcommand,
                 "this command is available only through commands::main",
             )),
@@ -188,6 +201,7 @@ impl Cli {
             recovery_purpose: rbac::recovery_purpose(&matches),
             self_init: rbac::is_self_init(&matches),
             rolling_update: rbac::is_rolling_update(&matches),
+            step_down: rbac::step_down(&matches),
             requires_hold: matches
                 .subcommand_matches("pause")
                 .is_some_and(|it| it.get_flag("require_hold")),
@@ -333,6 +347,7 @@ pub enum Command {
         display_order = 21,
         after_help = help::RBAC_EXAMPLES,
         arg = rbac::rolling_update_flag(),
+        arg = rbac::step_down_flag(),
         arg = rbac::self_init_flag(),
         arg = TrialArgs::waiver("Omit the permission to create the pod of a throwaway server")
     )]

@@ -8,7 +8,7 @@ use clap::{
 
 use crate::model::rights::{Purpose, RecoveryPurpose, Subject};
 
-use super::change::OperatorAccount;
+use super::change::{OperatorAccount, StepDownArg};
 
 /// The operator's ServiceAccount in its published manifests.
 const OPERATOR: &str = "openbao-operator-system/openbao-operator-controller";
@@ -120,6 +120,22 @@ pub(super) fn rolling_update_flag() -> Arg {
             "self_init",
         ])
         .help("Allow holding the rollout of a Helm chart cluster that uses RollingUpdate")
+}
+
+pub(super) fn step_down_flag() -> Arg {
+    Arg::new("step_down_via")
+        .long("step-down-via")
+        .value_name("HOW")
+        .value_parser(clap::value_parser!(StepDownArg))
+        .conflicts_with_all(["openbao_policy", "self_init", "rolling_update", "set_image"])
+        .help("Grant the permissions for upgrading with this --step-down-via")
+}
+
+/// The value of `rbac --step-down-via` in the whole command line.
+pub(super) fn step_down(matches: &ArgMatches) -> StepDownArg {
+    let rbac = matches.subcommand_matches("rbac");
+    rbac.and_then(|it| it.get_one("step_down_via").copied())
+        .unwrap_or_default()
 }
 
 /// Whether the whole command line has `rbac --rolling-update`.

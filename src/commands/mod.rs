@@ -43,7 +43,6 @@ use self::{
 use crate::{
     cli::{
         Cli, CliSupplement, Command, Parsed,
-        guide::GuideCli,
         output::{Format, OutputArgs},
         recovery::{RecoveryCli, Task},
         rehearse::RehearseCommand,
@@ -67,13 +66,15 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     if completions::answered(arguments) {
         return ExitCode::Ok;
     }
-    match Cli::supplemented(arguments) {
+    match Parsed::of(arguments) {
         Ok(Parsed::Released(cli, supplement)) => run_with(&cli, &supplement),
-        Ok(Parsed::Recovery(cli)) => run_recovery(&cli),
-        Err(error) => match GuideCli::of(arguments).filter(has_person) {
-            Some(cli) => run_guide(&cli),
-            None => usage(&error, arguments),
-        },
+        Ok(Parsed::Recovery(cli)) => {
+            reporting(&cli.output, &cli.typed, |screen| run_recovery(&cli, screen))
+        }
+        Ok(Parsed::Guide(cli)) => reporting(&cli.output, &cli.typed, |screen| {
+            wait_for(Box::pin(guide::run(&cli, screen)))
+        }),
+        Err(error) => usage(&error, arguments),
     }
 }
 
@@ -99,33 +100,28 @@ fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
     (screen, opened)
 }
 
-/// Whether a person at a terminal reads the output, and can answer questions.
-fn has_person(cli: &GuideCli) -> bool {
-    let screen = screen_of(&cli.output);
-    ui::prompt::can_ask()
-        && screen.err.terminal
-        && screen.format == ui::Format::Human
-        && screen.shows_progress()
-}
-
-fn run_guide(cli: &GuideCli) -> ExitCode {
-    let (screen, opened) = start(&cli.output);
-    let data = &cli.arguments.change.supplement.version_data;
-    let run = || {
-        let versions = version_data::load(data.file.as_deref())?;
-        wait_for(Box::pin(guide::run(cli, screen, &versions)))
-    };
-    let flags = Suggestions::of(&cli.typed);
+/// Runs a command that writes no report file, and prints its error.
+fn reporting(
+    output: &OutputArgs,
+    typed: &Typed,
+    run: impl FnOnce(Screen) -> Result<ExitCode, Error>,
+) -> ExitCode {
+    let (screen, opened) = start(output);
     opened
-        .and_then(|()| defect::caught(run))
-        .unwrap_or_else(|error| fail((&flags, Kind::Result), screen, &error, None))
+        .and_then(|()| defect::caught(|| run(screen)))
+        .unwrap_or_else(|error| {
+            fail(
+                (&Suggestions::of(typed), Kind::Result),
+                screen,
+                &error,
+                None,
+            )
+        })
 }
 
-fn run_recovery(cli: &RecoveryCli) -> ExitCode {
-    let (screen, opened) = start(&cli.output);
-    let (target, task) = (&cli.target, cli.command.task());
-    let flags = Suggestions::of(&cli.typed);
-    let run = || match task {
+fn run_recovery(cli: &RecoveryCli, screen: Screen) -> Result<ExitCode, Error> {
+    let (target, flags) = (&cli.target, Suggestions::of(&cli.typed));
+    match cli.command.task() {
         Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments, &flags)),
         Task::WriteValues(arguments, file) => wait_for(Box::pin(storage_values::write(
             target, screen, arguments, file,
@@ -139,10 +135,7 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
         } => wait_for(Box::pin(repair::run(
             cli, screen, cluster, requested, options, arguments,
         ))),
-    };
-    opened
-        .and_then(|()| defect::caught(run))
-        .unwrap_or_else(|error| fail((&flags, Kind::Result), screen, &error, None))
+    }
 }
 
 fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
@@ -191,14 +184,7 @@ fn dispatch(
             arguments,
             supplement.recovery_purpose,
         )),
-        Command::Rbac(arguments) => wait_for(rbac::run(
-            target,
-            screen,
-            arguments,
-            supplement.recovery_purpose,
-            supplement.rolling_update,
-            supplement.trial,
-        )),
+        Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments, supplement)),
         Command::Preflight(arguments) => wait_for(preflight::run(
             target,
             screen,

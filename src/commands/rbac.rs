@@ -10,7 +10,11 @@ use super::{
 };
 use crate::{
     cli::{
-        access, change::OperatorAccount, kind::KindArg, rbac::RbacArgs, target::TargetArgs,
+        CliSupplement, access,
+        change::{OperatorAccount, StepDownArg},
+        kind::KindArg,
+        rbac::RbacArgs,
+        target::TargetArgs,
         trial::TrialArgs,
     },
     error::Error,
@@ -35,10 +39,9 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
-    recovery: Option<RecoveryPurpose>,
-    rolling_update: bool,
-    trial: TrialArgs,
+    supplement: &CliSupplement,
 ) -> Result<ExitCode, Error> {
+    let (recovery, rolling_update) = (supplement.recovery_purpose, supplement.rolling_update);
     let destinations = &Destinations::default();
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
@@ -109,7 +112,8 @@ pub(super) async fn run(
             logs_in_as: service_account(arguments)?,
             recovery,
             storage,
-            trial,
+            trial: supplement.trial,
+            step_down: supplement.step_down,
         };
         let grants = if let Some(live) = &live {
             if account.writes(purpose) {
@@ -237,6 +241,7 @@ pub(super) struct Account {
     /// The storage that `--for new-volume` is limited to, if it could be read.
     pub(super) storage: Option<ReplaceableStorage>,
     pub(super) trial: TrialArgs,
+    pub(super) step_down: StepDownArg,
 }
 
 /// Builds the Roles for a cluster that was read from Kubernetes. Some operator versions also
@@ -312,6 +317,9 @@ impl Account {
         }
         if has_trial && self.trial != TrialArgs::Waived {
             grants.allow_trial(cluster.1);
+        }
+        if self.step_down == StepDownArg::Job && cluster.0 == ClusterKind::OpenBaoCluster {
+            grants.allow_step_down_job(operator.is_some(), self.maintenance);
         }
         if self.maintenance && self.writes(purpose) {
             grants.allow_maintenance(cluster.1, groups);

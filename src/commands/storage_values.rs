@@ -12,15 +12,16 @@ use serde_json::Value;
 use super::{
     connect::{Destinations, session::KubeSession},
     output::suggestions::Suggestions,
-    process::clock::SystemClock,
     shown,
 };
 use crate::{
     cli::{recovery::MigrateArgs, target::TargetArgs},
     decide::facts::storage_advice,
     error::Error,
-    model::{cluster::Cluster, exit_code::ExitCode, names::Pool, store::Store, yaml},
-    ports::{Freshness, Inspection, Workloads as _},
+    model::{
+        chart::nested, cluster::Cluster, exit_code::ExitCode, names::Pool, store::Store, yaml,
+    },
+    ports::{Clock, Freshness, Inspection, Workloads as _},
     ui::{
         Screen,
         document::{Document, UpgradeResult},
@@ -78,8 +79,8 @@ fn refused(cluster: &Cluster, why: &str) -> Error {
 }
 
 /// Writes the values that give the server this storage.
-pub(super) async fn save(
-    kubernetes: &KubeSession<SystemClock>,
+pub(super) async fn save<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
     cluster: &Cluster,
     store: &Store,
     file: &Path,
@@ -91,7 +92,13 @@ pub(super) async fn save(
             store.stanza()
         ))
     })?;
-    create(file, &values).map_err(|error| {
+    let path = kubernetes
+        .kube
+        .installed_chart()
+        .await
+        .map(|it| it.path)
+        .unwrap_or_default();
+    create(file, &nested(&path, &values)).map_err(|error| {
         Error::new(ExitCode::Usage, format!("cannot create {}", file.display()))
             .because(error)
             .hint("Rename the existing file, or choose another name")

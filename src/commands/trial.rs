@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use jiff::SignedDuration;
+
 use super::{
     connect::session::{AccountJwt, KubeSession, Session},
     process::input,
@@ -27,7 +29,7 @@ use crate::{
         observation::Observation,
         plan::PlanStep,
         seal_service::SealTest,
-        trial::{self, Assignment, Design, Outcome, Skeleton, Witness},
+        trial::{self, Assignment, Design, Outcome, PassedTrial, Skeleton, Witness},
         waiver::Waiver,
         workload::Pod,
     },
@@ -46,6 +48,9 @@ use crate::{
 
 /// The download must end well before the trial's pod does.
 const DOWNLOAD: Duration = Duration::from_secs(10 * 60);
+
+/// How long a trial that has passed stands for another one with the same inputs.
+const RECENT: SignedDuration = SignedDuration::from_mins(15);
 
 /// The waivers of a command line. `--no-trial` is stored like an ignored check.
 pub(super) fn waivers(flags: &WaiverArgs, trial: TrialArgs) -> Vec<Waiver> {
@@ -181,14 +186,29 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         };
         let outcome = Box::pin(trial.run()).await;
         Box::pin(kube.end_trial()).await;
-        let limit = of_requests(self.kubernetes.request_timeout);
-        match within_or(clock, limit, Box::pin(pod.changed_source()), |_| None).await {
+        self.unless_outdated(outcome).await
+    }
+
+    async fn unless_outdated(&self, outcome: Outcome) -> Outcome {
+        let (clock, limit) = (
+            &self.kubernetes.clock,
+            of_requests(self.kubernetes.request_timeout),
+        );
+        let changed = async { self.pod.as_ref()?.changed_source().await };
+        match within_or(clock, limit, Box::pin(changed), |_| None).await {
             Some(source) if !matches!(outcome, Outcome::Failed(_)) => Outcome::Outdated(source),
             _ => outcome,
         }
     }
 
-    /// Like `findings`, but also prints that the trial begins and, if it passes, what it has shown.
+    /// The outcome of a recent trial of this command that had the same inputs.
+    pub(super) fn earlier<T>(&self, session: &Session<T, C>) -> Option<Outcome> {
+        let last = session.last_trial.borrow().clone()?;
+        let is_recent = self.kubernetes.clock.wall().duration_since(last.at) < RECENT;
+        (is_recent && self.pod.as_ref()?.inputs()? == last.inputs).then_some(last.outcome)
+    }
+
+    /// Like `reported`, but also prints that the trial begins, and does not repeat a recent one.
     pub(super) async fn announced<T: Transport>(
         &self,
         screen: Screen,
@@ -196,8 +216,32 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         observed: &Observation,
         access: LeaderAccess,
     ) -> Tried {
+        if let Some(outcome) = self.earlier(session) {
+            let outcome = self.unless_outdated(outcome).await;
+            let findings = report::findings(
+                &outcome,
+                &self.design,
+                &self.assignment,
+                &session.cluster.reference,
+            );
+            return Tried {
+                findings,
+                falls_short: false,
+            };
+        }
         // A failed write to stderr cannot be reported.
         let _ = screen.note(&format!("trial: starting pod {}", self.design.pod));
+        self.reported(screen, session, observed, access).await
+    }
+
+    /// Like `findings`, but also prints what a trial that passes has shown.
+    pub(super) async fn reported<T: Transport>(
+        &self,
+        screen: Screen,
+        session: &Session<T, C>,
+        observed: &Observation,
+        access: LeaderAccess,
+    ) -> Tried {
         let tried = self.findings(session, observed, access).await;
         for finding in tried
             .findings
@@ -232,6 +276,18 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         if matches!(outcome, Outcome::Passed(_)) && coverage::proves_seal(&self.design) {
             session.nodes.note_working_seal();
         }
+        let falls_short = report::falls_short(&outcome, &self.design, has_snapshots);
+        let is_complete = matches!(outcome, Outcome::Passed(_)) && has_snapshots && !falls_short;
+        let inputs = self
+            .pod
+            .as_ref()
+            .filter(|_| is_complete)
+            .and_then(KubeTrial::inputs);
+        session.last_trial.replace(inputs.map(|inputs| PassedTrial {
+            inputs,
+            at: self.kubernetes.clock.wall(),
+            outcome: outcome.clone(),
+        }));
         Tried {
             findings: report::findings(
                 &outcome,
@@ -239,7 +295,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 &self.assignment,
                 &session.cluster.reference,
             ),
-            falls_short: report::falls_short(&outcome, &self.design, has_snapshots),
+            falls_short,
         }
     }
 }

@@ -76,6 +76,7 @@ pub struct Kube<C> {
     pub(super) clock: Rc<C>,
     pub(super) watches: Watches,
     pub(super) may_create_account: Cell<bool>,
+    pub(super) has_created_account: Cell<bool>,
     pub(super) operator: OnceCell<OperatorAccount>,
     views: RefCell<VecDeque<Rc<DynamicObject>>>,
     /// The OpenBaoCluster that was parsed last, with the result. Most observations find the same
@@ -134,6 +135,7 @@ impl<C: Clock + 'static> Kube<C> {
             clock,
             watches: Watches::default(),
             may_create_account: Cell::new(false),
+            has_created_account: Cell::new(false),
             operator: OnceCell::new(),
             views: RefCell::default(),
             read: RefCell::default(),

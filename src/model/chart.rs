@@ -10,8 +10,9 @@ use super::{command::Command, record::RunRecord};
 pub(crate) const CHART_LABEL: &str = "helm.sh/chart";
 
 /// Explains the placeholders of [`helm_upgrade`].
-pub(crate) const PLACEHOLDERS: &str =
-    "CHART is your chart, such as openbao/openbao, and VALUES is the file with all your values";
+pub(crate) const PLACEHOLDERS: &str = "CHART is your chart, such as openbao/openbao, and VALUES \
+                                       is the file with all your values. For a parent chart, use \
+                                       its own version";
 
 /// The command that applies the user's own values file. A change that bypassed that file would be
 /// undone by the user's next upgrade, which can return every server to a version that cannot lead.
@@ -19,13 +20,36 @@ pub(crate) const PLACEHOLDERS: &str =
 /// `chart` is the value of [`CHART_LABEL`]. Without a version, Helm would also upgrade the chart,
 /// and with it the default image.
 pub(crate) fn helm_upgrade(release: &str, namespace: &str, chart: Option<&str>) -> Command {
-    let version = chart.and_then(|it| it.strip_prefix("openbao-"));
+    helm_upgrade_to(
+        release,
+        namespace,
+        chart.and_then(|it| it.strip_prefix("openbao-")),
+    )
+}
+
+pub(crate) fn helm_upgrade_to(release: &str, namespace: &str, version: Option<&str>) -> Command {
     Command::new(Command::HELM, "upgrade")
         .arg(release)
         .arg("CHART")
         .flag("-n", namespace)
         .flag("--version", version.unwrap_or("VERSION").replace('_', "+"))
         .words("-f VALUES")
+}
+
+/// The chart that a Helm release was installed from. OpenBao's labels do not show a parent chart.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct InstalledChart {
+    pub(crate) name: String,
+    pub(crate) version: String,
+    /// The keys below which the values of OpenBao's chart belong. Empty without a parent chart.
+    pub(crate) path: Vec<String>,
+}
+
+/// Moves the YAML `values` below the keys in `path`.
+pub(crate) fn nested(path: &[String], values: &str) -> String {
+    path.iter().rfold(values.to_owned(), |inner, key| {
+        format!("{key}:\n{}", textwrap::indent(&inner, "  "))
+    })
 }
 
 /// The details of a Helm chart cluster, which has no `OpenBaoCluster`.

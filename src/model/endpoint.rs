@@ -55,11 +55,22 @@ pub(crate) struct Endpoints {
     pub(crate) next: Endpoint,
     /// The path of the chosen listener's certificate, if any pod uses TLS on that listener.
     pub(crate) certificate_file: Option<String>,
+    /// That path in each pod: by UID for the running pods, and by name for their replacements.
+    pub(crate) certificate_files: BTreeMap<String, String>,
+    pub(crate) route: Route,
     /// The CA files that the servers use to verify each other.
     pub(crate) authorities: Vec<String>,
 }
 
 impl Endpoints {
+    pub(crate) fn certificate_of(&self, pod: &Pod) -> Option<&String> {
+        let files = &self.certificate_files;
+        files
+            .get(&pod.pod.uid)
+            .or(files.get(pod.pod.name.as_str()))
+            .or(self.certificate_file.as_ref())
+    }
+
     pub(crate) fn of(&self, pod: &Pod) -> Endpoint {
         *self.running.get(&pod.pod.uid).unwrap_or(&self.next)
     }

@@ -58,6 +58,7 @@ pub(crate) mod placement;
 pub mod plan;
 pub mod platform;
 pub(crate) mod plugin_settings;
+pub(crate) mod pod_client;
 pub(crate) mod probe;
 pub mod public_service;
 pub mod raft;

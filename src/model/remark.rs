@@ -3,6 +3,10 @@
 //! A recording stores only a finding's ID, verdict and message, so the checks build their messages
 //! from the phrases here.
 
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
 use super::{
     check_id,
     finding::{Finding, Verdict},
@@ -14,6 +18,10 @@ pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unsea
 pub(crate) const NO_TLS: &str = "the servers do not use TLS";
 pub(crate) const NO_OPERATOR: &str = "this cluster is not managed by the operator";
 pub(crate) const GUIDE_WAITS: &str = "a guided upgrade waits for new Helm values";
+pub(crate) const MOUNTS_UNREAD: &str = "the mounts were not read";
+pub(crate) const MOUNTS_BY_LOG: &str =
+    "some mounts could not be requested from the new servers, so only their logs were checked";
+pub(crate) const REVIEW: &str = "Review";
 pub(crate) const DATA_DATE: &str = "version data as of";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,4 +62,35 @@ pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
 pub(crate) fn split_date(message: &str) -> Option<(&str, &str)> {
     let at = message.find(&format!(" ({DATA_DATE} "))?;
     Some((&message[..at], message[at + 2..].strip_suffix(')')?))
+}
+
+/// Counts the advisories that a message names.
+pub(crate) fn without_advisory_ids(message: &str) -> String {
+    static IDS: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r"( \()?(?:GHSA|CVE)-[0-9a-z-]+(?:, (?:GHSA|CVE)-[0-9a-z-]+)*\)?").ok()
+    });
+    let count = |found: &Captures<'_>| match (found.get(1), found[0].split(", ").count()) {
+        (Some(_), _) => String::new(),
+        (None, 1) => "1 advisory".to_owned(),
+        (None, all) => format!("{all} advisories"),
+    };
+    IDS.as_ref().map_or_else(
+        || message.to_owned(),
+        |it| it.replace_all(message, count).into_owned(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advisories_are_counted_and_their_impact_is_kept() {
+        let message = "lacks fixes for GHSA-a1-b, CVE-2026-1, including code execution \
+                       (GHSA-a1-b) (as of May)";
+        assert_eq!(
+            without_advisory_ids(message),
+            "lacks fixes for 2 advisories, including code execution (as of May)"
+        );
+    }
 }

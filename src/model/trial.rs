@@ -75,6 +75,14 @@ impl Assignment {
     }
 }
 
+/// A trial that need not be repeated for the same inputs.
+#[derive(Debug, Clone)]
+pub(crate) struct PassedTrial {
+    pub(crate) inputs: super::server_details::Digest,
+    pub(crate) at: jiff::Timestamp,
+    pub(crate) outcome: Outcome,
+}
+
 /// How the trial's pod differs from a server's. It is known before the pod is created.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Design {

@@ -1,6 +1,7 @@
 //! Renders events and results, as text and in machine-readable formats.
 
 mod action_text;
+pub(crate) mod audience;
 pub mod background;
 pub mod bar;
 pub mod cluster_table;
@@ -50,6 +51,7 @@ use crate::{
 };
 
 use self::{
+    audience::Audience,
     document::{Document, SupplementedDocument, write},
     ndjson::Ndjson,
     plain::Plain,
@@ -134,27 +136,16 @@ impl Screen {
     /// The renderer for the process's own stdout and stderr.
     #[must_use]
     pub fn renderer(self) -> Box<dyn Renderer + Send> {
-        self.renderer_with(SharedCause::default())
+        self.renderer_with(Audience::Anyone, SharedCause::default())
     }
 
     /// Like [`Self::renderer`], and adds `cause` to the halt of a machine-readable result.
-    pub(crate) fn renderer_with(self, cause: SharedCause) -> Box<dyn Renderer + Send> {
-        self.combined(self.progress(), cause)
-    }
-
-    /// Like [`Self::renderer`], but a terminal only names the warnings about the simulated cluster.
-    pub(crate) fn rehearsal_renderer(self) -> Box<dyn Renderer + Send> {
-        self.combined(
-            self.progress().map(Plain::with_brief_warnings),
-            SharedCause::default(),
-        )
-    }
-
-    fn combined(
+    pub(crate) fn renderer_with(
         self,
-        progress: Option<Plain<io::Stderr>>,
+        audience: Audience,
         cause: SharedCause,
     ) -> Box<dyn Renderer + Send> {
+        let progress = self.progress().map(|it| it.addressing(audience));
         match self.format {
             Format::Ndjson => Box::new(Streamed {
                 progress,
@@ -167,6 +158,10 @@ impl Screen {
                 cause,
             }),
         }
+    }
+
+    pub(crate) fn rehearsal_renderer(self) -> Box<dyn Renderer + Send> {
+        self.renderer_with(Audience::Rehearsal, SharedCause::default())
     }
 
     /// Shows the result of a command that has no events.
@@ -347,7 +342,16 @@ impl Renderer for Presented {
             Format::JsonPath(template) => write::filled_from(&mut out, template, &caused)?,
             Format::Human | Format::Ndjson | Format::Name if result.is_failure() => {}
             Format::Name => write::names(&mut out, result)?,
-            Format::Human | Format::Ndjson => outcome::success(&mut out, screen.out, result)?,
+            Format::Human | Format::Ndjson => {
+                let mut result = result.clone();
+                if let (Document::UpgradeResult(run), Some(progress)) =
+                    (&mut result, &self.progress)
+                {
+                    run.warnings
+                        .retain(|it| !progress.has_covered(it, screen.out));
+                }
+                outcome::success(&mut out, screen.out, &result)?;
+            }
         }
         out.flush()
     }

@@ -177,7 +177,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         };
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
-    for pod in &result.pods {
+    for pod in result.pods.iter().filter(|_| look.is_verbose()) {
         // A pod has no timings if it was already upgraded, or if this is a blue/green run, which
         // replaces no pod.
         let spent = match pod.timings.total_ms() {

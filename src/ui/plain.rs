@@ -14,6 +14,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{
     Renderer,
+    audience::Audience,
     document::Document,
     event_filter::EventFilter,
     live::LiveView,
@@ -41,7 +42,9 @@ pub struct Plain<W> {
     wait: Option<(Timestamp, String)>,
     /// Filters out routine events. `None` with `-v`.
     worth: Option<EventFilter>,
-    has_brief_warnings: bool,
+    audience: Audience,
+    /// The warnings that were printed.
+    warnings: BTreeSet<String>,
 }
 
 /// An ordinary wait that is shorter than this is not printed.
@@ -60,14 +63,22 @@ impl<W: Write> Plain<W> {
             troubles: BTreeSet::new(),
             wait: None,
             worth: (!wordy).then(EventFilter::default),
-            has_brief_warnings: false,
+            audience: Audience::Anyone,
+            warnings: BTreeSet::new(),
         }
     }
 
-    /// On a terminal without `-v`, lists only the IDs of warnings if preflight passes.
-    pub(crate) fn with_brief_warnings(mut self) -> Self {
-        self.has_brief_warnings = self.look.terminal && !self.look.is_verbose();
+    pub(super) fn addressing(mut self, audience: Audience) -> Self {
+        if !self.look.is_verbose() {
+            self.audience = audience;
+        }
         self
+    }
+
+    /// Whether the result need not repeat this warning. Another stream can have another reader.
+    pub(super) fn has_covered(&self, warning: &str, result: Look) -> bool {
+        self.audience.skips_warning(warning)
+            || self.look.terminal && result.terminal && self.warnings.contains(warning)
     }
 
     /// Returns true if the reasons for waiting differ from the previous ones, ignoring their
@@ -127,7 +138,14 @@ impl<W: Write> Plain<W> {
         }
         let worth = self.worth.as_mut();
         let told = worth.is_none_or(|worth| worth.should_print(&event.event));
-        if let Some((tone, text)) = wording::event(&event.event, look).filter(|_| told) {
+        let Some(news) = self.audience.news(&event.event) else {
+            return Ok(lines);
+        };
+        let is_heading = matches!(
+            (&self.audience, &event.event),
+            (Audience::Guided(_), EventKind::Planned { .. })
+        );
+        if let Some((tone, text)) = wording::event(&news, look).filter(|_| told && !is_heading) {
             let stamp = self.stamp(event.at);
             if matches!(event.event, EventKind::Typed { .. }) {
                 // A command is never wrapped.
@@ -144,9 +162,12 @@ impl<W: Write> Plain<W> {
                 }
             }
         }
-        match &event.event {
+        match &*news {
+            EventKind::Warning { message } => drop(self.warnings.insert(message.clone())),
             EventKind::PreflightDone { findings }
-                if self.has_brief_warnings && !findings.iter().any(|it| it.verdict.stops()) =>
+                if self.audience == Audience::Rehearsal
+                    && look.terminal
+                    && !findings.iter().any(|it| it.verdict.stops()) =>
             {
                 preflight_table::warning_ids(&mut lines, look, findings)?;
             }
@@ -369,7 +390,7 @@ mod tests {
                 event: EventKind::PreflightDone { findings },
             };
             let lines = Plain::new(io::sink(), look, false, false)
-                .with_brief_warnings()
+                .addressing(Audience::Rehearsal)
                 .lines(&event);
             let text = String::from_utf8(lines.expect("lines")).expect("UTF-8");
             assert!(text.contains("version.behavior"), "{text}");

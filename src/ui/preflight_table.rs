@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use textwrap::core::display_width;
 
 use crate::model::{
+    check_id,
     exit_code::ExitCode,
     finding::{Finding, Verdict, reported},
     remark::{self, Remark},
@@ -38,6 +39,12 @@ impl Digest {
             if let Some((text, date)) = remark::split_date(&finding.message) {
                 text.clone_into(&mut shown.message);
                 digest.date = Some(date.to_owned());
+            }
+            if finding.id == check_id::VERSION_VULNERABLE && !is_whole {
+                shown.message = remark::without_advisory_ids(&shown.message);
+                shown
+                    .next_steps
+                    .retain(|it| !it.description.starts_with(remark::REVIEW));
             }
             match remark::of(finding, all).filter(|_| !is_whole) {
                 None => digest.findings.push(shown),
@@ -175,9 +182,14 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
         return None;
     }
     let mut run = run.clone();
+    let changed = if run.message.is_some() {
+        "no server"
+    } else {
+        "nothing"
+    };
     let error = run.error.as_mut()?;
     error.message = format!(
-        "preflight failed, so this command changed nothing; see {} above",
+        "preflight failed, so this command changed {changed}; see {} above",
         ids.join(", ")
     );
     let shown: Vec<_> = run.findings.iter().flat_map(|it| &it.next_steps).collect();

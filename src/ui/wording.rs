@@ -149,10 +149,13 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             done,
             of,
             timings,
-        } => (
-            Tone::Good,
-            format!("{pod} done, {done} of {of}, {}", spent(timings)),
-        ),
+        } => {
+            let time = match timings.total_ms() {
+                ms if ms > 0 && !verbose => seconds(ms),
+                _ => spent(timings),
+            };
+            (Tone::Good, format!("{pod} done, {done} of {of}, {time}"))
+        }
         EventKind::SnapshotVerified { snapshot } => (
             Tone::Good,
             format!(

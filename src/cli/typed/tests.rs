@@ -39,6 +39,7 @@ pub(crate) fn typed(line: &str) -> Typed {
     match parsed(line) {
         Parsed::Released(_, supplement) => supplement.typed,
         Parsed::Recovery(cli) => cli.typed,
+        Parsed::Guide(cli) => cli.typed,
     }
 }
 

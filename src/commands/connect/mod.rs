@@ -285,7 +285,9 @@ impl KubeSession<SystemClock> {
             is_simulated: false,
             step_down,
         };
+        let clients = transport.clients.clone();
         let mut session = self.with_nodes(cluster, transport, credential.source, way);
+        session.clients = clients;
         session.access.has_spare_token =
             matches!(credential.spare, Some(TokenSource::Given { .. }));
         session.token_conditions = token_conditions;

@@ -1,6 +1,6 @@
 //! The connections to one real or simulated cluster, and the initial reads that commands share.
 
-use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
+use std::{cell::RefCell, env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
@@ -20,7 +20,8 @@ use crate::{
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
         cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
-        next_step::NextStep, platform::ApiGroup, rights::ClusterKind,
+        next_step::NextStep, platform::ApiGroup, pod_client::PodClients, rights::ClusterKind,
+        trial::PassedTrial,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
@@ -110,6 +111,9 @@ pub(crate) struct Session<T, C> {
     pub(crate) no_trust: Option<Error>,
     /// The flags that the user must add before baoctl can reach the servers or send them a token.
     pub(crate) missing_flags: Vec<&'static str>,
+    pub(crate) clients: PodClients,
+    /// The sessions of a guided upgrade share this.
+    pub(crate) last_trial: Rc<RefCell<Option<PassedTrial>>>,
 }
 
 /// The connection settings that a session records in its `Access`.
@@ -304,6 +308,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             token_conditions: None,
             no_trust: None,
             missing_flags: Vec::new(),
+            clients: PodClients::default(),
+            last_trial: Rc::default(),
         }
     }
 

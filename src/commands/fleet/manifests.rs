@@ -336,6 +336,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     }
     let account = Account {
         recovery: None,
+        step_down: request.change.run.step_down_via,
         storage: None,
         trial: if request.change.waivers.waivers().contains(&trial::waiver()) {
             TrialArgs::Waived

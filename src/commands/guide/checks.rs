@@ -1,13 +1,15 @@
 //! Runs the preflight checks, and turns the flags that they ask for into questions.
 
-use std::{
-    env, io,
-    path::{Path, PathBuf},
-};
+use std::{env, path::PathBuf};
 
-use super::{Guide, RealSession, user::sentence};
+use super::{
+    Guide,
+    environment::{Environment, SessionOf},
+    files,
+    user::sentence,
+};
 use crate::{
-    cli::preflight::PreflightArgs,
+    cli::{guide::GuideCli, preflight::PreflightArgs},
     commands::{
         preflight::{self, Extras, flags::unused},
         snapshot::check_destination,
@@ -17,8 +19,9 @@ use crate::{
         check_id,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
+        next_step::NextStep,
     },
-    ui::{document::Document, preflight_table, questions},
+    ui::{document::Document, preflight_table},
 };
 
 /// What the user can decide so that a check passes. There is no question for `--ignore-check`, or
@@ -73,22 +76,44 @@ fn triage<'a>(
     }
 }
 
+fn applies_after_migration(finding: &Finding) -> bool {
+    Question::of(finding).is_some()
+        || finding.id.starts_with("version.")
+            && finding.id != check_id::VERSION_REMOVED_STORAGE
+            && finding.verdict != Verdict::Unknown
+}
+
 /// No shell expands a name that the user types at a question.
 fn expanded(file: &str) -> PathBuf {
     let home = file.strip_prefix("~/").zip(env::home_dir());
     home.map_or_else(|| file.into(), |(rest, home)| home.join(rest))
 }
 
-impl Guide<'_> {
+impl<E: Environment> Guide<'_, E> {
     /// Asks until the checks pass, and returns their findings. If the template is yet to change, the
     /// checks include the trial.
-    pub(super) async fn check(&mut self) -> Result<(RealSession, Vec<Finding>), Error> {
+    pub(super) async fn check(&mut self) -> Result<(SessionOf<E>, Vec<Finding>), Error> {
+        self.check_only(|_| true).await
+    }
+
+    /// Like `check`, for an upgrade that follows a migration. That has its own checks of the server.
+    pub(super) async fn check_target(&mut self) -> Result<SessionOf<E>, Error> {
+        let (session, findings) = self.check_only(applies_after_migration).await?;
+        self.show_warnings(findings);
+        Ok(session)
+    }
+
+    async fn check_only(
+        &mut self,
+        applies: fn(&Finding) -> bool,
+    ) -> Result<(SessionOf<E>, Vec<Finding>), Error> {
         let (mut session, mut asked) = (self.log_in().await?, Vec::new());
         loop {
             let work = self.user.unless_stopped(self.findings(&session));
-            let findings = session.leaving_no_token(work).await?;
+            let mut findings = session.leaving_no_token(work).await?;
+            findings.retain(applies);
             let open = triage(&findings, &asked).map_err(|causes| self.refusal(&causes))?;
-            if open.is_empty() {
+            if open.is_empty() && !self.create_account(&session).await {
                 return Ok((session, findings));
             }
             for (question, finding) in &open {
@@ -96,13 +121,26 @@ impl Guide<'_> {
                 asked.push(*question);
             }
             self.user.say("");
-            if open.iter().any(|(it, _)| *it <= Question::Impersonation) {
+            if open
+                .first()
+                .is_none_or(|(it, _)| *it <= Question::Impersonation)
+            {
                 session = self.log_in().await?;
             }
         }
     }
 
-    async fn findings(&self, session: &RealSession) -> Result<Vec<Finding>, Error> {
+    /// Creates the ServiceAccount of the operator's login, if it is missing. Only then can the checks
+    /// show whether that login works. The upgrade reports a failure.
+    async fn create_account(&self, session: &SessionOf<E>) -> bool {
+        let kube = &session.kubernetes.kube;
+        kube.allow_account_creation();
+        let exists = session.access.jwt && kube.ensure_upgrade_account().await.is_ok();
+        let note = kube.created_account().filter(|_| exists);
+        note.inspect(|it| self.user.say(&sentence(it))).is_some()
+    }
+
+    async fn findings(&self, session: &SessionOf<E>) -> Result<Vec<Finding>, Error> {
         let request = self.request()?;
         let change = &request.change;
         let arguments = PreflightArgs {
@@ -126,10 +164,11 @@ impl Guide<'_> {
             trial: change.supplement.trial,
             screen: Some(self.user.screen),
             is_guided: true,
+            takes_over: request.driver_change.takes_over(),
         };
         let report =
             preflight::report(session, &arguments, extras, self.versions, |_| request.goal);
-        let suggestions = self.user.suggestions.clone().on(session.cluster.platform());
+        let suggestions = self.user.suggestions.clone().within(session);
         match suggestions.document(Box::pin(report).await?) {
             Document::PreflightReport(report) => Ok(report.findings),
             _ => Err(Error::new(
@@ -159,27 +198,37 @@ impl Guide<'_> {
 
     async fn ask_for_snapshot(&mut self, consequence: &str) -> Result<(), Error> {
         self.user.begin(consequence);
-        let default = unused(Path::new(&format!("{}.snap", self.cluster.name)), None);
+        let default = files::private(&self.cluster, &format!("{}.snap", self.cluster.name));
+        let default = default
+            .map(|it| unused(&it, None).display().to_string())
+            .unwrap_or_default();
         let objection = |file: &str| {
             let checked = check_destination(&expanded(file), false, "");
-            checked.err().map(|it| it.to_string())
+            checked.err().map(|it| it.to_string()).or(file
+                .is_empty()
+                .then(|| "Enter the name of a file".to_owned()))
         };
-        let question = move |look| {
-            questions::text(
-                look,
-                "Snapshot file:",
-                &default.to_string_lossy(),
-                objection,
-            )
-        };
-        let file = self.user.ask(question).await?;
+        let file = self
+            .user
+            .ask(|it| it.text("Snapshot file:", default, objection))
+            .await?;
         self.answer(&format!("--snapshot {}", expanded(&file).display()));
         Ok(())
     }
 
-    /// Prints the findings that need attention.
-    pub(super) fn show(&self, findings: &[Finding]) {
-        let _ = preflight_table::notable(&mut io::stderr(), self.user.screen.err, findings);
+    /// Prints the findings that need attention, unless the user has read them.
+    pub(super) fn show_warnings(&mut self, mut findings: Vec<Finding>) {
+        findings.retain(|it| {
+            it.verdict == Verdict::Pass
+                || !self.in_menu.contains(&it.id.as_str()) && !self.shown.contains(it)
+        });
+        self.show(&findings);
+        self.shown.extend(findings);
+    }
+
+    fn show(&self, findings: &[Finding]) {
+        self.user
+            .print(|out| preflight_table::notable(out, self.user.screen.err, findings));
     }
 
     fn refusal(&self, causes: &[Finding]) -> Error {
@@ -187,7 +236,14 @@ impl Guide<'_> {
         self.show(causes);
         let ids: Vec<&str> = causes.iter().map(|it| it.id.as_str()).collect();
         let message = format!("preflight failed; see {} above", ids.join(", "));
+        let hints = causes
+            .iter()
+            .flat_map(|it| &it.next_steps)
+            .filter(|it| it.command.is_none());
+        let mut words = hints.flat_map(|it| it.description.split([' ', ',', '.']));
+        let other = words.find(|it| it.starts_with("--") && GuideCli::lacks(it));
         Error::new(ExitCode::PreflightFailed, message)
+            .steps(other.map(|it| NextStep::run(format!("To use {it}, add it to"), self.command())))
     }
 }
 
@@ -237,6 +293,25 @@ mod tests {
             ];
             assert_eq!(questions(&findings, &[]), Err(vec![cause.id]));
         }
+    }
+
+    #[test]
+    fn a_migration_waits_for_the_questions_and_the_checks_of_the_target() {
+        let mut findings = vec![
+            Finding::fail(check_id::WORKLOAD_STORAGE, ""),
+            Finding::fail(check_id::VERSION_REMOVED_STORAGE, ""),
+            needing("bao.auto-unseal", "--wait-for-unseal"),
+            Finding::fail(check_id::VERSION_REMOVED_PLUGINS, ""),
+        ];
+        findings.retain(applies_after_migration);
+        assert_eq!(
+            questions(&findings, &[]),
+            Err(vec![check_id::VERSION_REMOVED_PLUGINS.to_owned()])
+        );
+        assert_eq!(
+            questions(&findings[..1], &[]),
+            Ok(vec![Question::ManualUnseal])
+        );
     }
 
     #[test]

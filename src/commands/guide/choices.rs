@@ -1,6 +1,6 @@
 //! Chooses the cluster and the target version.
 
-use super::{Guide, Seen, user::User};
+use super::{Guide, Seen, environment::Environment, user::User};
 use crate::{
     cli::guide::GuideCli,
     commands::{
@@ -9,28 +9,35 @@ use crate::{
             elsewhere::{self, Found},
             session::KubeSession,
         },
+        preflight::outdated_config::OutdatedConfig,
         status::all_namespaces::filter,
         version,
     },
-    decide::facts::{image_version, versions},
+    decide::{
+        facts::{image_version, versions},
+        run_choice::declared::{self, Stage},
+    },
     error::Error,
-    model::{names::ClusterRef, version::Version, version_data::VersionData},
-    ui::{questions, wording::count},
+    model::{check_id, names::ClusterRef, version::Version, version_data::VersionData},
+    ui::wording::count,
 };
 
-pub(super) struct Selection {
-    pub(super) cluster: ClusterRef,
+pub(in crate::commands) struct Selection {
+    pub(in crate::commands) cluster: ClusterRef,
+    /// `None` for the in-cluster configuration.
+    pub(in crate::commands) context: Option<String>,
     /// Whether an OpenBaoCluster has the same name, so that commands need `--kind`.
-    pub(super) needs_kind: bool,
+    pub(in crate::commands) needs_kind: bool,
     /// False if only the search has selected the cluster. Any user who can create a StatefulSet could
     /// have created it, so it gets no token until this user has seen its name.
-    pub(super) is_confirmed: bool,
+    pub(in crate::commands) is_confirmed: bool,
 }
 
 pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Error> {
     let (target, name) = (&cli.target, cli.arguments.cluster.as_deref());
     let connection = user.destinations.logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
+    let context = connection.context().map(str::to_owned);
     let own = target.namespace.as_deref();
     let own = own.unwrap_or_else(|| connection.default_namespace());
     let search = filter(target, target.namespace.as_deref(), None);
@@ -48,6 +55,7 @@ pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Er
         [] => {
             let kubernetes = KubeSession::open_to_read(&user.destinations, target, name).await?;
             return Ok(Selection {
+                context,
                 cluster: kubernetes.cluster().await?.reference,
                 needs_kind: false,
                 is_confirmed: true,
@@ -65,12 +73,16 @@ pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Er
             };
             let options: Vec<String> = several.iter().map(label).collect();
             let first = several.iter().position(|it| it.cluster.namespace == own);
-            let question =
-                move |look| questions::select(look, "Cluster:", &options, first.unwrap_or(0));
-            (&several[user.ask(question).await?], true)
+            (
+                &several[user
+                    .ask(|it| it.select("Cluster:", options, first.unwrap_or(0)))
+                    .await?],
+                true,
+            )
         }
     };
     Ok(Selection {
+        context,
         cluster: chosen.cluster.clone(),
         needs_kind: has_twin(chosen),
         is_confirmed,
@@ -78,7 +90,7 @@ pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Er
 }
 
 /// The oldest version that a server reports, or else the one that the cluster declares.
-pub(super) fn running(seen: &Seen) -> Option<Version> {
+pub(super) fn running<E: Environment>(seen: &Seen<E>) -> Option<Version> {
     let reported = image_version::of_responding_voters(&seen.observed).min();
     let recorded = || {
         seen.cluster()
@@ -91,38 +103,97 @@ pub(super) fn running(seen: &Seen) -> Option<Version> {
     reported.cloned().or_else(recorded)
 }
 
-impl Guide<'_> {
-    /// Returns `None` if no newer version is known, or the running one is unknown.
-    pub(super) async fn version(&mut self, seen: &Seen) -> Result<Option<Version>, Error> {
-        if let Some(to) = &self.cli.arguments.to {
-            return Ok(Some(to.clone()));
-        }
-        let image = self.image.as_deref();
-        if let Some(to) = image.and_then(|it| image_version::by_tag(it, &seen.observed)) {
-            return Ok(Some(to));
-        }
-        let Some(from) = running(seen) else {
-            return Ok(None);
+impl<E: Environment> Guide<'_, E> {
+    /// Chooses a version or a pending change. Returns false if there is neither.
+    pub(super) async fn choose_change(&mut self, seen: &Seen<E>) -> Result<bool, Error> {
+        let from = running(seen);
+        self.to = self.given_version(seen, from.as_ref());
+        let is_declared = self.take_over(seen).await?;
+        let Some(from) = from.filter(|_| self.to.is_none() && !is_declared) else {
+            return Ok(true);
         };
-        let declared = match seen.template_image() {
-            Some(image) => image_version::by_tag(image, &seen.observed),
-            None => seen.cluster().spec.version.parse().ok(),
-        };
-        if let Some(declared) = declared.filter(|it| it.without_vendor_suffix() > from) {
-            self.user.say(&format!("It is already set to {declared}."));
-            return Ok(Some(declared));
+        let needs_restart = Box::pin(OutdatedConfig::find(
+            &seen.session.kubernetes,
+            &seen.observed,
+        ))
+        .await
+        .is_some();
+        let is_pending = seen.template_image().is_some()
+            && (needs_restart || seen.has_outdated_pods())
+            && !seen.needs_migration().await;
+        let offered = versions::menu(self.versions, &from);
+        if !offered.is_empty() {
+            let pending = is_pending.then(|| {
+                format!(
+                    "{:<7} roll out only the pending change (recommended)",
+                    from.to_string()
+                )
+            });
+            let labels = offered
+                .iter()
+                .map(|to| label(self.versions, &from, to, !is_pending && *to == offered[0]));
+            let options = pending.into_iter().chain(labels).collect();
+            let chosen = self
+                .user
+                .ask(|it| it.select("Upgrade to:", options, 0))
+                .await?;
+            self.is_confirmed = true;
+            self.to = chosen
+                .checked_sub(is_pending.into())
+                .map(|it| offered[it].clone());
         }
-        let data = self.versions;
-        let offered = versions::offered(data, &from);
-        let Some(recommended) = versions::recommended(&from, &offered) else {
-            return Ok(None);
-        };
-        let label = |to: &&Version| label(data, &from, to, *to == offered[recommended]);
-        let options: Vec<String> = offered.iter().map(label).collect();
-        let question = move |look| questions::select(look, "Upgrade to:", &options, recommended);
-        let chosen = self.user.ask(question).await?;
-        self.is_confirmed = true;
-        Ok(Some(offered[chosen].clone()))
+        if self.to.is_some() {
+            self.in_menu = &[check_id::VERSION_ONE_WAY_PAIR, check_id::VERSION_VULNERABLE];
+        } else if needs_restart {
+            self.answer("--restart");
+        }
+        Ok(self.to.is_some() || is_pending || seen.has_outdated_pods())
+    }
+
+    /// The version that a flag names, or else a newer one that the cluster is already set to.
+    fn given_version(&self, seen: &Seen<E>, from: Option<&Version>) -> Option<Version> {
+        let by_tag = |image| image_version::by_tag(image, &seen.observed);
+        let typed = self
+            .cli
+            .arguments
+            .to
+            .clone()
+            .or_else(|| by_tag(self.image.as_deref()?));
+        typed.or_else(|| {
+            let declared = seen
+                .template_image()
+                .map_or_else(|| seen.cluster().spec.version.parse().ok(), by_tag)?;
+            (declared.without_vendor_suffix() > *from?).then(|| {
+                self.user.say(&format!("It is already set to {declared}."));
+                declared
+            })
+        })
+    }
+
+    /// Returns whether an OpenBaoCluster declares an upgrade, after asking to take it over if it has started.
+    async fn take_over(&mut self, seen: &Seen<E>) -> Result<bool, Error> {
+        let (cluster, observed) = (seen.cluster(), &seen.observed);
+        let stage = declared::stage(cluster, observed);
+        if self.image.is_none()
+            && self.to == cluster.spec.version.parse().ok()
+            && seen.template_image().is_none()
+        {
+            self.image = declared::corrected_image(cluster, observed).filter(|it| it.contains(':'));
+            if let Some(image) = &self.image {
+                self.user.say(&format!(
+                    "spec.image still has the old version, so baoctl will set it to {image}."
+                ));
+            }
+        }
+        if stage == Some(Stage::Started) && !self.typed.has("--take-over") {
+            let consequence = "The operator has not finished its own upgrade. baoctl can pause \
+                               it, and finish that upgrade.";
+            self.user
+                .require(consequence, "Take over from the operator?")
+                .await?;
+            self.answer("--take-over");
+        }
+        Ok(stage.is_some())
     }
 }
 

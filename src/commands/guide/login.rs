@@ -1,13 +1,18 @@
 //! Finds a login, or creates a temporary token.
 
-use std::time::Duration;
+use std::{cell::Cell, time::Duration};
 
 use secrecy::{ExposeSecret as _, SecretString};
 
-use super::{Guide, POLL, RealSession, user::sentence};
+use super::{
+    Guide, POLL,
+    environment::{Environment, SessionOf},
+    files::Unrevoked,
+    user::sentence,
+};
 use crate::{
     bao::{TemporaryToken, TokenSource},
-    commands::{connect::GivenToken, process::run_id::nonce},
+    commands::{preflight::strategy_of, process::run_id::nonce},
     decide::facts::{cluster_ids::leader_for_token, unseal},
     engine,
     error::Error,
@@ -15,12 +20,12 @@ use crate::{
     model::{
         command::Command,
         exit_code::ExitCode,
+        fleet::FleetStrategy,
         next_step::NextStep,
         rights::{Purpose, policy_json, policy_needs},
         workload::Pod,
     },
-    ports::{Clock as _, Freshness, PortError, within},
-    ui::questions,
+    ports::{Clock as _, Freshness, PortError, within, within_or},
 };
 
 const PLAIN_HTTP: &str = "--allow-plain-http";
@@ -34,15 +39,16 @@ pub(super) enum Token {
     #[default]
     Found,
     Entered(SecretString),
-    Temporary(TemporaryToken),
+    /// With the place that records it if it cannot be revoked.
+    Temporary(TemporaryToken, Unrevoked),
 }
 
 impl Token {
-    pub(super) fn source(&self) -> Option<GivenToken> {
+    pub(super) fn source<J>(&self) -> Option<TokenSource<J>> {
         let (token, source) = match self {
             Self::Found => return None,
             Self::Entered(token) => (token, "the prompt"),
-            Self::Temporary(it) => (&it.token, "this command (temporary)"),
+            Self::Temporary(it, _) => (&it.token, "this command (temporary)"),
         };
         Some(TokenSource::Given {
             token: token.clone(),
@@ -51,9 +57,9 @@ impl Token {
     }
 }
 
-impl Guide<'_> {
+impl<E: Environment> Guide<'_, E> {
     /// Opens a session that has a token, if the servers can accept one.
-    pub(super) async fn log_in(&mut self) -> Result<RealSession, Error> {
+    pub(super) async fn log_in(&mut self) -> Result<SessionOf<E>, Error> {
         loop {
             let session = self.open_with_token().await?;
             if session.missing_flags.contains(&PLAIN_HTTP) {
@@ -67,12 +73,17 @@ impl Guide<'_> {
             let is_waived =
                 session.nodes.token_source().is_none() && session.missing_flags.is_empty();
             let Some(leader) = self.leader(&session).await?.filter(|_| !is_waived) else {
-                return Ok(session);
+                if session.missing_flags.is_empty() {
+                    return Ok(session);
+                }
+                self.ask_for_token(None).await?;
+                continue;
             };
             let policy = format!("baoctl-{}", nonce());
             let asked = session.nodes.has_administrator_token(&leader, &policy);
             let is_administrator =
                 within(&session.kubernetes.clock, REQUESTS, Box::pin(asked)).await;
+            self.has_checked_token = is_administrator.is_ok();
             match is_administrator {
                 Ok(true) => self.create_token(session, &leader, &policy).await?,
                 Err(PortError::Forbidden(_)) if session.nodes.token_source().is_none() => {
@@ -87,7 +98,7 @@ impl Guide<'_> {
         }
     }
 
-    pub(super) async fn open_with_token(&mut self) -> Result<RealSession, Error> {
+    pub(super) async fn open_with_token(&mut self) -> Result<SessionOf<E>, Error> {
         if !self.is_confirmed {
             let consequence =
                 "It is not in your current namespace, and it will receive your token.";
@@ -101,7 +112,7 @@ impl Guide<'_> {
 
     /// Returns the server that may receive a token. If there is none while servers wait for their
     /// keys, waits for the user to unseal them.
-    async fn leader(&self, session: &RealSession) -> Result<Option<Pod>, Error> {
+    async fn leader(&self, session: &SessionOf<E>) -> Result<Option<Pod>, Error> {
         let mut busy = None;
         let work = async {
             loop {
@@ -111,10 +122,14 @@ impl Guide<'_> {
                     Err(why) => why,
                 };
                 let steps = unseal::steps(&observed, &self.cluster.namespace);
+                let steps = self.user.suggestions.clone().within(session).steps(&steps);
+                // An unfinished run can bring the leader back.
+                let may_continue =
+                    session.missing_flags.is_empty() || observed.recorded_run().is_some();
                 if busy.is_none() && !steps.is_empty() {
                     self.user.advise("A login needs a leader", &steps);
                     busy = Some(self.user.busy("waiting for a leader; press Ctrl-C to stop"));
-                } else if busy.is_none() && session.missing_flags.is_empty() {
+                } else if busy.is_none() && may_continue {
                     return Ok(None);
                 } else if busy.is_none() {
                     let message = format!("no token can be created, because {why}");
@@ -142,9 +157,7 @@ impl Guide<'_> {
             Some(context) => format!("Token for {} (context {context}):", self.cluster),
             None => format!("Token for {}:", self.cluster),
         };
-        let token = self
-            .user
-            .ask(move |look| questions::secret(look, &question));
+        let token = self.user.ask(|it| it.secret(question));
         let token = input::trim_token(token.await?.expose_secret()).into();
         self.revoke_token().await;
         self.token = Token::Entered(token);
@@ -153,7 +166,7 @@ impl Guide<'_> {
 
     async fn create_token(
         &mut self,
-        session: RealSession,
+        session: SessionOf<E>,
         leader: &Pod,
         policy: &str,
     ) -> Result<(), Error> {
@@ -166,29 +179,105 @@ impl Guide<'_> {
             let question = "Create a temporary token?";
             self.user.require(&consequence, question).await?;
         }
-        let purpose = if self.subcommand == "upgrade rolling" {
-            Purpose::Rolling
-        } else {
-            Purpose::BlueGreen
+        self.token = Self::temporary_token(session, leader, policy).await?;
+        Ok(())
+    }
+
+    /// If there is no leader to classify the user's token, keeps the run from using it, and returns a
+    /// session for [`Self::log_in_later`].
+    pub(super) async fn withhold_token(
+        &self,
+        run: &SessionOf<E>,
+    ) -> Result<Option<SessionOf<E>>, Error> {
+        if self.has_checked_token
+            || matches!(self.token, Token::Temporary(..))
+            || run.access.jwt
+            || run.nodes.token_source().is_none()
+        {
+            return Ok(None);
+        }
+        run.nodes.withhold_token();
+        self.open(self.token.source()).await.map(Some)
+    }
+
+    /// Gives the run its token as soon as there is a leader. Returns the temporary one, if any.
+    pub(super) async fn log_in_later(
+        own: SessionOf<E>,
+        run: &SessionOf<E>,
+        is_running: &Cell<bool>,
+    ) -> Option<Token> {
+        let (clock, policy) = (&run.kubernetes.clock, format!("baoctl-{}", nonce()));
+        let mut token = None;
+        while is_running.get() {
+            let observed = Box::pin(engine::observe(own.ports(), Freshness::Fresh)).await;
+            if let Ok(leader) = leader_for_token(&observed) {
+                match within(
+                    clock,
+                    REQUESTS,
+                    Box::pin(own.nodes.has_administrator_token(leader, &policy)),
+                )
+                .await
+                {
+                    Ok(true) => {
+                        let created = Self::temporary_token(own, leader, &policy).await;
+                        token = Some(
+                            created
+                                .inspect_err(|error| tracing::warn!("{error}"))
+                                .ok()?,
+                        );
+                        break;
+                    }
+                    Ok(false) | Err(PortError::Forbidden(_) | PortError::Invalid(_)) => break,
+                    Err(_) => {}
+                }
+            }
+            clock.sleep(POLL).await;
+        }
+        run.nodes
+            .release_token(token.as_ref().and_then(Token::source));
+        token
+    }
+
+    async fn temporary_token(
+        session: SessionOf<E>,
+        leader: &Pod,
+        policy: &str,
+    ) -> Result<Token, Error> {
+        let unrevoked = Unrevoked::of(&session.cluster.uid);
+        for (policy, accessor) in unrevoked.all() {
+            let removed = session
+                .nodes
+                .remove_temporary_token(leader, &policy, &accessor);
+            if within(&session.kubernetes.clock, REQUESTS, Box::pin(removed))
+                .await
+                .is_ok()
+            {
+                unrevoked.remove(&policy);
+            }
+        }
+        let purpose = match strategy_of(&session.cluster) {
+            FleetStrategy::Rolling => Purpose::Rolling,
+            FleetStrategy::BlueGreen => Purpose::BlueGreen,
         };
         let rules = policy_json(policy_needs(purpose));
         let created = session.nodes.create_temporary_token(leader, policy, rules);
         // A signal must not cancel this, or baoctl would not know what to revoke.
         let created = within(&session.kubernetes.clock, REQUESTS, Box::pin(created)).await;
-        self.token = Token::Temporary(created.map_err(|error| {
-            let message = format!("cannot create a temporary token: {error}");
-            Error::new(ExitCode::Unreachable, message).hint(format!(
-                "If the policy {policy} remains, delete it. To use a token of your own, pass \
-                 --token-file FILE"
-            ))
-        })?);
-        Ok(())
+        created
+            .map(|it| Token::Temporary(it, unrevoked))
+            .map_err(|error| {
+                let message = format!("cannot create a temporary token: {error}");
+                Error::new(ExitCode::Unreachable, message).hint(format!(
+                    "If the policy {policy} remains, delete it. To use a token of your own, pass \
+                     --token-file FILE"
+                ))
+            })
     }
 
     /// Revokes the temporary token, if there is one, or else says what remains of it.
     pub(super) async fn revoke_token(&mut self) {
         let source = self.token.source();
-        let Token::Temporary(token) = std::mem::take(&mut self.token) else {
+        let Token::Temporary(token, unrevoked) = std::mem::take(&mut self.token) else {
             return;
         };
         let work = async {
@@ -198,13 +287,18 @@ impl Guide<'_> {
             let revoked = session.nodes.revoke_temporary_token(leader, &token.policy);
             revoked.await.map_err(|it| it.to_string())
         };
-        let why = match tokio::time::timeout(REQUESTS, Box::pin(work)).await {
-            Ok(Ok(())) => return self.user.begin("The temporary token is revoked."),
-            Ok(Err(why)) => why,
-            Err(_) => "the cluster did not respond".to_owned(),
+        let silent = |_| Err("the cluster did not respond".to_owned());
+        let Err(why) = within_or(&self.environment.clock(), REQUESTS, Box::pin(work), silent).await
+        else {
+            return self.user.say("The temporary token is revoked.");
+        };
+        let later = if unrevoked.add(&token) {
+            ", or when the guide creates another one"
+        } else {
+            ""
         };
         self.user.begin(&format!(
-            "The temporary token could not be revoked: {why}. It expires within {} hours.",
+            "The temporary token could not be revoked: {why}. It expires within {} hours{later}.",
             TemporaryToken::HOURS
         ));
         let steps = [

@@ -1,12 +1,15 @@
 //! Moves a standalone server to Raft before its upgrade.
 
-use std::path::Path;
-
-use super::{Guide, RealSession, Seen, parsed, unexpected, values::APPLIED};
+use super::{
+    Guide, Seen,
+    environment::{Environment, SessionOf},
+    files, parsed, unexpected,
+    values::APPLIED,
+};
 use crate::{
     cli::{Parsed, recovery::Task},
     commands::{
-        repair::{self, Finished, Input},
+        repair::{Finished, Input},
         status, storage_values,
     },
     decide::{
@@ -25,7 +28,6 @@ use crate::{
         store::{Store, StoreKind},
     },
     ports::repair::RepairKube as _,
-    ui::questions,
 };
 
 pub(super) const RESTART: &str = "Once your values have Raft storage, a server that restarts \
@@ -39,7 +41,7 @@ enum Mode {
     Real,
 }
 
-impl Seen {
+impl<E: Environment> Seen<E> {
     /// Whether `status` would suggest a migration. It also does if the server has restarted on other storage.
     pub(super) async fn needs_migration(&self) -> bool {
         let Some(migrate) = storage_advice::migrate(&self.observed) else {
@@ -66,14 +68,14 @@ impl Seen {
     }
 }
 
-impl Guide<'_> {
-    pub(super) async fn migrate(&mut self, seen: &Seen) -> Result<ExitCode, Error> {
+impl<E: Environment> Guide<'_, E> {
+    pub(super) async fn migrate(&mut self, seen: &Seen<E>) -> Result<ExitCode, Error> {
         let consequence = "baoctl upgrades only Raft storage, so it must first copy the data, and \
                            the server is down until it is unsealed again.";
         self.user.require(consequence, "Migrate to Raft?").await?;
-        // A token only adds checks, and a server that has lost sight of its data accepts none.
+        // A server that has lost sight of its data accepts no token, and must get that data back first.
         let session = if leadership::leader(&seen.observed).is_ok() {
-            self.log_in().await?
+            Box::pin(self.check_target()).await?
         } else {
             self.open_with_token().await?
         };
@@ -84,10 +86,11 @@ impl Guide<'_> {
             return preview.present();
         };
         let mut seen = self.look().await?;
-        let configured = async |seen: &Seen| seen.server().await.and_then(|it| Store::of(&it.next));
+        let configured =
+            async |seen: &Seen<E>| seen.server().await.and_then(|it| Store::of(&it.next));
         let before = configured(&seen).await;
         // The migration checks any other directory, and explains why it cannot use it.
-        let has_store = async |seen: &Seen| {
+        let has_store = async |seen: &Seen<E>| {
             let now = configured(seen)
                 .await
                 .filter(|it| it.kind == StoreKind::Raft);
@@ -104,8 +107,11 @@ impl Guide<'_> {
                  server.standalone.config, or only replace the storage stanza"
             );
             self.user.begin(&format!("{RESTART}."));
-            self.request_values(&seen, &action, &[store.stanza()]).await;
-            self.wait(&mut seen, APPLIED, has_store).await?;
+            let chart = seen.session.kubernetes.kube.installed_chart().await;
+            self.request_values(&seen, chart.as_ref(), &action, &store.stanza())
+                .await;
+            self.wait(&mut seen, (APPLIED, "the storage stanza"), has_store)
+                .await?;
         }
         self.release_template().await?;
         self.finish_migration().await
@@ -113,7 +119,7 @@ impl Guide<'_> {
 
     /// With `configAnnotation`, the new values also change the template, which a hold withholds.
     async fn release_template(&self) -> Result<(), Error> {
-        let is_withheld = |seen: &Seen| {
+        let is_withheld = |seen: &Seen<E>| {
             let set = seen.observed.voters.known();
             set.is_none_or(|it| {
                 !it.is_observed() || it.pod_names().any(|pod| gets_template(&pod, it).is_err())
@@ -124,10 +130,10 @@ impl Guide<'_> {
             let step = switch_to_on_delete(&self.cluster);
             self.user
                 .advise("The hold keeps the server on its old template", &[step]);
-            let is_released = async |seen: &Seen| (!is_withheld(seen)).then_some(()).ok_or(None);
+            let is_released = async |seen: &Seen<E>| (!is_withheld(seen)).then_some(()).ok_or(None);
             self.wait(
                 &mut seen,
-                "the server can get the new template",
+                ("the server can get the new template", "the update strategy"),
                 is_released,
             )
             .await?;
@@ -136,7 +142,7 @@ impl Guide<'_> {
     }
 
     /// The configuration can contain credentials, so it is not printed.
-    async fn write_configuration(&self, seen: &Seen, store: &Store) -> Result<String, Error> {
+    async fn write_configuration(&self, seen: &Seen<E>, store: &Store) -> Result<String, Error> {
         let (kubernetes, cluster) = (&seen.session.kubernetes, seen.cluster());
         let server = seen.server().await;
         let server = server.as_ref().ok_or_else(|| {
@@ -146,15 +152,21 @@ impl Guide<'_> {
             )
         })?;
         let file = Release { cluster, server }.values_file(store);
-        storage_values::save(kubernetes, cluster, store, Path::new(&file)).await?;
-        Ok(file)
+        let file = files::private(&self.cluster, &file).ok_or_else(|| {
+            Error::new(
+                ExitCode::Usage,
+                "there is no private directory for the configuration",
+            )
+            .hint("Set XDG_STATE_HOME, or leave the chart and its Git work tree")
+        })?;
+        storage_values::save(kubernetes, cluster, store, &file).await?;
+        Ok(file.display().to_string())
     }
 
     /// Runs or continues the migration, which needs no token.
     pub(super) async fn finish_migration(&mut self) -> Result<ExitCode, Error> {
         let session = self.open_with_token().await?;
         self.user.say("");
-        questions::discard_input();
         let mut finished = self.run_migration(&session, Mode::Real).await?;
         if finished.is_success() {
             self.risk = None;
@@ -163,7 +175,7 @@ impl Guide<'_> {
         finished.present()
     }
 
-    async fn run_migration(&self, session: &RealSession, mode: Mode) -> Result<Finished, Error> {
+    async fn run_migration(&self, session: &SessionOf<E>, mode: Mode) -> Result<Finished, Error> {
         let command = self.typed.carry(Command::baoctl("migrate", &self.cluster));
         let command = command.args(self.typed.has("--no-trial").then_some("--no-trial"));
         let Parsed::Recovery(mut cli) = parsed(&command)? else {
@@ -183,7 +195,6 @@ impl Guide<'_> {
         arguments.dry_run = mode == Mode::Preview;
         options.previews_values = mode == Mode::Preview;
         let input = Input::open(&cli, requested, options, &arguments)?;
-        let listen = || Ok(self.user.stop.clone());
-        Box::pin(repair::perform(input, session, self.user.screen, &listen)).await
+        self.environment.migrate(&self.user, input, session).await
     }
 }

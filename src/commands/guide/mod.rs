@@ -5,44 +5,49 @@
 
 mod checks;
 mod choices;
+mod ending;
+pub(super) mod environment;
+mod files;
 mod login;
 mod migration;
-mod user;
+pub(super) mod terminal;
+pub(super) mod user;
 mod values;
+mod waiting;
 
-use std::{cell::Cell, ffi::OsString, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    ffi::OsString,
+    rc::Rc,
+    time::Duration,
+};
 
-use self::{login::Token, user::User};
+pub(super) use self::choices::Selection;
+use self::{
+    environment::{Environment, Real, SessionOf, TokenOf},
+    login::Token,
+    terminal::Console,
+    user::User,
+};
 use super::{
-    connect::{Destinations, GivenToken, Tls, session::Session},
     output::suggestions::Suggestions,
     preflight::strategy_of,
-    process::{clock::SystemClock, signals},
+    process::signals,
     request::{self, Request},
-    upgrade,
+    version_data,
 };
 use crate::{
     bao::TokenSource,
     cli::{self, Cli, Parsed, guide::GuideCli, typed::Typed},
-    decide::facts::versions::is_one_way,
     engine,
     error::Error,
     model::{
-        chart_hold::{ALL_PODS, ChartHold},
-        cluster::Cluster,
-        command::Command,
-        exit_code::ExitCode,
-        fact::Fact,
-        fleet::FleetStrategy,
-        names::ClusterRef,
-        next_step::NextStep,
-        observation::Observation,
-        remark,
-        version::Version,
-        version_data::VersionData,
+        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, finding::Finding,
+        fleet::FleetStrategy, names::ClusterRef, observation::Observation, pause::PauseRequest,
+        trial::PassedTrial, version::Version, version_data::VersionData,
     },
     ports::Freshness,
-    ui::{Screen, questions},
+    ui::{Format, Screen, audience::Audience, prompt},
 };
 
 /// How often to observe the cluster while waiting for the user.
@@ -50,9 +55,8 @@ const POLL: Duration = Duration::from_secs(2);
 
 const RESUME: &str = "resume";
 
-type RealSession = Session<Tls, SystemClock>;
-
-struct Guide<'a> {
+struct Guide<'a, E> {
+    environment: E,
     cli: &'a GuideCli,
     versions: &'a VersionData,
     user: User,
@@ -68,18 +72,27 @@ struct Guide<'a> {
     /// The flags that the user typed, and those that the answers have added.
     typed: Typed,
     token: Token,
+    /// Whether a leader has told whether the token is an administrator's.
+    has_checked_token: bool,
     has_paused: Cell<bool>,
+    /// The pause that the cluster had at the start. Any other one stops the guide.
+    known_pause: Option<PauseRequest>,
+    /// The checks whose warning the menu of versions has given.
+    in_menu: &'static [&'static str],
+    /// The findings that the user has read.
+    shown: Vec<Finding>,
+    last_trial: Rc<RefCell<Option<PassedTrial>>>,
     /// What can happen if the user applies the values, and baoctl does not continue.
     risk: Option<String>,
 }
 
 /// An observation that was made without a token.
-struct Seen {
-    session: RealSession,
+struct Seen<E: Environment> {
+    session: SessionOf<E>,
     observed: Observation,
 }
 
-impl Seen {
+impl<E: Environment> Seen<E> {
     fn cluster(&self) -> &Cluster {
         self.observed
             .cluster
@@ -99,33 +112,55 @@ impl Seen {
     }
 }
 
-pub(super) async fn run(
-    cli: &GuideCli,
-    screen: Screen,
-    versions: &VersionData,
-) -> Result<ExitCode, Error> {
-    let mut user = User {
+pub(super) async fn run(cli: &GuideCli, screen: Screen) -> Result<ExitCode, Error> {
+    if !(prompt::can_ask()
+        && screen.err.terminal
+        && screen.format == Format::Human
+        && screen.shows_progress())
+    {
+        let command = Command::new(Command::BAOCTL, "upgrade rolling").args(&cli.arguments.cluster);
+        let command = cli
+            .typed
+            .keep(command.optional("-n", cli.target.namespace.as_ref()));
+        return Err(Error::new(
+            ExitCode::Usage,
+            "the guided upgrade needs a terminal that shows its questions",
+        )
+        .run(
+            "In a pipeline, use a subcommand. To see its plan, and the flags that it needs",
+            command.arg("--dry-run"),
+        ));
+    }
+    let versions =
+        version_data::load(cli.arguments.change.supplement.version_data.file.as_deref())?;
+    let user = User::new(
+        Box::new(Console(screen.err)),
         screen,
-        stop: signals::listen(None)?,
-        destinations: Destinations::default(),
-        suggestions: Suggestions::of(&cli.typed),
-    };
+        signals::listen(None)?,
+    );
     let selection = user.unless_stopped(choices::cluster(cli, &user)).await?;
+    Box::pin(run_in(Real, cli, &versions, user, selection)).await
+}
+
+pub(super) async fn run_in(
+    environment: impl Environment,
+    cli: &GuideCli,
+    versions: &VersionData,
+    mut user: User,
+    selection: Selection,
+) -> Result<ExitCode, Error> {
     let mut typed = cli.typed.clone().without("--to").without("--image");
     if selection.needs_kind {
         typed = typed.with("--kind statefulset");
     }
-    let context = user
-        .destinations
-        .connection(&cli.target)?
-        .context()
-        .map(str::to_owned);
+    let context = selection.context;
     // The user runs the printed commands later, when another context may be the current one.
     if let Some(context) = &context {
         typed = typed.with(format!("--context {context}"));
     }
     user.suggestions = Suggestions::of(&typed);
     let mut guide = Guide {
+        environment,
         cli,
         versions,
         user,
@@ -137,7 +172,12 @@ pub(super) async fn run(
         image: cli.arguments.image.clone(),
         typed,
         token: Token::Found,
+        has_checked_token: false,
         has_paused: Cell::new(false),
+        known_pause: None,
+        in_menu: &[],
+        shown: Vec::new(),
+        last_trial: Rc::default(),
         risk: None,
     };
     let ended = Box::pin(guide.upgrade()).await;
@@ -158,11 +198,12 @@ fn unexpected(command: &Command) -> Error {
     Error::new(ExitCode::Usage, format!("cannot run `{command}`"))
 }
 
-impl Guide<'_> {
+impl<E: Environment> Guide<'_, E> {
     async fn upgrade(&mut self) -> Result<ExitCode, Error> {
         let mut seen = self.look().await?;
         let from = choices::running(&seen);
         self.introduce(&seen, from.as_ref());
+        self.known_pause.clone_from(&seen.cluster().pause_requested);
         if seen.cluster().has_unfinished_repair() && seen.has_unfinished_migration().await {
             match Box::pin(self.finish_migration()).await? {
                 ExitCode::Ok => seen = self.look().await?,
@@ -184,10 +225,8 @@ impl Guide<'_> {
             return Box::pin(self.replace_pods()).await;
         }
         self.use_strategy(seen.cluster());
-        self.to = self.version(&seen).await?;
-        if let Some(from) = from
-            .as_ref()
-            .filter(|_| self.to.is_none() && !seen.has_outdated_pods())
+        if !Box::pin(self.choose_change(&seen)).await?
+            && let Some(from) = &from
         {
             self.user.say(&format!(
                 "baoctl knows no version to upgrade {from} to ({}). To name one, pass --to \
@@ -216,7 +255,7 @@ impl Guide<'_> {
         Ok(code)
     }
 
-    fn introduce(&self, seen: &Seen, from: Option<&Version>) {
+    fn introduce(&self, seen: &Seen<E>, from: Option<&Version>) {
         let cluster = seen.cluster();
         let name = seen.session.kubernetes.server.describe(&self.cluster);
         let version = from.map_or_else(|| "an unknown version".to_owned(), ToString::to_string);
@@ -235,11 +274,29 @@ impl Guide<'_> {
 
     /// Checks the cluster as it is now, and runs the upgrade, which asks for the last confirmation.
     async fn replace_pods(&mut self) -> Result<ExitCode, Error> {
-        let (session, _) = Box::pin(self.check()).await?;
+        let (session, findings) = Box::pin(self.check()).await?;
         self.user.unless_stopped(async { Ok(()) }).await?;
-        self.user.say("");
-        questions::discard_input();
-        upgrade::run_on(&self.request()?, &session).await
+        self.shown.extend(
+            findings
+                .into_iter()
+                .filter(|it| self.in_menu.contains(&it.id.as_str())),
+        );
+        let unchecked = Box::pin(self.withhold_token(&session)).await?;
+        let (request, is_running) = (self.request()?, Cell::new(true));
+        let run = async {
+            let ended = self
+                .environment
+                .upgrade(request, &session, Audience::Guided(self.shown.clone()))
+                .await;
+            is_running.set(false);
+            ended
+        };
+        let login = async { Self::log_in_later(unchecked?, &session, &is_running).await };
+        let (ended, token) = futures::join!(Box::pin(run), Box::pin(login));
+        if let Some(token) = token {
+            self.token = token;
+        }
+        ended
     }
 
     fn answer(&mut self, flag: &str) {
@@ -276,123 +333,26 @@ impl Guide<'_> {
         })
     }
 
-    async fn open(&self, token: Option<GivenToken>) -> Result<RealSession, Error> {
-        let session = Box::pin(upgrade::connect_with(
-            &self.user.destinations,
-            &self.request()?,
-            token,
-        ))
+    async fn open(&self, token: Option<TokenOf<E>>) -> Result<SessionOf<E>, Error> {
+        let mut session = Box::pin(
+            self.environment
+                .connect(&self.user, &self.request()?, token),
+        )
         .await?;
+        session.last_trial = Rc::clone(&self.last_trial);
         match &session.no_trust {
             Some(error) => Err(error.repeated()),
             None => Ok(session),
         }
     }
 
-    async fn look(&self) -> Result<Seen, Error> {
+    async fn look(&self) -> Result<Seen<E>, Error> {
         self.user.unless_stopped(self.observe()).await
     }
 
-    async fn observe(&self) -> Result<Seen, Error> {
+    async fn observe(&self) -> Result<Seen<E>, Error> {
         let session = self.open(Some(TokenSource::None)).await?;
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         Ok(Seen { session, observed })
-    }
-
-    fn print_pipeline(&self, seen: &Seen, from: Option<&Version>) {
-        let is_irreversible = from
-            .zip(self.to.as_ref())
-            .is_some_and(|(a, b)| is_one_way(a, b));
-        let command = self.command();
-        let accept = Some("--accept-one-way").filter(|it| is_irreversible && !command.has_flag(it));
-        let holds = seen.session.kubernetes.kube.chart_hold() != ChartHold::Unneeded;
-        let pause = Command::baoctl("pause", &self.cluster).arg("--require-hold");
-        let mut steps = Vec::from_iter(holds.then(|| NextStep::run("Hold the rollout", pause)));
-        let description = match seen.template_image() {
-            Some(_) => "Apply the values, and then run, with a limited token in BAO_TOKEN",
-            None => "Run",
-        };
-        steps.push(NextStep::run(
-            description,
-            command.args(accept).arg("--yes"),
-        ));
-        self.user.advise("To do the same in a pipeline", &steps);
-    }
-
-    /// Revokes the token. If the upgrade has not finished, names what remains, and how to continue.
-    async fn end(&mut self, ended: Result<ExitCode, Error>) -> Result<ExitCode, Error> {
-        let had_token = matches!(self.token, Token::Temporary(_));
-        self.revoke_token().await;
-        if matches!(ended, Ok(ExitCode::Ok)) {
-            return ended;
-        }
-        let now = tokio::time::timeout(POLL * 3, Box::pin(self.observe())).await;
-        let now = now.ok().and_then(Result::ok);
-        // A run or a migration that has begun prints its own state, but its commands lack the token.
-        let is_recorded = now
-            .as_ref()
-            .is_some_and(|it| it.cluster().run != Fact::Known(None));
-        let (notes, resume) = if is_recorded {
-            (Vec::new(), None)
-        } else {
-            self.remains(now.as_ref())
-        };
-        if notes.is_empty() && resume.is_none() && !(is_recorded && had_token) {
-            return ended;
-        }
-        let again = self.cli.typed.keep(Command::guided_upgrade(&self.cluster));
-        let again = NextStep::run("To continue with the guide", again);
-        let steps: Vec<NextStep> = notes.into_iter().chain([again]).chain(resume).collect();
-        ended
-            .inspect(|_| self.user.advise("Next", &steps))
-            .map_err(|error| error.steps(steps))
-    }
-
-    /// What this or an earlier command has left, and the step that ends a pause. `now` is `None` if
-    /// the cluster cannot be read.
-    fn remains(&self, now: Option<&Seen>) -> (Vec<NextStep>, Option<NextStep>) {
-        let pending = now
-            .filter(|it| it.has_outdated_pods())
-            .and_then(Seen::template_image);
-        let is_held = now.is_some_and(|it| it.partition() == Some(ALL_PODS));
-        let note = match pending {
-            Some(image) if is_held => Some(format!(
-                "The rollout of the new template, with {image}, stays held until you upgrade or \
-                 revert your values"
-            )),
-            Some(image) if now.is_some_and(|it| it.partition().is_some()) => Some(format!(
-                "The rollout is not held, so Kubernetes replaces the pods with {image}"
-            )),
-            Some(image) => Some(format!(
-                "A pod that restarts gets the new template, with {image}, without checks"
-            )),
-            None => None,
-        };
-        let notes = note.into_iter().chain(
-            self.risk
-                .clone()
-                .filter(|it| pending.is_none() || it == migration::RESTART),
-        );
-        let is_paused = now.map_or(self.has_paused.get(), |it| {
-            let reason = it
-                .cluster()
-                .pause_requested
-                .as_ref()
-                .map(|it| it.reason.as_deref());
-            reason.is_some_and(|it| it == Some(remark::GUIDE_WAITS) || self.has_paused.get())
-        });
-        let hold = if is_held {
-            ", and its rollout held"
-        } else {
-            ""
-        };
-        // `resume` refuses to release a changed template.
-        let resume = (is_paused && !(is_held && pending.is_some())).then(|| {
-            NextStep::run(
-                format!("The cluster stays paused{hold}. To end that without upgrading"),
-                Command::baoctl(RESUME, &self.cluster),
-            )
-        });
-        (notes.map(NextStep::note).collect(), resume)
     }
 }

@@ -7,21 +7,17 @@ use std::{
 
 use futures::future::{Either, select};
 
+use super::terminal::{Answer, Terminal};
 use crate::{
-    commands::{connect::Destinations, output::suggestions::Suggestions, process::input},
+    commands::{connect::Destinations, output::suggestions::Suggestions},
     engine::{Stop, StopReason},
     error::Error,
     model::{exit_code::ExitCode, next_step::NextStep},
-    ui::{
-        Screen, outcome,
-        questions::{self, Keyboard, Unanswered},
-        status_line::StatusLine,
-        style::{Look, Tone},
-    },
+    ui::{Screen, outcome, questions::Unanswered, status_line::StatusLine, style::Tone},
 };
 
-/// Writes to the terminal are not checked. If it is gone, the next question fails.
-pub(super) struct User {
+pub(in crate::commands) struct User {
+    pub(super) terminal: Box<dyn Terminal>,
     pub(super) screen: Screen,
     pub(super) stop: Stop,
     /// The context and the cluster that the user started with.
@@ -39,6 +35,27 @@ pub(super) fn declined() -> Error {
 }
 
 impl User {
+    pub(in crate::commands) fn new(
+        terminal: Box<dyn Terminal>,
+        screen: Screen,
+        stop: Stop,
+    ) -> Self {
+        Self {
+            terminal,
+            screen,
+            stop,
+            destinations: Destinations::default(),
+            suggestions: Suggestions::default(),
+        }
+    }
+
+    pub(super) fn print(&self, write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) {
+        let mut text = Vec::new();
+        if write(&mut text).is_ok() {
+            self.terminal.print(&text);
+        }
+    }
+
     /// Runs work that can be abandoned at any point, until a signal arrives or the cluster is replaced.
     pub(super) async fn unless_stopped<T>(
         &self,
@@ -52,30 +69,26 @@ impl User {
     }
 
     pub(super) fn say(&self, text: &str) {
-        let _ = writeln!(
-            io::stderr(),
-            "{}",
-            self.screen.err.line("", Tone::Normal, text)
-        );
+        self.print(|out| writeln!(out, "{}", self.screen.err.line("", Tone::Normal, text)));
     }
 
     /// Like `say`, after an empty line.
     pub(super) fn begin(&self, text: &str) {
-        let _ = writeln!(io::stderr());
+        self.say("");
         self.say(text);
     }
 
     /// Prints lines that the user copies, so they are not wrapped.
-    pub(super) fn quote(&self, lines: &[String]) {
+    pub(super) fn quote(&self, text: &str) {
         let look = self.screen.err;
-        let lines = lines.iter().map(|it| look.paint(Tone::Strong, it));
+        let lines = text.lines().map(|it| look.paint(Tone::Strong, it));
         let text = lines.collect::<Vec<_>>().join("\n  ");
-        let _ = writeln!(io::stderr(), "\n  {text}");
+        self.print(|out| writeln!(out, "  {text}"));
     }
 
     pub(super) fn advise(&self, title: &str, steps: &[NextStep]) {
         let steps = self.suggestions.steps(steps);
-        let _ = outcome::steps(&mut io::stderr(), self.screen.err, title, &steps);
+        self.print(|out| outcome::steps(out, self.screen.err, title, &steps));
     }
 
     /// Shows what baoctl is doing, until the result is dropped.
@@ -89,25 +102,22 @@ impl User {
         Some(line)
     }
 
-    pub(super) async fn ask<T: Send + 'static>(
+    pub(super) async fn ask<T>(
         &self,
-        question: impl FnOnce(Look) -> Result<T, Unanswered> + Send + 'static,
+        question: impl FnOnce(&dyn Terminal) -> Answer<T>,
     ) -> Result<T, Error> {
-        let look = self.screen.err;
         let asked = async {
-            let _keyboard = Keyboard::take()?;
-            match input::answer(move || question(look)).await {
-                Some(Ok(answer)) => Ok(answer),
-                Some(Err(Unanswered::Interrupt)) => {
-                    let _ = writeln!(io::stderr());
-                    Err(stopped(StopReason::Interrupted))
+            question(&*self.terminal).await.map_err(|why| match why {
+                Unanswered::Interrupt => {
+                    self.say("");
+                    stopped(StopReason::Interrupted)
                 }
-                Some(Err(Unanswered::Terminal(why))) => Err(Error::new(
+                Unanswered::Terminal(why) => Error::new(
                     ExitCode::Unexpected,
                     format!("cannot prompt on the terminal: {why}"),
-                )),
-                Some(Err(Unanswered::Escape)) | None => Err(declined()),
-            }
+                ),
+                Unanswered::Escape => declined(),
+            })
         };
         self.unless_stopped(asked).await
     }
@@ -115,8 +125,7 @@ impl User {
     /// States the consequence, and fails unless the user accepts it.
     pub(super) async fn require(&self, consequence: &str, question: &str) -> Result<(), Error> {
         self.begin(consequence);
-        let question = question.to_owned();
-        let is_accepted = self.ask(move |look| questions::confirm(look, &question));
+        let is_accepted = self.ask(|it| it.confirm(question.to_owned()));
         is_accepted.await?.then_some(()).ok_or_else(declined)
     }
 }

@@ -1,26 +1,20 @@
 //! Shows the change to the user's Helm values, and waits until the user's own tool has applied it.
 
-use super::{Guide, POLL, RealSession, Seen, user::sentence};
+use super::{
+    Guide, Seen,
+    environment::{Environment, SessionOf},
+};
 use crate::{
     commands::{
         pause::{self, Rollout},
         preflight::{flags::unused, proposal},
         snapshot,
     },
-    decide::{
-        assessment::assess,
-        diagnosis::stall::{self, Causes},
-        facts::{image_version, storage_advice::Release},
-    },
-    engine::{
-        self,
-        examine::{Examine as _, Occasion},
-    },
+    decide::facts::{image_version, storage_advice::Release},
     error::Error,
     model::{
-        assessment::Problem,
-        chart::TemplateOwner,
-        chart_hold::{ALL_PODS, ChartHold},
+        chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nested},
+        chart_hold::ChartHold,
         check_id,
         command::Command,
         exit_code::ExitCode,
@@ -32,7 +26,7 @@ use crate::{
         server_config::Server,
         version::Version,
     },
-    ports::{Clock as _, Freshness, Inspection, Workloads as _},
+    ports::{Inspection, Workloads as _},
 };
 
 pub(super) const APPLIED: &str = "your values are applied";
@@ -76,7 +70,7 @@ pub(super) fn has_target(observed: &Observation, to: &Version) -> bool {
     images.any(|it| it != image && !image::is_mirror(it, image))
 }
 
-impl Seen {
+impl<E: Environment> Seen<E> {
     pub(super) async fn server(&self) -> Option<Server> {
         let (kube, set) = (self.session.ports().kube, self.observed.voters.known()?);
         let servers = kube.servers(self.cluster(), set, Inspection::Objects).await;
@@ -86,22 +80,16 @@ impl Seen {
     pub(super) fn partition(&self) -> Option<u32> {
         self.observed.voters.known()?.partition()
     }
-
-    async fn refresh(&mut self) -> Result<(), Error> {
-        self.session.kubernetes.clock.sleep(POLL).await;
-        self.observed = Box::pin(engine::observe(self.session.ports(), Freshness::Fresh)).await;
-        Ok(())
-    }
 }
 
-impl Guide<'_> {
+impl<E: Environment> Guide<'_, E> {
     /// Checks and tries the new image, and then has the user apply it.
     pub(super) async fn change_image(&mut self, to: &Version) -> Result<(), Error> {
         let (session, mut findings) = Box::pin(self.check()).await?;
         // The next step holds the rollout, and the plan repeats the accepted risks.
         findings.retain(|it| it.id != check_id::CHART_STRATEGY || it.verdict != Verdict::Warn);
-        self.user.begin("The checks pass.");
-        self.show(&findings);
+        self.user.say("The checks pass.");
+        self.show_warnings(findings);
         Box::pin(self.save_early_snapshot(&session)).await?;
         self.hold(&self.look().await?).await?;
         let mut seen = self.look().await?;
@@ -117,14 +105,26 @@ impl Guide<'_> {
                  this tag.",
             );
         }
-        self.request_values(&seen, "Set this", &image_values(&current, &next))
+        let (chart, values) = (
+            seen.session.kubernetes.kube.installed_chart().await,
+            image_values(&current, &next).join("\n"),
+        );
+        let (action, values) = match &chart {
+            Some(chart) => ("Set this", nested(&chart.path, &values)),
+            None => (
+                "If a parent chart includes OpenBao, the following belongs below that \
+                 dependency's name. Set this",
+                values,
+            ),
+        };
+        self.request_values(&seen, chart.as_ref(), action, &values)
             .await;
         self.risk = Some(format!(
             "Once your values have {to}, a pod that restarts can start with it, without checks. \
              Finish the upgrade soon, or keep the old image in your values"
         ));
         let mut reported = current;
-        let is_applied = async |seen: &Seen| {
+        let is_applied = async |seen: &Seen<E>| {
             let image = seen.template_image().filter(|it| *it != reported);
             if has_target(&seen.observed, to) {
                 return Ok(());
@@ -134,12 +134,13 @@ impl Guide<'_> {
                 format!("The template now has {image}, which is not {to}.")
             }))
         };
-        self.wait(&mut seen, APPLIED, is_applied).await
+        self.wait(&mut seen, (APPLIED, "the pod template's image"), is_applied)
+            .await
     }
 
     /// Once the values are applied, a pod that restarts can make the upgrade irreversible before the
     /// run has taken its snapshot.
-    async fn save_early_snapshot(&self, session: &RealSession) -> Result<(), Error> {
+    async fn save_early_snapshot(&self, session: &SessionOf<E>) -> Result<(), Error> {
         let Some(mut name) = self.request()?.change.run.snapshot else {
             return Ok(());
         };
@@ -149,16 +150,15 @@ impl Guide<'_> {
         session
             .leaving_no_token(self.user.unless_stopped(saved))
             .await?;
-        self.user.begin(&format!(
-            "Saved {}, in case a pod restarts with the new version before the upgrade takes its \
-             own snapshot.",
+        self.user.say(&format!(
+            "Saved {}, in case a pod restarts with the new version too soon.",
             file.display()
         ));
         Ok(())
     }
 
     /// With `RollingUpdate`, keeps Kubernetes from replacing the pods when the values are applied.
-    pub(super) async fn hold(&self, seen: &Seen) -> Result<(), Error> {
+    pub(super) async fn hold(&self, seen: &Seen<E>) -> Result<(), Error> {
         let kubernetes = &seen.session.kubernetes;
         if kubernetes.kube.chart_hold() == ChartHold::Unneeded {
             return Ok(());
@@ -178,7 +178,13 @@ impl Guide<'_> {
     }
 
     /// Shows `lines`, which the user puts into their values, and how to apply those.
-    pub(super) async fn request_values(&self, seen: &Seen, action: &str, lines: &[String]) {
+    pub(super) async fn request_values(
+        &self,
+        seen: &Seen<E>,
+        chart: Option<&InstalledChart>,
+        action: &str,
+        lines: &str,
+    ) {
         let cluster = seen.cluster();
         let owner = cluster.template_owner();
         let whose = owner.map(|it| format!(" for {it}")).unwrap_or_default();
@@ -186,7 +192,17 @@ impl Guide<'_> {
         self.user.quote(lines);
         let server = seen.server().await;
         let release = server.as_ref().map(|server| Release { cluster, server });
-        let apply = release.map(|it| it.apply("Change nothing else"));
+        let apply = match (owner, chart) {
+            (Some(TemplateOwner::HelmRelease(name)), Some(chart)) => Some(NextStep::run(
+                format!(
+                    "Apply only that change. CHART is your {} chart, and VALUES has all your \
+                     values",
+                    chart.name
+                ),
+                helm_upgrade_to(name, &cluster.reference.namespace, Some(&chart.version)),
+            )),
+            _ => release.map(|it| it.apply("Change nothing else")),
+        };
         let mut steps = Vec::from_iter(apply);
         if let Some(TemplateOwner::HelmRelease(name)) = owner {
             let command = Command::new(Command::HELM, "get values").arg(name);
@@ -198,65 +214,6 @@ impl Guide<'_> {
             ));
         }
         self.user.advise("Then, in another terminal", &steps);
-    }
-
-    /// Observes the cluster until `is_met` succeeds. Its error can have a message for the user.
-    pub(super) async fn wait(
-        &self,
-        seen: &mut Seen,
-        condition: &str,
-        mut is_met: impl AsyncFnMut(&Seen) -> Result<(), Option<String>>,
-    ) -> Result<(), Error> {
-        let (mut busy, mut unread) = (None, None);
-        let (mut causes, mut problems) = (Causes::default(), Vec::<Problem>::new());
-        let mut checked_at = seen.session.kubernetes.clock.monotonic();
-        loop {
-            // A sync or another user can end the hold, or switch to RollingUpdate, at any time.
-            if seen.partition().is_some_and(|it| it < ALL_PODS) {
-                busy = None;
-                self.user
-                    .begin("Kubernetes is now free to replace the pods without checks.");
-                self.hold(seen).await?;
-            }
-            let failure = seen.observed.voters.unknown().map(str::to_owned);
-            let message = match &failure {
-                Some(_) if failure == unread => None,
-                Some(why) => Some(format!("The StatefulSet cannot be read: {why}")),
-                None => match is_met(seen).await {
-                    Ok(()) => break,
-                    Err(message) => message,
-                },
-            };
-            unread = failure;
-            if let Some(message) = message {
-                busy = None;
-                self.user.say(&message);
-            }
-            // These were found before the last observation, so the awaited change is not among them.
-            for problem in problems.drain(..) {
-                busy = None;
-                self.user.advise(
-                    &format!("Problem: {}", problem.message),
-                    &problem.advice().collect::<Vec<_>>(),
-                );
-            }
-            let text = format!("waiting until {condition}; press Ctrl-C to stop");
-            busy.get_or_insert_with(|| self.user.busy(&text));
-            if seen.session.kubernetes.clock.monotonic() >= checked_at + stall::INTERVAL {
-                let examiner = seen.session.examiner();
-                let evidence =
-                    async { Ok(examiner.examine(&seen.observed, Occasion::Run(None)).await) };
-                problems = causes.news(assess(
-                    &seen.observed,
-                    &self.user.unless_stopped(evidence).await?,
-                ));
-                checked_at = seen.session.kubernetes.clock.monotonic();
-            }
-            self.user.unless_stopped(seen.refresh()).await?;
-        }
-        drop(busy);
-        self.user.begin(&sentence(condition));
-        Ok(())
     }
 }
 

@@ -19,7 +19,8 @@ use crate::{
     event::Event,
     model::{exit_code::ExitCode, halt_cause::SharedCause},
     ui::{
-        Renderer, Screen, document::Document, junit, outcome, report::Report, style::Look, summary,
+        Renderer, Screen, audience::Audience, document::Document, junit, outcome, report::Report,
+        style::Look, summary,
     },
 };
 
@@ -78,10 +79,11 @@ pub(crate) fn check(files: &ReportArgs) -> Result<(), Error> {
 pub(crate) fn beside(
     screen: Screen,
     files: &ReportArgs,
+    audience: Audience,
     cause: SharedCause,
 ) -> Box<dyn Renderer + Send> {
     Box::new(Reported {
-        screen: screen.renderer_with(cause),
+        screen: screen.renderer_with(audience, cause),
         look: screen.err,
         files: files.clone(),
         report: Report::default(),

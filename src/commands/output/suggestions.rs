@@ -3,6 +3,7 @@
 
 use crate::{
     cli::{target::TargetArgs, typed::Typed},
+    commands::connect::session::Session,
     decide::facts::unseal,
     event::{Event, EventKind},
     k8s::OperatorAccount,
@@ -14,6 +15,7 @@ use crate::{
         halt::Halt,
         next_step::{self, NextStep},
         platform::Platform,
+        pod_client::PodClients,
     },
     ui::document::{Document, ErrorBody},
 };
@@ -32,6 +34,7 @@ pub(crate) struct Suggestions {
     namespace: Option<String>,
     /// What manages the cluster, once that is known.
     platform: Option<Platform>,
+    clients: PodClients,
 }
 
 impl Suggestions {
@@ -61,6 +64,12 @@ impl Suggestions {
         self
     }
 
+    /// Like `on`, and also uses what the session learns about the servers' listeners.
+    pub(crate) fn within<T, C>(mut self, session: &Session<T, C>) -> Self {
+        self.clients = session.clients.clone();
+        self.on(session.cluster.platform())
+    }
+
     /// Adds the user's flags to a suggested command.
     pub(crate) fn command(&self, command: Command) -> Command {
         if let Some((outer, inner)) = command.split_loop() {
@@ -68,7 +77,7 @@ impl Suggestions {
         }
         match command.program.as_str() {
             Command::BAOCTL => self.for_baoctl(command),
-            Command::KUBECTL => self.for_kubectl(command),
+            Command::KUBECTL => self.for_kubectl(self.clients.complete(command)),
             Command::HELM => {
                 let earlier = command.clone();
                 let flags = self.typed.connection().filter(|it| !earlier.has_flag(it.1));

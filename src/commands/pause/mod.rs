@@ -27,11 +27,12 @@ use crate::{
     model::{
         chart_hold::ChartHold, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
         halt_cause::SharedCause, intent::DriverChange, next_step::NextStep, pause::PauseRequest,
-        repair::Repair,
+        remark, repair::Repair,
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
         Format, Screen,
+        audience::Audience,
         document::{Document, UpgradeResult},
     },
 };
@@ -132,6 +133,8 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
         }
         if let Some(request) = &cluster.pause_requested
             && (Conventions::of(&cluster).pause.is_in_effect)(&cluster)
+            // A guide ends its own pause, so that one must not stand for a user's.
+            && (request.reason.as_deref() != Some(remark::GUIDE_WAITS) || reason == Some(remark::GUIDE_WAITS))
         {
             result.message = Some(format!("the cluster was already paused by {request}"));
             is_own_pause = request.by == by;
@@ -225,6 +228,7 @@ pub(super) async fn end_lone_pause(
     let mut shows = reports::beside(
         request.screen.quiet(),
         &request.change.reports,
+        Audience::Anyone,
         SharedCause::default(),
     );
     shown(shows.close(&document), ExitCode::Ok).map(Some)

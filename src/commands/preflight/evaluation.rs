@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, path::Path, time::Duration};
 
-use super::{proposal::Proposal, retry::Retry, saved_snapshot, settings};
+use super::{proposal::Proposal, retry::Retry, saved_snapshot, settings, unseal_test};
 use crate::{
     bao::Transport,
     commands::{
@@ -25,7 +25,7 @@ use crate::{
         change::Aspect,
         check_id,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         intent::Intent,
         observation::Observation,
         probe::Target,
@@ -201,6 +201,13 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
         let mut findings = check_with(&preflight, &supplement, &evidence);
+        if let Some(finding) = findings
+            .iter_mut()
+            .find(|it| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn)
+            && let Some(failure) = Box::pin(unseal_test::failure(session, &survey.observed)).await
+        {
+            *finding = failure;
+        }
         self.check_snapshot_file(run, &mut findings);
         self.check_saved_snapshot(run, &survey.observed, &mut findings);
         (

@@ -11,6 +11,7 @@ mod retry;
 mod saved_snapshot;
 pub(super) mod settings;
 mod targets;
+pub(super) mod unseal_test;
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -65,7 +66,7 @@ use crate::{
         finding::{Finding, Verdict},
         fleet::FleetStrategy,
         halt_cause::SharedCause,
-        intent::{Intent, OrderChoice, StepDownVia},
+        intent::{DriverChange, Intent, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
         run_kind::RunKind,
@@ -76,6 +77,7 @@ use crate::{
     ports::Clock,
     ui::{
         Screen,
+        audience::Audience,
         document::{Document, PreflightReport},
     },
 };
@@ -112,23 +114,35 @@ pub(super) async fn run(
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
+    // A trial needs the login for the cluster's mounts, and creates a pod in any case.
+    if supplement.trial == TrialArgs::Forced {
+        session.kubernetes.kube.allow_account_creation();
+    }
     let work = Box::pin(async {
         let extras = Extras {
             manifests: manifests.as_ref(),
             trial: supplement.trial,
             screen: Some(screen),
-            is_guided: false,
+            ..Extras::default()
         };
         let report = report(&session, arguments, extras, versions, |it| {
             goal(arguments, it.cluster)
         });
         let report = Box::pin(report).await?;
-        let flags = Suggestions::of(&supplement.typed).on(session.cluster.platform());
+        if let Some(note) = session.kubernetes.kube.created_account() {
+            let _ = screen.note(&note);
+        }
+        let flags = Suggestions::of(&supplement.typed).within(&session);
         let document = flags.document(report);
         // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
         quiet.out.terminal |= is_quiet;
-        let mut shows = reports::beside(quiet, &arguments.reports, SharedCause::default());
+        let mut shows = reports::beside(
+            quiet,
+            &arguments.reports,
+            Audience::Anyone,
+            SharedCause::default(),
+        );
         let mut written = shows.close(&document);
         if matches!(&document, Document::PreflightReport(it) if it.findings.is_empty()) {
             let command = Command::baoctl("preflight", &session.cluster.reference);
@@ -155,6 +169,7 @@ pub(super) struct Extras<'a> {
     /// Whether the upgrade follows, and asks for confirmation. A template that is yet to be applied
     /// then gets the upgrade's trial as soon as the other checks pass.
     pub(super) is_guided: bool,
+    pub(super) takes_over: bool,
 }
 
 /// Runs the checks and returns the report. `goal` chooses which upgrade to check, given the
@@ -185,7 +200,12 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         }
     }
     let goal = goal(&first.beginning());
-    let choice = choose_on_any_storage(&goal, goal.driver_change(), &first.beginning())?;
+    let driver_change = if extras.takes_over {
+        DriverChange::FromOperator
+    } else {
+        goal.driver_change()
+    };
+    let choice = choose_on_any_storage(&goal, driver_change, &first.beginning())?;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |mut findings: Vec<Finding>, from, to| {
         findings.retain(|finding| check_ids::is_selected(&finding.id, &arguments.only));
@@ -221,7 +241,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         waivers,
         snapshot: arguments.snapshot.clone(),
         step_down: StepDownVia::Direct,
-        take_over: false,
+        take_over: extras.takes_over,
         end_pause: arguments.end_pause,
     };
     with_flags(&mut run, &intent, (resumed, false), &observed, first.now);
@@ -316,7 +336,7 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
     };
     // There is no plan that could name the init containers and the audit sinks.
     let _ = screen.note(&format!("trial: baoctl will {}", planned.step()));
-    Box::pin(planned.announced(screen, session, observed, access))
+    Box::pin(planned.reported(screen, session, observed, access))
         .await
         .findings
 }

@@ -16,7 +16,7 @@ use crate::{
     commands::{
         connect::session::{AccountJwt, Session},
         output::suggestions::Suggestions,
-        preflight::refusal::refusal,
+        preflight::{refusal::refusal, unseal_test},
         process::input,
         snapshot,
         trial::{self, LeaderAccess, Planned},
@@ -99,6 +99,11 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let mut warnings = plan.warnings;
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
+        warnings.extend(
+            Box::pin(unseal_test::failure(self.session, &view.observed))
+                .await
+                .map(|it| it.message),
+        );
         let mut planned = report(Some(&plan.repair), &view);
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
         if let Some(trial) = &trial {

@@ -225,7 +225,7 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
     let cluster = &session.cluster.reference;
     let mut flags = Suggestions::of(&cli.typed)
         .running(&cluster.namespace, kubernetes.operator.as_ref())
-        .on(session.cluster.platform());
+        .within(session);
     flags.own = Some(match &goal {
         Some(goal) => goal.command(cluster, request.file()),
         None => Command::baoctl("repair quorum", cluster),

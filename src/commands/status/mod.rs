@@ -113,7 +113,7 @@ pub(super) async fn run(
         .open_session(cluster, (&arguments.access, Use::Read), StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
-    let suggestions = Suggestions::of(&supplement.typed).on(session.cluster.platform());
+    let suggestions = Suggestions::of(&supplement.typed).within(&session);
     let observe = || Box::pin(observe(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;

@@ -39,7 +39,7 @@ use crate::{
     model::{assessment::Problem, exit_code::ExitCode, halt_cause::SharedCause},
     ports::Clock,
     ports::Freshness,
-    ui::{Renderer, background::Background, document::Document},
+    ui::{Renderer, audience::Audience, background::Background, document::Document},
 };
 
 /// Runs a request on a real cluster, with this process's screen and signals.
@@ -49,18 +49,24 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
         return Ok(code);
     }
     let session = open_session(&request, kubernetes, None).await?;
-    run_on(&request, &session).await
+    session.announce_credentials(request.screen);
+    run_on(&request, &session, Audience::Anyone).await
 }
 
 /// Like [`run`], on an open session.
 pub(super) async fn run_on(
     request: &Request,
     session: &Session<Tls, SystemClock>,
+    audience: Audience,
 ) -> Result<ExitCode, Error> {
-    session.announce_credentials(request.screen);
     let begun = Arc::new(Notify::new());
     let cause = SharedCause::default();
-    let screen = reports::beside(request.screen, &request.change.reports, cause.clone());
+    let screen = reports::beside(
+        request.screen,
+        &request.change.reports,
+        audience,
+        cause.clone(),
+    );
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
     let mut invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
@@ -155,12 +161,10 @@ impl Invocation {
     ) -> Self {
         let (events, receiver) = Events::channel();
         let cluster = &session.cluster;
-        let flags = Suggestions::of(&request.typed)
-            .on(cluster.platform())
-            .running(
-                &cluster.reference.namespace,
-                session.kubernetes.operator.as_ref(),
-            );
+        let flags = Suggestions::of(&request.typed).within(session).running(
+            &cluster.reference.namespace,
+            session.kubernetes.operator.as_ref(),
+        );
         Self {
             events,
             show: Show::new(renderer, receiver, flags),

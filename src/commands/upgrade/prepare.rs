@@ -143,7 +143,11 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     let trial = Box::pin(checks.plan_trial(&record, &mut evaluation)).await;
     let mut plan = plan(request, session, &record, &evaluation);
     let (mut survey, findings) = (evaluation.survey, evaluation.findings);
-    add_first_steps(&mut plan, request, trial.as_ref());
+    add_first_steps(
+        &mut plan,
+        request,
+        trial.as_ref().filter(|it| it.earlier(session).is_none()),
+    );
     let refused = refused(request, session, &plan, &findings)?;
     if request.dry_run {
         if refused.is_none() {
@@ -250,6 +254,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
         trial::update(&mut findings, later);
         emit_findings(events, session, &findings, plan).await;
         show.result.error = Some(error.body());
+        show.result.message = session.kubernetes.kube.created_account();
         Ok(Some(Prepared::Over(ExitCode::PreflightFailed)))
     }
 }

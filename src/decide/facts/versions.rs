@@ -41,12 +41,18 @@ pub(crate) fn offered<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Vers
         .collect()
 }
 
-/// The position of the newest offered release that skips no minor version, or else of the oldest.
-pub(crate) fn recommended(from: &Version, offered: &[&Version]) -> Option<usize> {
-    let (major, minor) = from.line();
-    let mut releases = offered.iter();
-    let near = releases.position(|it| it.line() <= (major, minor.saturating_add(1)));
-    near.or(offered.len().checked_sub(1))
+/// The offered releases, the recommended one first. That is a reversible one with every known fix, if
+/// there is one. The newest release that skips no minor version comes next.
+pub(crate) fn menu<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Version> {
+    let (mut offered, (major, minor)) = (offered(data, from), from.line());
+    let mut near = offered
+        .iter()
+        .copied()
+        .filter(|it| it.line() <= (major, minor.saturating_add(1)));
+    let next = near.clone().next().or(offered.last().copied());
+    let safe = near.find(|it| !data.is_irreversible(from, it) && data.advisories(it).is_empty());
+    offered.sort_by_key(|it| (Some(*it) != safe, Some(*it) != next));
+    offered
 }
 
 /// Whether the run has yet to pass a point of no return: the upgrade is irreversible, the record
@@ -101,20 +107,23 @@ mod tests {
     }
 
     #[test]
-    fn the_recommended_version_is_the_newest_that_skips_no_minor_version() {
+    fn the_recommended_version_is_reversible_if_that_has_every_fix() {
         let data = VersionData::built_in();
         let newest = |minor| {
             data.releases()
                 .into_iter()
                 .rfind(|it| it.line() == (2, minor))
         };
-        for (from, minor) in [("2.5.5", 6), ("2.6.2", 7), ("2.7.0", 7)] {
-            let offered = offered(data, &v(from));
-            let recommended = recommended(&v(from), &offered).map(|it| offered[it]);
-            assert_eq!(recommended, newest(minor), "{from}");
+        for (from, minor) in [("2.5.5", 6), ("2.6.2", 6), ("2.6.6", 7), ("2.7.0", 7)] {
+            assert_eq!(
+                menu(data, &v(from)).first().copied(),
+                newest(minor),
+                "{from}"
+            );
         }
+        assert_eq!(Some(menu(data, &v("2.6.2"))[1]), newest(7));
         assert!(!offered(data, &v("2.5.5")).contains(&&v("2.6.1")));
-        assert_eq!(recommended(&v("9.0.0"), &offered(data, &v("9.0.0"))), None);
+        assert!(menu(data, &v("9.0.0")).is_empty());
     }
 
     #[test]

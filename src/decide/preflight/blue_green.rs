@@ -191,8 +191,9 @@ fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun, kept_claims: &[String]
     if run.delete_leftover_volumes {
         return Finding::warn(ID, format!("{found}; the run deletes them"));
     }
-    Finding::fail(ID, found).remedy(
-        "A server on an old volume looks healthy but never joins the cluster. Pass \
-         --delete-leftover-volumes to delete these volumes and their data",
+    Finding::fail(ID, found).run(
+        "A server on an old volume looks healthy but never joins the cluster. To delete these \
+         volumes and their data",
+        super::with_image(preflight, &preflight.run.target.image).arg("--delete-leftover-volumes"),
     )
 }

@@ -70,6 +70,7 @@ use crate::model::{
     server_details::ServerDetails,
     survey::Survey,
     trial::TrialMode,
+    upgrade_line::{Opening, UpgradeLine},
     version_data::VersionData,
     waiver::Waiver,
 };
@@ -283,6 +284,27 @@ fn without_login(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
              the first change",
         )
     })
+}
+
+/// The command that runs this upgrade with `image`. A hint must not only name a flag that `resume` or
+/// `preflight` lacks.
+fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
+    let (run, cluster) = (preflight.run, &preflight.intent.cluster);
+    let opening = match run.kind() {
+        kind if kind.changes_membership() => Opening::BlueGreen,
+        kind if kind.is_on_chart() => Opening::SetImage,
+        _ => Opening::Rolling,
+    };
+    let command = UpgradeLine {
+        opening,
+        image: Some(image),
+        ..UpgradeLine::of(run, cluster)
+    }
+    .command();
+    let takes_over = preflight.intent.take_over && !command.has_flag("--take-over");
+    command
+        .args(takes_over.then_some("--take-over"))
+        .words(run.verify_flag())
 }
 
 /// The step that prints the Role for this kind of run.

@@ -142,11 +142,11 @@ fn verification(
             "the cluster requires image verification, but this run writes {image} to a \
              StatefulSet without the operator, and baoctl does not verify signatures"
         );
-        Finding::fail(VERIFICATION, message).remedy(format!(
+        Finding::fail(VERIFICATION, message).run(
             "Verify the image with `cosign verify` and the key or identity of \
-             spec.imageVerification. Then pass its digest with --image REPOSITORY@sha256:DIGEST \
-             and --ignore-check {VERIFICATION}"
-        ))
+             spec.imageVerification. Then put its digest in IMAGE, as REPOSITORY@sha256:DIGEST",
+            super::with_image(preflight, "IMAGE").flag("--ignore-check", VERIFICATION),
+        )
     })
 }
 
@@ -169,6 +169,9 @@ fn pinned(preflight: &Preflight<'_>, cluster: &Cluster, policy: ImageFailurePoli
         } else {
             Verdict::Fail
         };
-        Finding::new(PINNED, verdict, message).remedy("Pass --image REPOSITORY@sha256:DIGEST")
+        Finding::new(PINNED, verdict, message).run(
+            "Replace IMAGE with REPOSITORY@sha256:DIGEST, and run",
+            super::with_image(preflight, "IMAGE"),
+        )
     })
 }

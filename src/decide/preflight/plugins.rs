@@ -12,6 +12,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         next_step::NextStep,
+        remark,
         server_config::Plugin,
     },
 };
@@ -44,7 +45,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
             return Finding::unknown(ID, unread(&format!("reading the mounts failed: {why}")));
         }
         _ => {
-            return Finding::warn(ID, unread("the mounts were not read"))
+            return Finding::warn(ID, unread(remark::MOUNTS_UNREAD))
                 .steps(list_mounts())
                 .remedy("Alternatively, use a token that can read the mounts")
                 .steps([print_policy()]);

@@ -2,6 +2,7 @@
 
 use super::{
     Preflight, Supplement, config::evaluate_pending, is_before_point_of_no_return, plugins, seal,
+    with_image,
 };
 use crate::{
     decide::{
@@ -13,6 +14,7 @@ use crate::{
             },
         },
         operator::rendering,
+        run_choice::swap_tag,
         safety::irreversible,
     },
     model::{
@@ -178,7 +180,7 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
         return Finding::pass(ID, message);
     }
     let ids = Some(data.advisories(to)).filter(|ids| ids.len() > NAMED_ADVISORIES);
-    let list = ids.map(|ids| NextStep::note(format!("Review {}", ids.join(", "))));
+    let list = ids.map(|ids| NextStep::note(format!("{} {}", remark::REVIEW, ids.join(", "))));
     Finding::warn(ID, message).remedy(remedy).steps(list)
 }
 
@@ -218,13 +220,13 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
         if let Some((message, instead)) = run.from_image.as_deref().and_then(discontinued) {
             return Finding::fail(ID, message)
                 .remedy(instead)
-                .remedy("Specify the image with --image");
+                .run("Specify the image", with_image(preflight, "IMAGE"));
         }
         return Finding::fail(
             ID,
             "the target image cannot be derived from the current image",
         )
-        .remedy("Specify the image with --image");
+        .run("Specify the image", with_image(preflight, "IMAGE"));
     }
     let observed = &preflight.survey.observed;
     if let Some(tag) = image_version::contradiction(image, to, observed) {
@@ -232,7 +234,13 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
             ID,
             format!("{image} is tagged {tag}, but the target version is {to}"),
         )
-        .remedy("Specify the image of the target version with --image");
+        .run(
+            "Specify the image of the target version",
+            with_image(
+                preflight,
+                swap_tag(image, &tag, to).as_deref().unwrap_or("IMAGE"),
+            ),
+        );
     }
     // Only warn about an image that OpenBao does not publish, because the user may have built it.
     if let Some((message, instead)) = discontinued(image) {

@@ -46,6 +46,8 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
     for finding in &mut *findings {
         let id = finding.id.as_str();
         *finding = match id {
+            // The guide asks for these flags before it migrates.
+            _ if preflight.invoker.asked && !finding.missing_flags.is_empty() => continue,
             _ if OF_A_RUN.contains(&id) || check_id::OF_RAFT.contains(&id) => {
                 Finding::skipped(id, format!("the servers use {storage} storage"))
             }

@@ -20,6 +20,7 @@ use crate::{
         halt::Halt,
         halt_cause::HaltCause,
         observation::Observation,
+        remark,
         workload::Pod,
     },
     ports::{BaoNodes, Clock, PortError, Probes, Workloads},
@@ -116,9 +117,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let warning = match outcome {
             Ok(Outcome::Same(Coverage::Requests)) => return None,
             Ok(Outcome::Same(Coverage::Log)) if is_patch => return None,
-            Ok(Outcome::Same(Coverage::Log)) => "some mounts could not be requested from the new \
-                                                 servers, so only their logs were checked"
-                .to_owned(),
+            Ok(Outcome::Same(Coverage::Log)) => remark::MOUNTS_BY_LOG.to_owned(),
             Ok(Outcome::Same(Coverage::Incomplete)) => "some mounts were not checked: they could \
                                                         not be requested from a new server, and \
                                                         its log does not show them"

@@ -2,5 +2,6 @@
 
 pub(super) mod cluster;
 mod hold;
+mod release;
 pub(super) mod remains;
 pub(super) mod run_store;

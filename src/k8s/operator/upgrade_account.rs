@@ -54,11 +54,20 @@ impl<C: Clock + 'static> Kube<C> {
                 made = wire::patch(&self.locked, &what, &path, merge, &open, real).await;
             }
         }
+        self.has_created_account.set(made.is_ok());
         match made {
             // A conflict means that the operator created the account first.
             Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
             Err(error) => Err(error),
         }
+    }
+
+    /// Says that this command has created the account, if it has.
+    pub(crate) fn created_account(&self) -> Option<String> {
+        let name = names::upgrade_account(&self.reference);
+        self.has_created_account
+            .get()
+            .then(|| format!("baoctl has created ServiceAccount {name} for its login"))
     }
 
     /// Builds the account as the operator would. Without the owner reference or the role label, a

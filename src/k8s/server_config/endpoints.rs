@@ -69,10 +69,16 @@ impl<C: Clock + 'static> Kube<C> {
             running: [].into(),
             next: endpoint(next),
             certificate_file: certificate(next),
+            certificate_files: [].into(),
+            route,
             authorities: config.next.authorities.clone(),
         };
         let mut guesses = Vec::new();
         for (server, details) in servers.iter().zip(&details) {
+            let file = choose(route, &details.next, gap, template).and_then(certificate);
+            endpoints
+                .certificate_files
+                .extend(file.map(|it| (server.pod.to_string(), it)));
             let pod = pods
                 .iter()
                 .find(|pod| pod.name_any() == server.pod.as_str());
@@ -88,6 +94,9 @@ impl<C: Clock + 'static> Kube<C> {
                 choose(route, details, config.gap.as_ref(), container)
             });
             if let Some(known) = known {
+                endpoints
+                    .certificate_files
+                    .extend(certificate(known).map(|it| (uid.clone(), it)));
                 endpoints.running.insert(uid, endpoint(known));
             } else if let Some(pod) = workload.pods.iter().find(|it| it.pod.uid == uid) {
                 let guess = inferred(container, template, endpoints.next);

@@ -51,6 +51,38 @@ pub(crate) struct Candidate<'a> {
     pub(crate) new_devices: Option<&'a BTreeSet<String>>,
 }
 
+impl<C> KubeTrial<'_, C> {
+    /// Identifies everything that the server gets. Returns `None` if a ConfigMap or Secret was not read.
+    pub(crate) fn inputs(&self) -> Option<Digest> {
+        let Variant {
+            manifests,
+            inputs,
+            launcher,
+        } = &self.change;
+        let mut used = BTreeSet::new();
+        references(&manifests[0]["spec"], &mut used);
+        let sources: Vec<_> = used
+            .iter()
+            .map(|it| Some(self.sources.get(it)?.0))
+            .collect::<Option<_>>()?;
+        let files: Vec<_> = inputs.iter().map(|it| (&it.path, &it.files)).collect();
+        let design = Design {
+            changes: Vec::new(),
+            ..self.design.clone()
+        };
+        let all = (
+            manifests,
+            files,
+            launcher,
+            sources,
+            design,
+            &self.new_devices,
+            &self.api_devices,
+        );
+        Some(Digest::of(&format!("{all:?}")))
+    }
+}
+
 impl<C: Clock + 'static> Kube<C> {
     /// Uses the details of the last `read_servers`, which must have had the same proposal.
     pub(crate) async fn design_trial(

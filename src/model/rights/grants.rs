@@ -125,6 +125,34 @@ impl Grants {
         });
     }
 
+    /// Adds what `--step-down-via job` requires.
+    pub(crate) fn allow_step_down_job(&mut self, as_operator: bool, maintenance: bool) {
+        let rule = |group, resource, verbs, why| Rule {
+            group,
+            resource,
+            objects: Vec::new(),
+            verbs,
+            why: vec![why],
+        };
+        let verbs = match (as_operator, maintenance) {
+            (true, _) => vec!["get"],
+            (false, true) => vec!["get", "create", "patch", "delete"],
+            (false, false) => vec!["get", "create", "delete"],
+        };
+        self.roles[0]
+            .rules
+            .push(rule("batch", "jobs", verbs, "to run the step-down Job"));
+        // The second Role is the one in the operator's namespace.
+        if let Some(role) = self.roles.get_mut(1).filter(|_| as_operator) {
+            role.rules.push(rule(
+                "apps",
+                "deployments",
+                vec!["list"],
+                "to find the default image of the step-down Job",
+            ));
+        }
+    }
+
     /// Adds the permission for a chart cluster with `RollingUpdate`.
     pub(crate) fn allow_hold(&mut self, cluster: &ClusterRef) {
         self.roles[0].rules.push(Rule {

@@ -56,7 +56,7 @@ pub(super) type Interference = Box<dyn Fn(&mut World) -> bool>;
 pub(super) struct Cluster {
     pub(super) scenario: Scenario,
     pub(super) world: Shared,
-    executor: Executor,
+    pub(super) executor: Executor,
     pub(super) told: Rc<RefCell<OutputState>>,
     processes: u32,
     /// The error of the last command, if it ended without a result.
@@ -100,7 +100,7 @@ impl Cluster {
         words.push("--yes".to_owned());
         self.processes += 1;
         let (stopper, stop) = Stop::new();
-        let screen = machine(Format::Json);
+        let (screen, typed) = (machine(Format::Json), words.clone());
         let process = invoke(
             &self.world,
             &self.scenario,
@@ -133,6 +133,10 @@ impl Cluster {
             Ended::With(Err(error)) => Some(error.body()),
             _ => None,
         };
+        if let Ended::With(result) = &ended {
+            let document = self.document().filter(|_| result.is_ok());
+            super::hints::assert_accepted(&typed, document.as_ref(), self.refusal.as_ref());
+        }
         match ended {
             Ended::With(Ok(ExitCode::Ok)) => DONE,
             Ended::With(result) => {
