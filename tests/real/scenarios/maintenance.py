@@ -1,0 +1,254 @@
+"""Planned maintenance under write load: nodes, scaling and auto-unseal."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import secrets
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+
+from fixture import KeyHolder
+from fixture.chart import ChartCluster
+from fixture.chart_values import Values
+from fixture.outages import volume_of
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import ON, Scenario, check, entry, image_of
+from .chart_case import GROUP, Entry, check_secret, installed
+from .drill_case import NEWER, VERSION
+from .maintenance_case import (
+    NODES,
+    SCALE,
+    SEAL,
+    UNHEALTHY,
+    WORKLOAD,
+    Maintainer,
+    check_order,
+    documented,
+    section,
+    steps_of,
+    writing,
+)
+from .migrate_case import REFUSED, Migration, suggested
+from .repair_case import HALTED
+from .rest import pod_uids
+from .restarted import renewed
+from .service_case import check_mentions
+
+_SAFE, _UNSAFE = "is safe to drain", "do not drain"
+_STEP_DOWN = "bao operator step-down"
+_UPGRADE = ["baoctl", "upgrade", "rolling", *ON]
+
+
+def _maintainer(ctx: Context, **values: object) -> tuple[Maintainer, ChartCluster]:
+    cluster = installed(ctx, VERSION, VERSION, http_readiness=True, **values)
+    return Maintainer(ctx, cluster), cluster
+
+
+def _finished(user: Maintainer, writes: Entry, version: str = VERSION) -> Entry:
+    user.check_healthy()
+    check_secret(user.cluster)
+    return entry(VERSION, version, replicas=user.cluster.values.replicas, exit_code=0, **writes)
+
+
+def _node_of(cluster: ChartCluster, pod: str) -> str:
+    return str(cluster.object("pods", pod)["spec"]["nodeName"])
+
+
+@contextlib.contextmanager
+def _cordoned(user: Maintainer, pod: str, verdict: str) -> Iterator[str]:
+    """Cordon a pod's node during the block, and check what `status` says about draining it."""
+    node = user.names["worker-1"] = _node_of(user.cluster, pod)
+    user.run(documented(NODES, "cordon"))
+    try:
+        notes = user.baoctl(documented(NODES, "status"), (0, *UNHEALTHY)).result["assessment"].get("notes", ())
+        check_mentions([it for it in notes if node in str(it)], verdict)
+        yield node
+    finally:
+        user.ctx.stack.kubectl("uncordon", node)
+
+
+def nodes(ctx: Context, is_local: bool) -> Entry:
+    """The leader's node is drained. There is no spare node, so its server moves beside another one."""
+    user, cluster = _maintainer(ctx, anti_affinity=False, storage_class="node-local" if is_local else None)
+    placed = {it: _node_of(cluster, it) for it in cluster.shape.pods()}
+    check(len(set(placed.values())) == 3 and cluster.leader() == "prod-0", f"{cluster.leader()} leads {placed}")
+    volume, status, gate = volume_of(cluster, 0), documented(NODES, "status"), documented(NODES, "--check")
+    with writing(cluster) as writes, _cordoned(user, "prod-0", _UNSAFE) as node:
+        check_mentions(user.baoctl(status, output="human").stdout, _STEP_DOWN)
+        user.run(_STEP_DOWN.split())
+        until(lambda: _SAFE in user.baoctl(status, output="human").stdout, 30, f"{node} {_SAFE}", every=2)
+        check(_STEP_DOWN not in user.baoctl(status, output="human").stdout, "status advises a second step-down")
+        user.run(documented(NODES, "drain"))
+        if is_local:
+            with _cordoned(user, "prod-1", _UNSAFE):
+                user.baoctl(gate, UNHEALTHY)
+            user.run(documented(NODES, "--new-volume"))
+        until(lambda: user.baoctl(gate), 90, "status --check passes", every=2)
+        check(_node_of(cluster, "prod-0") != node, f"prod-0 is still on {node}")
+        check((volume_of(cluster, 0) != volume) == is_local, f"{volume} became {volume_of(cluster, 0)}")
+        # This node now has two of the three voters.
+        with _cordoned(user, "prod-0", _UNSAFE):
+            cluster.wait(30)
+    return _finished(user, writes)
+
+
+def _scale_down(user: Maintainer, replicas: int, *removals: str) -> None:
+    """Follow the printed steps. Until the last one has deleted the claims, a scale-up must be refused."""
+    cluster, before = user.cluster, user.cluster.values.replicas
+    departing = cluster.shape.pods()[replicas:]
+    user.edit(replicas=replicas)
+    steps = [it for it in steps_of(user.preflight(SCALE, REFUSED), WORKLOAD) if "status" not in it]
+    check_order(steps, "snapshot save", *removals, "helm upgrade", "delete pvc")
+    user.run(*steps[:-1])
+    cluster.until_gone(departing, 90)
+
+    user.edit(replicas=before)
+    failed = [it for it in user.preflight(SCALE, REFUSED)["findings"] if it["verdict"] == "fail"]
+    check_mentions(failed, *(f"data-{it}" for it in departing))
+    user.run(steps[-1])
+    claims = [it["metadata"]["name"] for it in cluster.api.get(cluster.shape.path("persistentvolumeclaims"))["items"]]
+    check(claims == [f"data-{it}" for it in cluster.shape.pods()], f"the claims are {claims}")
+
+
+def scale(ctx: Context) -> Entry:
+    """One Shamir server without `retry_join` becomes three, and then one again while a departing server leads."""
+    user, cluster = _maintainer(ctx, replicas=1, shamir=True)
+    with writing(cluster) as writes:
+        user.edit(replicas=3)
+        check_order(user.scale_up(), "repair member prod-1", "repair member prod-2")
+        leader = cluster.step_down()
+        cluster.settle()
+        (standby,) = {"prod-1", "prod-2"} - {leader}
+        first, last = (f"remove-peer {cluster.server_id(it)}" for it in (standby, leader))
+        _scale_down(user, 1, first, "step-down", last)
+    return _finished(user, writes)
+
+
+def scale_five(ctx: Context) -> Entry:
+    """Three Shamir servers with `retry_join` become five, and then three again."""
+    user, cluster = _maintainer(ctx, shamir=True, retry_join=(0,))
+    with writing(cluster) as writes:
+        user.edit(replicas=5)
+        check_order(user.scale_up(), "unseal prod-3", "unseal prod-4")
+        _scale_down(user, 3, "remove-peer", "remove-peer")
+    return _finished(user, writes)
+
+
+def seal(ctx: Context) -> Entry:
+    """Three servers move to auto-unseal. The earlier snapshot then brings back the Shamir seal and the old data."""
+    user, cluster = _maintainer(ctx, shamir=True)
+    with writing(cluster) as writes:
+        user.edit(shamir=False)
+        steps = user.migrate_seal()
+    standbys = [f"{action} {pod}" for pod in ("prod-2", "prod-1") for action in ("delete", "unseal -migrate")]
+    check_order(steps, "snapshot save", "helm upgrade", *standbys, "step-down", "delete prod-0")
+
+    later = "kv/data/after-migration"
+    cluster.admin("POST", later, {"data": {}})
+    (snapshot,) = ctx.workdir.glob("*.snap")
+    user.names["prod.snap"] = snapshot.name
+    user.edit(shamir=True)
+    user.run(documented(SEAL, "upgrade"), documented(SEAL, "restore"))
+    user.check_seal("shamir")
+    codes = [it.ask("GET", later, token=cluster.token()).status for it in cluster.nodes()]
+    check(codes == [404] * 3, f"a secret that the snapshot lacks gets the responses {codes}")
+    return _finished(user, writes)
+
+
+@dataclass(frozen=True)
+class _DocumentedValues(Values):
+    raft_config: str = ""
+
+    def config(self) -> str:
+        return (self.raft_config + self.seal).strip()
+
+
+def _documented_values(ctx: Context, old: Values, stanza: str) -> Values:
+    """Return the page's values for a migrated server, with this seal and a local image."""
+    text = section(SCALE).split("```yaml\n")[1].split("```")[0]
+    # kubectl converts the YAML to JSON.
+    convert = ("patch", "--local", "-f", "-", "--type=merge", "-p", text, "-o", "json")
+    empty = json.dumps({"apiVersion": "baoctl.invalid/v1", "kind": "Values", "metadata": {"name": "page"}})
+    server = json.loads(ctx.stack.kubectl(*convert, input=empty).stdout)["server"]
+    return _DocumentedValues(
+        old.name,
+        old.namespace,
+        old.image,
+        tls=False,
+        seal=stanza,
+        replicas=server["ha"]["replicas"],
+        raft_config=server["ha"]["raft"]["config"],
+        init_containers=tuple({**it, "image": old.image} for it in server["extraInitContainers"]),
+    )
+
+
+def journey(ctx: Context) -> Entry:
+    """A default release moves to Raft, auto-unseal and three servers, and is then upgraded without a key."""
+    case = Migration(ctx)
+    single = case.cluster
+    user = Maintainer(ctx, single)
+    stanza = f'\nseal "static" {{\n  current_key = "{secrets.token_hex(32)}"\n  current_key_id = "1"\n}}\n'
+    # Each of the two migrations stops the only server.
+    with writing(single, longest_gap_seconds=180) as writes:
+        with KeyHolder(single):
+            case.complete([suggested(case.status(), "migrate")])
+        single.wait(60)
+        user.edit(shamir=False, standalone_config=single.values.config() + stanza)
+        check_order(user.migrate_seal(), "snapshot save", "helm upgrade", "delete prod-0", "unseal -migrate")
+
+        # Unlike `single`, this object looks for the leader, and has no unseal keys.
+        cluster = user.cluster = ChartCluster(ctx.stack, single.api, single.shape, single.ca, single.secrets())
+        cluster.values = single.values
+        cluster.use_token(single.token())
+        user.values = _documented_values(ctx, single.values, stanza)
+        with writing(cluster):
+            user.scale_up()
+            user.run(_UPGRADE)
+            cluster.helm_upgrade(image_of(NEWER))
+            user.run([*_UPGRADE, "--accept-one-way", "--snapshot", "before-upgrade.snap"])
+    with contextlib.closing(cluster):
+        check(list(cluster.versions().values()) == [NEWER] * 3, f"the servers run {cluster.versions()}")
+        return _finished(user, writes, NEWER)
+
+
+def _listener(requires_proxy: bool) -> str:
+    return f"""listener "tcp" {{
+  address = "[::]:8200"
+  cluster_address = "[::]:8201"
+  tls_disable = true
+  x_forwarded_for_authorized_addrs = "127.0.0.1/32"
+  x_forwarded_for_reject_not_present = "{json.dumps(requires_proxy)}"
+}}
+"""
+
+
+def corrected_config(ctx: Context) -> Entry:
+    """A new listener rejects the readiness probe. The correction changes only the ConfigMap."""
+    user, cluster = _maintainer(ctx, policy="Parallel")
+    before = pod_uids(cluster)
+    cluster.helm_upgrade(listeners=_listener(requires_proxy=True))
+    with writing(cluster) as writes:
+        user.baoctl([*_UPGRADE, "--restart", "--no-trial", "--start-timeout", "30s"], HALTED)
+        (stuck,) = (it for it in cluster.nodes() if it.uid != before[it.name])
+        (container,) = cluster.object("pods", stuck.name)["status"]["containerStatuses"]
+        check("running" in container["state"] and not stuck.ready, f"the new container is {container}")
+        halted = pod_uids(cluster)
+        cluster.helm_upgrade(listeners=_listener(requires_proxy=False))
+        user.run(["baoctl", "resume", *ON, "--start-timeout", "90s"])
+    renewed(halted, cluster)
+    return _finished(user, writes)
+
+
+SCENARIOS = [
+    Scenario("maintenance-journey", GROUP, "a default release gets Raft, auto-unseal and three servers", journey),
+    Scenario("maintenance-seal", GROUP, "a move to auto-unseal, and a restore of the earlier snapshot", seal),
+    Scenario("maintenance-scale", GROUP, "one Shamir server becomes three, and then one", scale),
+    Scenario("maintenance-scale-five", GROUP, "three Shamir servers become five, and then three", scale_five),
+    Scenario("maintenance-corrected-config", GROUP, "resume replaces a pod with an old ConfigMap", corrected_config),
+    Scenario("maintenance-nodes", GROUP, "a drain with a network volume", partial(nodes, is_local=False), nodes=3),
+    Scenario("maintenance-nodes-local", GROUP, "a drain with a local volume", partial(nodes, is_local=True), nodes=3),
+]
