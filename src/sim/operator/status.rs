@@ -42,7 +42,7 @@ pub(super) struct Status {
 impl Status {
     pub(super) fn due(&self) -> Option<SimTime> {
         let written = self.written.as_ref().map(|(at, _)| *at);
-        written.into_iter().chain(self.queue.due()).min()
+        written.or(self.queue.due())
     }
 
     /// Schedules a reconciliation because a watched field changed.
