@@ -3,10 +3,14 @@
 //! Even a paused operator writes back the status that it has read, which undoes a write that lands
 //! in between (`docs/facts/operator.md` P19).
 
+use std::collections::BTreeSet;
+
 use super::{operation_lock::is_driven_by, published_progress};
 use crate::{
     decide::{Decision, world::World},
-    model::{action::Action, blocker::Blocker, cluster::Cluster, intent::DriverChange},
+    model::{
+        action::Action, blocker::Blocker, cluster::Cluster, intent::DriverChange, names::PodName,
+    },
 };
 
 /// The cluster, if its status is this run's to write. A failure in `status.upgrade` stays until the
@@ -57,13 +61,26 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
     }
 }
 
-/// The write that a stopping run still owes for the pods that it has completed.
-pub(crate) fn last_progress(world: &World<'_>) -> Option<Action> {
+/// The write that a stopping run still owes for the pods that it has printed as `done`.
+pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     let cluster = in_progress(world).filter(|_| world.history.published.is_some())?;
-    let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
-    let Decision::Act(action) = published_progress::publish(world, cluster)? else {
-        return None;
-    };
-    matches!(&action, Action::Publish { completed_pods, .. } if completed_pods.iter().any(|it| !stored.contains(it)))
-        .then_some(action)
+    let (stored, voters) = (
+        &cluster.status.upgrade.as_ref()?.completed_pods,
+        world.observed.voters.known()?,
+    );
+    let added = voters
+        .pods
+        .iter()
+        .rev()
+        .filter(|it| done.contains(&it.pod.name) && !stored.contains(&it.ordinal));
+    let completed_pods: Vec<u32> = stored
+        .iter()
+        .copied()
+        .chain(added.map(|it| it.ordinal))
+        .collect();
+    let pending = (0..voters.replicas).rfind(|it| !completed_pods.contains(it));
+    (completed_pods != *stored).then(|| Action::Publish {
+        current_partition: pending.map_or(0, |it| it + 1),
+        completed_pods,
+    })
 }

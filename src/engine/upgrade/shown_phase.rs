@@ -7,7 +7,7 @@ use super::{
     run_state::RunState,
 };
 use crate::{
-    decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase},
+    decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
     engine::{Kube, lease::Ownership},
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness, within},
@@ -71,16 +71,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) {
         for _ in 0..CORRECTIONS {
             run_state.phase_writes.not_before = Duration::ZERO;
-            let has_written = match shown_phase::last_progress(&self.world(run_state, &observed)) {
-                Some(action) => self
-                    .act(run_state, ownership, action, &observed)
-                    .await
-                    .is_ok(),
-                None => {
-                    self.show_phase(run_state, ownership, inspectors, &observed)
+            let world = self.world(run_state, &observed);
+            let has_written =
+                match shown_phase::last_progress(&world, &statefulset_step::done(&world)) {
+                    Some(action) => self
+                        .act(run_state, ownership, action, &observed)
                         .await
-                }
-            };
+                        .is_ok(),
+                    None => {
+                        self.show_phase(run_state, ownership, inspectors, &observed)
+                            .await
+                    }
+                };
             if !has_written {
                 return;
             }
