@@ -163,19 +163,31 @@ fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
         && !is_original(pod, world.run)
 }
 
-/// Whether the run gave a pod a template that has been corrected since, and with which the server
-/// works but the pod is not Ready, as with a wrong probe or a failing sidecar.
+/// Whether the run gave a pod a template or a configuration that has been corrected since, and with which
+/// the pod runs but is not Ready, as with a wrong probe, seal or listener.
 fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
-    let may_stop = |it: &NodeView| it.is_unsealed() && (!it.is_active() || workload.replicas == 1);
+    let may_stop = match leadership::followed(world.observed) {
+        Some(leader) if leader != pod.pod.name => {
+            matches!(pod.container, ContainerState::Running { .. }) && !pod.has_silent_kubelet()
+        }
+        _ => {
+            workload.replicas == 1
+                && world
+                    .observed
+                    .node(&pod.pod.name)
+                    .is_some_and(NodeView::is_unsealed)
+        }
+    };
+    let has_new_template = pod.revision != workload.update_revision
+        && (workload.partition().is_none() || pod.revision != workload.current_revision);
     world.run.kind().is_on_chart()
         && !pod.ready
         && pod
             .created
             .is_some_and(|it| it.as_second() >= world.run.started_at.as_second())
-        && pod.revision != workload.update_revision
-        && (workload.partition().is_none() || pod.revision != workload.current_revision)
+        && (has_new_template || world.run.restarts(&pod.pod))
         && !is_original(pod, world.run)
-        && world.observed.node(&pod.pod.name).is_some_and(may_stop)
+        && may_stop
 }
 
 /// Evicts a broken pod if all other pods are healthy and the new template could fix it. That
