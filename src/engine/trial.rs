@@ -242,8 +242,10 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             })));
         }
         let data = match root.seal {
-            SealKey::Different => Data::Shamir,
-            SealKey::Same => Box::pin(self.load(pod, &root)).await?,
+            SealKey::Same if !self.assignment.leaves_shamir => {
+                Box::pin(self.load(pod, &root)).await?
+            }
+            SealKey::Same | SealKey::Different => Data::Shamir,
         };
         Ok(Coverage {
             version,

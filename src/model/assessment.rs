@@ -21,6 +21,9 @@ pub(crate) struct Assessment {
     /// baoctl could not check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) notes: Vec<String>,
+    /// What to do before a cordoned node is drained.
+    #[serde(skip)]
+    pub(crate) before_drain: Option<NextStep>,
     /// Why the servers of lost nodes may have nowhere to start.
     #[serde(skip)]
     pub(crate) node_shortage: Option<String>,
@@ -256,6 +259,9 @@ problems! {
     ClaimDeleting "claim-deleting" Critical false,
         "A claim was deleted. It remains until its pod stops, and Kubernetes then usually deletes the volume.",
         "Restart no pod. [Save the volume](#save-a-deleted-claim) first.";
+    SealMigrationFailed "seal-migration-failed" Critical false,
+        "A server has logged the start of a seal migration, but not its end. The data may be readable only to the servers that still run.",
+        "Restart no server, and [secure the data](../guides/maintenance.md#if-a-migration-fails).";
     SeveralClusters "several-clusters" Critical false,
         "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
         "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](../guides/repair.md#replace-a-member) the other servers.";
@@ -288,10 +294,10 @@ problems! {
         "Do not initialize the servers. Restore the previous name, such as `fullnameOverride`.";
     SealChange "seal-change" Error false,
         "On a chart cluster, a restarted server would have another type of seal, and would not unseal.",
-        "Restart no pod. Revert the Helm values, unless you are migrating the seal.";
+        "Restart no pod. Revert the Helm values, unless you are [migrating the seal](../guides/maintenance.md#move-to-auto-unseal).";
     SealMigration "seal-migration" Error false,
         "A server has started with another type of seal than its data has.",
-        "Revert the seal's stanza, or finish the migration with `bao operator unseal -migrate`.";
+        "Revert the seal's stanza, or [continue the migration](../guides/maintenance.md#move-to-auto-unseal) with the command that `status` prints.";
     Restarting "restarting" Error true,
         "A container starts, but [keeps being stopped](#restarts), for example by its liveness probe or its memory limit.",
         "Correct the probe or the limit, and roll that change out without a new version.";

@@ -45,8 +45,10 @@ pub(crate) struct Evidence {
     pub(crate) last_members: Option<Membership>,
     /// The type of an external seal. It is read only if the elected leader does not respond.
     pub(crate) external_seal: Option<String>,
-    /// Whether each server that is sealed or fails its health check is in a seal migration.
+    /// Whether each server that was asked is in a seal migration.
     pub(crate) seal_migrations: BTreeMap<PodName, bool>,
+    /// The lines of each log that mention a seal migration, if a server is in one or may have left one.
+    pub(crate) migration_logs: BTreeMap<PodName, Vec<String>>,
     /// Whether each unsealed server has the marker of the unfinished repair.
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
     /// Whether a server reports the key shares of the temporary cluster of a cancelled
@@ -95,6 +97,7 @@ impl Evidence {
             last_members: None,
             external_seal: None,
             seal_migrations: BTreeMap::new(),
+            migration_logs: BTreeMap::new(),
             markers: BTreeMap::new(),
             temporary: BTreeMap::new(),
             namespaces: NamespaceSeals::default(),

@@ -60,6 +60,8 @@ pub(crate) struct Assignment {
     pub(crate) required_devices: BTreeSet<String>,
     /// Whether the user has accepted that mounts stop working.
     pub(crate) tolerates_dead_mounts: bool,
+    /// Whether the change adds auto-unseal. The new seal cannot open the cluster's keys yet.
+    pub(crate) leaves_shamir: bool,
 }
 
 impl Assignment {
@@ -71,6 +73,7 @@ impl Assignment {
             new_devices: BTreeSet::new(),
             required_devices: BTreeSet::new(),
             tolerates_dead_mounts: false,
+            leaves_shamir: false,
         }
     }
 }

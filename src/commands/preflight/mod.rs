@@ -69,7 +69,9 @@ use crate::{
         intent::{DriverChange, Intent, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
+        record::RunRecord,
         run_kind::RunKind,
+        server_config::SHAMIR,
         trial::{Assignment, Reason},
         version_data::VersionData,
         waiver::Waiver,
@@ -183,9 +185,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
     let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
-    let (kube, mut other_change) = (&session.kubernetes.kube, None);
     if let Some(proposal) = &proposal {
-        other_change = proposal.other_change(kube, &first.observed).await;
         proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }
@@ -259,29 +259,57 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             asked: extras.is_guided,
         },
     };
-    let mut evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
-    let planned = Box::pin(checks.plan_trial(&run, &mut evaluation)).await;
-    let (mut findings, observed) = (evaluation.findings, &evaluation.survey.observed);
-    let is_due = extras.is_guided && proposal.is_some() && refusal(&findings).is_none();
-    if let Some(screen) = trial_screen.or(extras.screen.filter(|_| is_due))
-        && let Some(planned) = planned
-    {
-        let tried = match after_refused_seal(&findings) {
+    let findings = Box::pin(findings_of(&checks, observed, &mut run, extras)).await;
+    check_ids::all_found(&findings, &arguments.only)?;
+    Ok(document(findings, Some(run.from), Some(run.target.version)))
+}
+
+/// Evaluates the checks, runs a trial that is due, and adds the steps of a change that is not an upgrade.
+async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
+    checks: &Checks<'_, T, C>,
+    observed: Observation,
+    run: &mut RunRecord,
+    extras: Extras<'_>,
+) -> Vec<Finding> {
+    let session = checks.session;
+    let mut evaluation = Box::pin(checks.evaluate(observed, run, PATIENCE)).await;
+    let planned = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
+    let (mut findings, survey) = (evaluation.findings, &evaluation.survey);
+    let mut servers = survey.servers.known().into_iter().flatten();
+    let leaves_shamir =
+        !extras.is_guided && servers.any(|it| it.seal_change().is_some_and(|it| it.0 == SHAMIR));
+    let is_due = checks.is_trial_forced
+        || extras.is_guided && checks.proposal.is_some() && refusal(&findings).is_none();
+    if let Some((screen, planned)) = extras.screen.zip(planned).filter(|_| is_due) {
+        let tried = match after_refused_seal(&findings).filter(|_| !leaves_shamir) {
             Some(skipped) => vec![skipped],
-            None => Box::pin(try_now(screen, session, observed, planned)).await,
+            None => Box::pin(try_now(screen, session, &survey.observed, planned)).await,
         };
         trial::update(&mut findings, tried);
     }
-    if let Some(change) = other_change
+    let mut is_only_change = true;
+    if let Some(proposal) = checks.proposal
+        && let Some(change) =
+            Box::pin(proposal.other_change(session, (run, survey), &mut findings)).await
         && let Some(own) = findings
             .iter_mut()
             .find(|it| it.id == change.id && !it.verdict.stops())
-        && !intent.waives(&Waiver::IgnoreCheck(change.id.clone()))
+        && !checks
+            .intent
+            .waives(&Waiver::IgnoreCheck(change.id.clone()))
     {
-        *own = change;
+        (*own, is_only_change) = (change, false);
     }
-    check_ids::all_found(&findings, &arguments.only)?;
-    Ok(document(findings, Some(run.from), Some(run.target.version)))
+    if leaves_shamir && is_only_change {
+        let details = session.kubernetes.kube.server_details();
+        preflight::seal_migration::add_steps(
+            &mut findings,
+            (run, survey),
+            &details,
+            extras.manifests.is_some(),
+        );
+    }
+    findings
 }
 
 /// The findings of a cluster that has nothing to upgrade. A trial then tries a plain restart.

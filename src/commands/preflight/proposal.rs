@@ -11,13 +11,19 @@ use crate::{
     bao::Transport,
     cli::preflight::PreflightArgs,
     commands::connect::session::Session,
-    decide::{facts::image_version, run_choice::swap_tag},
+    decide::{
+        facts::{image_version, storage_advice::Release},
+        preflight::scaling::Scaling,
+        run_choice::swap_tag,
+    },
+    engine::examine::{Examine as _, Occasion},
     error::Error,
     input::{self, Limit},
-    k8s::{Kube, Manifests, Proposed},
+    k8s::{Manifests, Proposed},
     model::{
         check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
-        observation::Observation, survey::Survey, version::Version, workload::Workload,
+        observation::Observation, record::RunRecord, survey::Survey, version::Version,
+        workload::Workload,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},
 };
@@ -249,48 +255,59 @@ impl Proposal {
     }
 
     /// The finding for a change that Helm applies at once or not at all, which the checks cannot assume.
-    pub(super) async fn other_change<C: Clock + 'static>(
+    pub(super) async fn other_change<T: Transport, C: Clock + 'static>(
         &self,
-        kube: &Kube<C>,
-        observed: &Observation,
+        session: &Session<T, C>,
+        (run, survey): (&RunRecord, &Survey),
+        others: &mut [Finding],
     ) -> Option<Finding> {
         const ID: &str = check_id::WORKLOAD_STATEFULSET;
-        let (now, next) = (observed.voters.known()?, &self.workload);
-        let objects = self.objects.as_ref()?;
-        let live = match kube
-            .statefulset(&now.name, Pool::Voters, Freshness::Fresh)
+        let (observed, objects) = (&survey.observed, self.objects.as_ref()?);
+        let set = observed.voters.known()?;
+        let live = match session
+            .kubernetes
+            .kube
+            .statefulset(&set.name, Pool::Voters, Freshness::Fresh)
             .await
         {
             Ok(live) => live?,
             Err(error) => return Some(Finding::unknown(ID, error.to_string())),
         };
-        let scaling = format!(
-            "the manifests scale the StatefulSet from {} to {} replicas",
-            now.replicas, next.replicas
-        );
-        if next.replicas < now.replicas {
-            Some(
-                Finding::fail(
-                    ID,
-                    format!("{scaling}, which stops voters without removing them from Raft"),
-                )
-                .remedy("Scale the cluster in a separate change"),
-            )
-        } else if let Some(field) = objects.immutable_change(&live) {
-            Some(
-                Finding::fail(
-                    ID,
-                    format!("the manifests change {field}, which Kubernetes does not allow"),
-                )
-                .remedy("Keep the release name and the values that set this field"),
-            )
-        } else {
-            (next.replicas > now.replicas).then(|| {
-                Finding::warn(
-                    ID,
-                    format!("{scaling}, and the added pods start at once without checks"),
-                )
-            })
+        if let Some(field) = objects.immutable_change(&live) {
+            let message = format!("the manifests change {field}, which Kubernetes does not allow");
+            return Some(
+                Finding::fail(ID, message)
+                    .remedy("Keep the release name and the values that set this field"),
+            );
         }
+        let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
+        let evidence = session
+            .examiner()
+            .examine(observed, Occasion::Preflight(survey))
+            .await;
+        let Some((server, details)) = evidence.servers().first().zip(evidence.details().first())
+        else {
+            return Some(Finding::unknown(
+                ID,
+                format!(
+                    "the manifests have {replicas} replicas, and no server's configuration was \
+                     read"
+                ),
+            ));
+        };
+        let scaling = Scaling {
+            observed,
+            set,
+            replicas,
+            release: Release {
+                cluster: &session.cluster,
+                server,
+            },
+            details: &details.next,
+            inventory: &evidence.inventory,
+            changes_version: run.from != run.target.version,
+            has_init_container: objects.has_init_container(),
+        };
+        Some(scaling.check(others))
     }
 }

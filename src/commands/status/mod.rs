@@ -146,7 +146,14 @@ pub(super) async fn run(
         } = report;
         status.require_a_response();
         let code = status.exit_code;
-        if screen.format == Format::Human && code == ExitCode::Ok && !has_problem {
+        // Scripts take a next step for an unfinished upgrade, so only text has these.
+        if let Some(step) = assessment
+            .before_drain
+            .clone()
+            .filter(|_| screen.format == Format::Human)
+        {
+            status.advise([vec![step], status.next_steps.clone()].concat());
+        } else if screen.format == Format::Human && code == ExitCode::Ok && !has_problem {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
         let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));

@@ -93,7 +93,16 @@ pub(super) fn add_unused(assessment: &mut Assessment, context: Context<'_>) {
 impl Assessment {
     /// The steps that are safe to follow now.
     pub(crate) fn permitted(&self, steps: &[NextStep]) -> Vec<NextStep> {
-        if self.has_endangered_volume {
+        if self.problem(ProblemId::SealMigrationFailed).is_some() {
+            let is_harmless = |it: &&NextStep| {
+                !it.may_stop_pods()
+                    && it
+                        .command
+                        .as_ref()
+                        .is_none_or(|it| it.program != Command::BAOCTL)
+            };
+            steps.iter().filter(is_harmless).cloned().collect()
+        } else if self.has_endangered_volume {
             pod_deletion::without_restarts(steps)
         } else {
             steps.to_vec()

@@ -23,6 +23,8 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
     use ProblemId as P;
     match id {
         P::SeveralClusters => (Stops, &[check_id::BAO_ONE_CLUSTER_ID]),
+        // A user who migrates with a run has already ignored `config.seal`.
+        P::SealMigrationFailed => (Stops, &[check_id::WORKLOAD_STORAGE]),
         P::NoLeader | P::SealStalled => (Stops, &[check_id::RAFT_ONE_LEADER]),
         P::NodeLost
         | P::VolumeUnavailable

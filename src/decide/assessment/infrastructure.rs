@@ -73,7 +73,8 @@ impl Context<'_> {
                 .find(is_about_volume)?,
         );
         let remedy = if pod.unschedulable.is_some() {
-            "If the volume's node is cordoned or off, bring that node back first"
+            "If the volume's node is cordoned or off, bring that node back first, unless you are \
+             replacing it"
         } else if pod
             .created
             .is_some_and(|it| self.observed.at.duration_since(it) < DETACH)

@@ -4,6 +4,7 @@ mod addresses;
 mod certificate;
 mod claims;
 mod clusters;
+mod drain;
 mod gate;
 mod infrastructure;
 mod no_leader;
@@ -51,6 +52,7 @@ use crate::model::{
 };
 
 pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment {
+    let observed = &*seal::with_working_servers(observed, evidence);
     // Exclude the servers of other clusters first, so that their responses do not affect the rest
     // of the assessment.
     let split = clusters::split(observed, evidence);
@@ -116,6 +118,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             .chain(unchecked(context))
             .collect(),
         node_shortage: placement::shortage(&servers, context),
+        before_drain: None,
         servers,
         problems,
         health,
@@ -138,10 +141,12 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
     }
+    seal::add_stage(&mut assessment, context);
     assessment.withhold_restarts();
     assessment
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
+    drain::add_note(&mut assessment, context);
     assessment
 }
 

@@ -43,9 +43,23 @@ pub(super) fn of_pod(
     if pins.is_some_and(|it| it.revision == set.update_revision) {
         return None;
     }
+    let change = describe(name, observed, evidence)?;
+    Some(NextStep::note(format!(
+        "{name} would restart with {change}, which baoctl has not checked. Revert that change \
+         before you delete the pod, and then run baoctl status again"
+    )))
+}
+
+/// What the pod's replacement would get that the pod does not have.
+pub(super) fn describe(
+    name: &PodName,
+    observed: &Observation,
+    evidence: &Evidence,
+) -> Option<String> {
+    let set = observed.set_of(name)?;
     let pod = observed.pod(name)?;
     let mut servers = evidence.servers().iter();
-    let change = if pod.image != set.image {
+    let change = if pod.image != set.image && pod.revision != set.update_revision {
         format!("the image {}", set.image.as_ref()?)
     } else if pod.revision != set.update_revision {
         "a changed pod template".to_owned()
@@ -53,10 +67,7 @@ pub(super) fn of_pod(
         let server = servers.find(|it| it.pod == *name)?;
         format!("the changed {}", server.changed_since_start.first()?)
     };
-    Some(NextStep::note(format!(
-        "{name} would restart with {change}, which baoctl has not checked. Revert that change \
-         before you delete the pod, and then run baoctl status again"
-    )))
+    Some(change)
 }
 
 /// Whether an unfinished upgrade has checked the template, and has the snapshot that it wanted.

@@ -1,17 +1,68 @@
-//! The problems of a seal whose type changes.
+//! The problems of a seal whose type changes, and the next step of a migration (`docs/facts/openbao.md` O52).
 
-use super::servers::Context;
+use std::{borrow::Cow, collections::BTreeSet};
+
+use super::{clusters::joined, pending_change, servers::Context};
 use crate::{
-    decide::facts::unseal,
+    decide::facts::{
+        leadership,
+        maintenance::{self, GUIDE},
+        unseal,
+    },
     model::{
-        assessment::{Problem, ProblemId},
+        assessment::{Assessment, Problem, ProblemId},
+        command::Command,
+        evidence::Evidence,
+        fact::Fact,
+        halt::log_evidence,
+        image,
         names::PodName,
         next_step::NextStep,
+        node::{Health, NodeView},
+        observation::Observation,
+        server_config::SHAMIR,
     },
 };
 
+/// During a migration, a server that votes and serves clients fails `sys/health`. This counts it as unsealed.
+pub(super) fn with_working_servers<'a>(
+    observed: &'a Observation,
+    evidence: &Evidence,
+) -> Cow<'a, Observation> {
+    let mut corrected = Cow::Borrowed(observed);
+    let healthy = observed
+        .nodes
+        .values()
+        .find(|it| it.is_unsealed())
+        .and_then(|it| it.health.known());
+    for (name, node) in observed
+        .nodes
+        .iter()
+        .filter(|it| evidence.seal_migrations.get(it.0) == Some(&true))
+    {
+        if let (Fact::Unknown(_), Fact::Known(leader), Some(healthy)) =
+            (&node.health, &node.leader, healthy)
+        {
+            let health = Fact::Known(Health {
+                standby: !leader.is_self,
+                version: None,
+                node_id: None,
+                ..healthy.clone()
+            });
+            corrected.to_mut().nodes.insert(
+                name.clone(),
+                NodeView {
+                    health,
+                    ..node.clone()
+                },
+            );
+        }
+    }
+    corrected
+}
+
 pub(super) fn pending_change(context: Context<'_>) -> Option<Problem> {
-    context.observed.user_managed()?;
+    let cluster = &context.observed.user_managed()?.reference;
     let has_data = |pod| {
         context
             .observed
@@ -30,10 +81,17 @@ pub(super) fn pending_change(context: Context<'_>) -> Option<Problem> {
         format!("the seal changes from {from} to {to}, so a restarted server would not unseal");
     let revert = "Unless you are migrating the seal, restart no pod, and revert that change in \
                   the Helm values";
+    let trial = (*from == SHAMIR).then(|| {
+        NextStep::run(
+            format!("To migrate, read {GUIDE}, and try the new seal"),
+            Command::baoctl("preflight", cluster).arg("--trial"),
+        )
+    });
     Some(
         Problem::new(ProblemId::SealChange, message)
             .on(pods)
-            .steps([NextStep::note(revert)]),
+            .steps([NextStep::note(revert)])
+            .steps(trial),
     )
 }
 
@@ -41,21 +99,29 @@ impl Context<'_> {
     pub(super) fn seal_migration(self, name: &PodName) -> Option<Problem> {
         let health = &self.observed.node(name)?.health;
         self.evidence.seal_migrations.get(name).filter(|it| **it)?;
-        if health.unknown().is_some() {
-            let message =
-                format!("{name} is unsealed, but fails its health check during a seal migration");
+        if health.known().is_none_or(|it| !it.sealed) {
+            let message = format!(
+                "{name} is unsealed, but can fail its health check during a seal migration"
+            );
             let wait = "Restart no server until a leader has logged \"seal migration complete\". \
                         Then restart this one if it is still not Ready";
             return Some(
                 Problem::new(ProblemId::SealMigration, message).steps([NextStep::note(wait)]),
             );
         }
-        if !health.known()?.sealed {
-            return None;
-        }
+
         let message =
             format!("{name} is sealed: it has started with another type of seal than its data has");
         let namespace = &self.observed.cluster.known()?.reference.namespace;
+        let command = unseal::command(name, Some(namespace)).arg("-migrate");
+        if self.has_migrated() {
+            return Some(
+                Problem::new(ProblemId::SealMigration, message).steps([NextStep::run(
+                    "It has missed the migration. Run this once for each key",
+                    command,
+                )]),
+            );
+        }
         Some(Problem::new(ProblemId::SealMigration, message).steps([
             NextStep::note(
                 "To keep the previous seal, revert its stanza and restart this pod. That works \
@@ -64,8 +130,199 @@ impl Context<'_> {
             NextStep::run(
                 "An interrupted migration can make the data unreadable, so keep a snapshot or a \
                  copy of a volume. To migrate, run this once for each key",
-                unseal::command(name, Some(namespace)).arg("-migrate"),
+                command,
             ),
+            NextStep::note(format!(
+                "If it rejects your keys, restart no server, and read \"If a migration fails\" in \
+                 {GUIDE}"
+            )),
         ]))
+    }
+
+    /// Whether a restarted server would have auto-unseal.
+    fn gets_auto_unseal(self) -> bool {
+        self.observed.user_managed().is_some()
+            && self
+                .evidence
+                .servers()
+                .iter()
+                .any(|it| it.next.seal.as_deref().is_some_and(|it| it != SHAMIR))
+    }
+
+    /// Whether an unsealed server reports the new seal, and no migration.
+    fn has_migrated(self) -> bool {
+        self.gets_auto_unseal()
+            && self.evidence.servers().iter().any(|it| {
+                self.observed
+                    .node(&it.pod)
+                    .is_some_and(NodeView::is_unsealed)
+                    && self.evidence.seal_migrations.get(&it.pod) == Some(&false)
+                    && it.reported_seal().is_some_and(|it| it != SHAMIR)
+                    && it.seal_change().is_none()
+            })
+    }
+
+    fn failed_migration(self) -> Option<Problem> {
+        let logs = &self.evidence.migration_logs;
+        let ends = logs.iter().filter_map(|(pod, log)| {
+            let is_stage = |line: &&String| {
+                [
+                    "migration initiated",
+                    "migration error",
+                    "migration complete",
+                ]
+                .iter()
+                .any(|it| line.contains(it))
+            };
+            Some((pod, log.iter().rfind(is_stage)?))
+        });
+        let (pod, line) = ends
+            .filter(|_| !self.has_migrated())
+            .find(|it| !it.1.contains("migration complete"))?;
+        let message = format!(
+            "{pod} has begun a seal migration and has not completed it, so a restart can make all \
+             data unreadable"
+        );
+        let rotation = leadership::followed(self.observed)
+            .filter(|it| it != pod)
+            .map(|leader| {
+                NextStep::run(
+                    format!("While {leader} still leads, store a new root key with the old seal"),
+                    Command::new("bao", "write -f sys/rotate/root"),
+                )
+            });
+        Some(
+            Problem::new(ProblemId::SealMigrationFailed, message)
+                .on([pod.clone()])
+                .evidence([log_evidence(None, line)])
+                .steps([NextStep::note(
+                    "Restart no server, and do not move the leader. A migration takes about a \
+                     second, so first check once more",
+                )])
+                .steps(rotation)
+                .steps([NextStep::note(format!(
+                    "Then follow \"If a migration fails\" in {GUIDE}, which also shows how to \
+                     restore the earlier snapshot"
+                ))]),
+        )
+    }
+
+    /// The stage of a migration in which every server is unsealed, and its next step.
+    fn next_migration_step(self, assessment: &Assessment) -> Option<(String, NextStep)> {
+        let (set, leader) = (
+            self.observed.voters.known()?,
+            leadership::followed(self.observed)?,
+        );
+        let works = |pod: &PodName| {
+            self.observed.pod(pod).is_some_and(|it| !it.terminating)
+                && self.observed.node(pod).is_some_and(NodeView::is_unsealed)
+                && assessment
+                    .condition_of(pod)
+                    .is_none_or(|it| it.id == ProblemId::SealMigration)
+        };
+        let is_same_image = set.pods.iter().all(|it| {
+            it.revision == set.update_revision
+                || it
+                    .image
+                    .as_deref()
+                    .zip(set.image.as_deref())
+                    .is_some_and(|(a, b)| a == b || image::is_mirror(a, b))
+        });
+        let is_blocked = [
+            ProblemId::StorageChange,
+            ProblemId::TemplateCannotStart,
+            ProblemId::ServiceMissing,
+        ]
+        .iter()
+        .any(|it| assessment.problem(*it).is_some());
+        if !self.gets_auto_unseal()
+            || !is_same_image
+            || is_blocked
+            || !set.pod_names().all(|it| works(&it))
+        {
+            return None;
+        }
+        let old: Vec<PodName> = set
+            .pod_names()
+            .filter(|it| pending_change::describe(it, self.observed, self.evidence).is_some())
+            .collect();
+        let names = joined(&old);
+        let (mut standbys, delete) = (old.iter().filter(|it| **it != leader), |pod| {
+            self.kubectl("delete pod").arg(pod)
+        });
+        // With `OrderedReady`, a pod returns only if all lower ones are Ready. Until the migration, the
+        // new pods are not Ready, and after it, the old ones are not.
+        if self.has_migrated() {
+            let step = match standbys.next() {
+                Some(pod) => NextStep::run(
+                    format!("Restart {pod}, which then needs no keys"),
+                    delete(pod),
+                ),
+                None => NextStep::run(
+                    "Move the leader to a server with the new seal",
+                    maintenance::step_down(),
+                ),
+            };
+            return (!old.is_empty()).then(|| {
+                (
+                    format!("the data has the new seal, and only {names} must still restart"),
+                    step,
+                )
+            });
+        }
+        let step = match standbys.next_back() {
+            Some(pod) => NextStep::run(format!("Restart {pod} with the new seal"), delete(pod)),
+            None => NextStep::run(
+                "To start the migration, which you cannot undo and must not interrupt, move the \
+                 leader",
+                maintenance::step_down(),
+            ),
+        };
+        old.contains(&leader).then(|| {
+            (
+                format!(
+                    "a seal migration is being prepared, and the old seal is still in use on \
+                     {names}"
+                ),
+                step,
+            )
+        })
+    }
+}
+
+/// Once a migration has begun, replaces the problems of its servers with one that has the next step.
+pub(super) fn add_stage(assessment: &mut Assessment, context: Context<'_>) {
+    let is_part = |it: &Problem| matches!(it.id, ProblemId::SealChange | ProblemId::SealMigration);
+    let has_begun = assessment.problem(ProblemId::SealMigration).is_some()
+        || assessment.problem(ProblemId::SealChange).is_some() && context.has_migrated();
+    if let Some(failure) = context.failed_migration() {
+        assessment
+            .problems
+            .iter_mut()
+            .for_each(|it| it.next_steps.clear());
+        assessment.problems.push(failure);
+    } else if has_begun && let Some((message, step)) = context.next_migration_step(assessment) {
+        let pods: BTreeSet<PodName> = assessment
+            .problems
+            .iter()
+            .filter(|it| is_part(it))
+            .flat_map(|it| it.pods.clone())
+            .collect();
+        assessment.problems.retain(|it| !is_part(it));
+        assessment.problems.push(
+            Problem::new(ProblemId::SealMigration, message)
+                .on(pods)
+                .steps([step]),
+        );
+    } else if has_begun {
+        for change in assessment
+            .problems
+            .iter_mut()
+            .filter(|it| it.id == ProblemId::SealChange)
+        {
+            change.next_steps = vec![NextStep::note(format!(
+                "Restart no other pod until baoctl status names it. See {GUIDE}"
+            ))];
+        }
     }
 }

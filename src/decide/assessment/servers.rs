@@ -522,7 +522,22 @@ impl<'a> Context<'a> {
             members::is_removed(name, self.observed) && !members::are_changing(self.observed);
         is_removed.then(|| {
             let message = format!("{name} was removed from Raft, and no longer receives writes");
-            Problem::new(ProblemId::Removed, message).steps([NextStep::note(RAISE_THRESHOLD)])
+            let last = self
+                .observed
+                .voters
+                .known()
+                .and_then(|it| it.pod_names().last());
+            let scaling = last.filter(|it| {
+                self.observed.user_managed().is_some() && members::is_removed(it, self.observed)
+            });
+            Problem::new(ProblemId::Removed, message)
+                .steps(scaling.map(|_| {
+                    NextStep::note(
+                        "If you are scaling down, apply the values with fewer replicas, and \
+                         repair nothing",
+                    )
+                }))
+                .steps([NextStep::note(RAISE_THRESHOLD)])
         })
     }
 

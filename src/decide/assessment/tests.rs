@@ -2,6 +2,7 @@
 //! of `tests/real/scenarios/unhealthy.py`.
 
 mod clients;
+mod maintenance;
 
 use std::time::Duration;
 

@@ -8,6 +8,7 @@ pub(crate) mod held_back;
 pub(crate) mod image_version;
 pub mod leadership;
 pub mod limits;
+pub(crate) mod maintenance;
 pub(crate) mod members;
 pub(super) mod out_of_service;
 pub(crate) mod plugin_advice;

@@ -153,7 +153,11 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
                 None => Finding::pass(ID, saved),
             }
         }
-        None if !demanded && !begun_with && !is_before_point_of_no_return(preflight) => {
+        None if !demanded
+            && !begun_with
+            && !is_before_point_of_no_return(preflight)
+            && !super::seal::is_migrated(preflight) =>
+        {
             Finding::new(ID, Verdict::Skipped, "no snapshot was requested")
         }
         None if waived => Finding::new(ID, Verdict::Ignored, format!("{demand}; waived")),

@@ -86,7 +86,9 @@ impl Problems {
                 .is_some_and(|it| it.has_new_template_for(&problem.pods));
             let verdict = match gate {
                 Gate::Passes | Gate::StopsFleet => continue,
-                _ if self.is_unfinished => Verdict::Warn,
+                _ if self.is_unfinished && problem.id != ProblemId::SealMigrationFailed => {
+                    Verdict::Warn
+                }
                 Gate::StopsNewVersion if keeps_version && may_cure => Verdict::Warn,
                 Gate::Stops | Gate::StopsNewVersion => Verdict::Fail,
             };

@@ -2,13 +2,13 @@
 
 use super::{
     Preflight, Supplement,
-    config::{evaluate_pending, unverified},
+    config::{evaluate_pending, to_be_replaced, unverified},
     plugin_stanzas, seal_key,
 };
 use crate::{
     decide::{
         assessment::sealed_namespaces,
-        facts::{downtime, server_log, startup},
+        facts::{downtime, leadership, maintenance::GUIDE, server_log, startup},
         safety::seal,
     },
     model::{
@@ -19,6 +19,7 @@ use crate::{
         server_config::{Gap, Plugin, SHAMIR, Server},
         server_details::ServerDetails,
         version_data::Feature,
+        waiver::Waiver,
     },
 };
 
@@ -92,7 +93,7 @@ pub(super) fn service(
 pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     evaluate_pending(preflight, ID, |servers| {
-        match servers.iter().find_map(|server| server.seal_change()) {
+        match type_change(preflight) {
             None => {
                 // Compare the keys only for unsealed servers: a sealed one may be running with the
                 // wrong key.
@@ -110,8 +111,59 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) ->
                 ID,
                 format!("the seal changes from {from} to {to}, so the new pods would not unseal"),
             )
-            .remedy("Restore the previous seal for this upgrade, and migrate the seal separately"),
+            .remedy(format!(
+                "No upgrade migrates a seal. Restore the previous one, or follow {GUIDE}"
+            )),
         }
+    })
+}
+
+/// The present and the next type of the seal, if the run changes it. A server that has failed on
+/// another seal does not count if it returns to the leader's.
+pub(super) fn type_change<'a>(preflight: &Preflight<'a>) -> Option<(&'a str, &'a str)> {
+    let (observed, servers) = (
+        &preflight.survey.observed,
+        preflight.survey.servers.known()?,
+    );
+    let leader = leadership::followed(observed)
+        .and_then(|pod| servers.iter().find(|it| it.pod == pod)?.reported_seal());
+    let returns = |it: &Server| {
+        leader.is_some()
+            && leader == it.next_seal()
+            && !observed.node(&it.pod).is_some_and(NodeView::is_unsealed)
+    };
+    to_be_replaced(servers, preflight.run, observed)
+        .into_iter()
+        .filter(|it| !returns(it))
+        .find_map(Server::seal_change)
+}
+
+/// Whether the user lets the run change the seal of a working cluster, which no rollback undoes.
+pub(super) fn is_migrated(preflight: &Preflight<'_>) -> bool {
+    let waiver = Waiver::IgnoreCheck(check_id::CONFIG_SEAL.to_owned());
+    (preflight.intent.waives(&waiver) || preflight.run.waivers.contains(&waiver))
+        && type_change(preflight).is_some()
+        && leadership::is_claimed(&preflight.survey.observed)
+}
+
+/// The result of `version.one-way-pair` for a change of the seal, if the versions alone are reversible.
+pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
+    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    let what = format!(
+        "the change to the {} seal is irreversible once a new server becomes leader, and an \
+         interruption can then make all data unreadable",
+        type_change(preflight)?.1
+    );
+    Some(if !is_migrated(preflight) {
+        Finding::skipped(ID, what)
+    } else if preflight.intent.waives(&Waiver::AcceptOneWay)
+        || preflight.run.waivers.contains(&Waiver::AcceptOneWay)
+    {
+        Finding::warn(ID, what)
+    } else {
+        Finding::fail(ID, what)
+            .remedy(format!("Follow {GUIDE} instead, or pass --accept-one-way"))
+            .needs("--accept-one-way")
     })
 }
 

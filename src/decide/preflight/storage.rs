@@ -77,10 +77,14 @@ fn data_loss(server: &Server) -> Option<Finding> {
         _ => ephemeral(next)?,
     };
     let message = format!("with the new template, {pod} {why}, so it would start without its data");
-    Some(Finding::fail(ID, message).remedy(
+    let rule = match server.running.as_ref().and_then(|it| it.path.as_ref()) {
+        Some(path) if next.path.as_ref() != Some(path) => format!("stay {path}"),
+        _ => "be under server.dataStorage.mountPath".to_owned(),
+    };
+    Some(Finding::fail(ID, message).remedy(format!(
         "Restore the previous storage settings before any pod restarts. In the Helm chart, the \
-         path in server.ha.raft.config must be under server.dataStorage.mountPath",
-    ))
+         path in server.ha.raft.config must {rule}"
+    )))
 }
 
 /// Why the data would be lost with the pod, or `None` if it is on persistent storage.

@@ -1,9 +1,15 @@
 //! Whether a run has a trial, and what that trial must show.
 
-use super::{Preflight, Supplement, audit};
+use super::{Preflight, Supplement, audit, seal};
 use crate::{
     decide::{facts::downtime, safety::mounts, trial},
-    model::{check_id, finding::Finding, trial::Assignment, waiver::Waiver},
+    model::{
+        check_id,
+        finding::Finding,
+        server_config::SHAMIR,
+        trial::{Assignment, Reason},
+        waiver::Waiver,
+    },
 };
 
 /// Returns the run's trial, or why it has none.
@@ -19,7 +25,9 @@ pub(crate) fn assignment(
         run,
         observed,
         versions,
-        !devices.new.is_empty(),
+        seal::is_migrated(preflight)
+            .then_some(Reason::Irreversible)
+            .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
     if run
@@ -34,6 +42,7 @@ pub(crate) fn assignment(
         version: Some(run.target.version.clone()),
         new_devices: devices.new,
         required_devices,
+        leaves_shamir: seal::type_change(preflight).is_some_and(|it| it.0 == SHAMIR),
         tolerates_dead_mounts: mounts::is_waived(run),
     })
 }

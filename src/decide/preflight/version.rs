@@ -307,6 +307,9 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
         return finding;
     }
     if !is_one_way(from, to) {
+        if let Some(finding) = seal::one_way(preflight) {
+            return finding;
+        }
         let left = preflight.run.leaves();
         if let Some(newer) = Some(left.max(to)).filter(|it| left != to && !data.covers(it)) {
             let message = if may_be_one_way(data, from, to) {

@@ -33,7 +33,7 @@ pub(crate) fn reason(
     run: &RunRecord,
     observed: &Observation,
     versions: &VersionData,
-    has_new_audit_device: bool,
+    of_configuration: Option<Reason>,
 ) -> Result<Reason, &'static str> {
     let has_old_pod = observed.voters.known().is_some_and(|set| {
         run.blue_green.is_some() || set.pods.iter().any(|it| !gates::is_new(it, set, run))
@@ -50,8 +50,8 @@ pub(crate) fn reason(
         Ok(Reason::Irreversible)
     } else if may_be_one_way(versions, &run.from, &run.target.version) {
         Ok(Reason::UnknownVersion)
-    } else if has_new_audit_device {
-        Ok(Reason::NewAuditDevice)
+    } else if let Some(reason) = of_configuration {
+        Ok(reason)
     } else {
         Err("a standby tries the change first; pass --trial to also try it on a throwaway server")
     };

@@ -201,7 +201,13 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
         }
         Data::Shamir => {
             untried.push("the cluster's keys and mounts, which need the unseal keys".to_owned());
-            (String::new(), true)
+            // A server unseals itself after its initialization with the key that it has just stored.
+            let shown = if assignment.leaves_shamir {
+                ", after its new seal had encrypted and decrypted a root key"
+            } else {
+                ""
+            };
+            (shown.to_owned(), true)
         }
         Data::NotLoaded(why) => {
             untried.push(format!(

@@ -70,7 +70,7 @@ fn a_trial_is_due_where_no_standby_can_take_the_risk() {
                 &example.run,
                 &example.observed,
                 &versions,
-                has_new_device,
+                has_new_device.then_some(Reason::NewAuditDevice),
             )
             .ok()
         };
@@ -86,16 +86,7 @@ fn a_trial_does_not_prolong_an_outage() {
     let mut example = Example::of("2.6.2", 1);
     example.down(0);
     let (run, versions) = (&example.run, VersionData::default());
-    assert!(
-        reason(
-            TrialMode::IfNeeded,
-            run,
-            &example.observed,
-            &versions,
-            false
-        )
-        .is_err()
-    );
+    assert!(reason(TrialMode::IfNeeded, run, &example.observed, &versions, None).is_err());
 }
 
 #[test]

@@ -116,6 +116,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
         ))
         .await;
         Box::pin(self.read_seals(observed, &mut evidence)).await;
+        evidence.migration_logs = Box::pin(self.migration_logs(observed, &evidence)).await;
         evidence.markers = Box::pin(self.markers(observed, evidence.repair.as_ref())).await;
         if evidence.inventory.deleting().next().is_some() {
             evidence.replaced_key = Box::pin(self.replaced_key(observed)).await;

@@ -7,6 +7,7 @@ use futures::future::join_all;
 use super::{Examiner, servers::unsealed};
 use crate::{
     decide::facts::{cluster_ids, storage_type},
+    engine::Kube,
     model::{
         backends::NamespaceSeals,
         evidence::Evidence,
@@ -18,7 +19,7 @@ use crate::{
         repair::Repair,
         server_config::Server,
     },
-    ports::{Clock, examine::ExamineNodes, within},
+    ports::{Clock, Workloads as _, examine::ExamineNodes, within},
 };
 
 /// The time limit for one request. A server does not respond while it applies a snapshot.
@@ -40,8 +41,7 @@ impl<K, B: ExamineNodes, C: Clock> Examiner<'_, K, B, C> {
                 Fact::Known(health) => (
                     may_be_temporary(health, observed, known.repair.as_ref()),
                     health.initialized && health.sealed
-                        || (known.servers().iter())
-                            .any(|it| it.pod == *name && may_differ(it, health)),
+                        || (known.servers().iter()).any(|it| may_differ(it, health)),
                 ),
                 Fact::Unknown(why) => (false, HttpStatus(500).is_in(why)),
             };
@@ -114,6 +114,31 @@ impl<K, B: ExamineNodes, C: Clock> Examiner<'_, K, B, C> {
             seals.gap = read.err().map(|error| error.to_string());
         }
         seals
+    }
+}
+
+impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
+    /// The status endpoints look the same before a migration and after one that has failed.
+    pub(super) async fn migration_logs(
+        &self,
+        observed: &Observation,
+        evidence: &Evidence,
+    ) -> BTreeMap<PodName, Vec<String>> {
+        let is_due = evidence.seal_migrations.values().any(|it| *it)
+            || evidence
+                .servers()
+                .iter()
+                .any(|it| it.seal_change().is_some());
+        let pods = observed
+            .workloads()
+            .flat_map(|set| &set.pods)
+            .filter(|it| is_due && !it.has_silent_kubelet());
+        let logs = pods.map(async |pod| {
+            let mut log = self.ports.kube.evidence(pod, None).await.log;
+            log.retain(|it| it.contains("seal migration"));
+            (pod.pod.name.clone(), log)
+        });
+        join_all(logs).await.into_iter().collect()
     }
 }
 

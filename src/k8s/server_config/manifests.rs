@@ -174,6 +174,16 @@ impl Manifests {
 }
 
 impl Proposed {
+    pub(crate) fn has_init_container(&self) -> bool {
+        let pod = self
+            .set
+            .spec
+            .as_ref()
+            .and_then(|it| it.template.spec.as_ref());
+        pod.and_then(|it| it.init_containers.as_ref())
+            .is_some_and(|it| !it.is_empty())
+    }
+
     /// A field that differs from the `live` StatefulSet, and that Kubernetes does not let Helm change.
     pub(crate) fn immutable_change(&self, live: &StatefulSet) -> Option<&'static str> {
         let (now, next) = (live.spec.as_ref()?, self.set.spec.as_ref()?);

@@ -334,3 +334,21 @@ fn the_plan_treats_an_unknown_minor_version_as_possibly_irreversible() {
         );
     }
 }
+
+#[test]
+fn ignoring_a_change_of_the_seal_still_needs_consent_and_a_snapshot() {
+    let mut cluster = chart("2.6.3");
+    cluster.configure(&RAFT.replace("static", "transit"));
+    let ignored = "--ignore-check config.seal";
+    assert_eq!(
+        cluster.preflight(ignored, None),
+        ["version.one-way-pair", "backup.snapshot"]
+    );
+    assert_eq!(
+        cluster.preflight(
+            &format!("{ignored} --accept-one-way --allow-no-snapshot"),
+            None
+        ),
+        [""; 0]
+    );
+}

@@ -1,0 +1,161 @@
+//! The next step of a drain and of a seal migration.
+
+use std::collections::BTreeSet;
+
+use super::*;
+use crate::model::{
+    evidence::Configuration,
+    kube_node::KubeNode,
+    placement::NodeDetails,
+    server_config::{self, SealStatus, ServerConfig},
+};
+
+impl Case {
+    /// A chart cluster that `prod-0` leads, with one server on each node.
+    fn on_three_nodes(cordoned: &[u32]) -> Self {
+        let mut case = Self::healthy();
+        case.world.cluster().chart = Some(Chart {
+            selector: String::new(),
+            headless_service: "prod".to_owned(),
+            owner: None,
+            mixed_tls: false,
+        });
+        for pod in &mut case.world.voters_mut().pods {
+            let name = format!("node-{}", pod.ordinal);
+            pod.node = Some(name.clone());
+            let state = KubeNode {
+                name,
+                ready: true,
+                cordoned: cordoned.contains(&pod.ordinal),
+            };
+            case.evidence.nodes.extend([NodeDetails {
+                state,
+                zone: None,
+                taints: BTreeSet::new(),
+            }]);
+        }
+        case
+    }
+
+    /// The same with a pending static seal. The `changed` servers have restarted with it, and are unsealed.
+    fn migrating(changed: &[u32], is_complete: bool) -> Self {
+        let mut case = Self::on_three_nodes(&[]);
+        case.world.lead(is_complete.into());
+        let config = |seal: &str| ServerConfig {
+            seal: Some(seal.to_owned()),
+            ..ServerConfig::default()
+        };
+        let servers = (0..3).map(|ordinal| {
+            let is_changed = changed.contains(&ordinal);
+            let (seal, fails) = (
+                if is_changed { "static" } else { "shamir" },
+                is_changed != is_complete,
+            );
+            case.evidence.seal_migrations.insert(pod(ordinal), fails);
+            if fails {
+                case.world.node(ordinal).health = Fact::Unknown("status 500".to_owned());
+            }
+            server_config::Server {
+                pod: pod(ordinal),
+                reported: (!fails).then(|| SealStatus {
+                    seal: Some(seal.to_owned()),
+                    storage: None,
+                }),
+                running: Some(config(seal)),
+                next: config("static"),
+                next_labels: [].into(),
+                changed_since_start: (!is_changed)
+                    .then(|| "ConfigMap prod-config".to_owned())
+                    .into_iter()
+                    .collect(),
+            }
+        });
+        let servers = servers.collect();
+        case.evidence.configuration = Fact::Known(Configuration {
+            servers,
+            details: Vec::new(),
+        });
+        case
+    }
+}
+
+#[test]
+fn only_one_node_is_safe_to_drain_and_the_leader_moves_first() {
+    let assessed = Case::on_three_nodes(&[0, 1, 2]).assessed();
+    let notes = assessed.notes.concat();
+    assert!(
+        notes.contains("node-1 is safe to drain")
+            && !notes.contains("node-2")
+            && assessed.before_drain.is_none(),
+        "{notes}"
+    );
+    let assessed = Case::on_three_nodes(&[0]).assessed();
+    assert!(
+        assessed.notes.concat().contains("do not drain node node-0")
+            && assessed.before_drain.is_some()
+    );
+    assert!(
+        !Case::on_three_nodes(&[])
+            .assessed()
+            .notes
+            .concat()
+            .contains("drain")
+    );
+}
+
+#[test]
+fn a_drain_waits_for_a_quorum_of_current_voters_and_for_a_checked_template() {
+    let changes: [fn(&mut Case); 6] = [
+        |it| it.health(2).sealed = true,
+        |it| it.peers()[2].voter = false,
+        |it| it.raft(0).applied_index = Some(50_000),
+        |it| it.world.voters_mut().pods[2].node = Some("node-1".to_owned()),
+        |it| it.world.voters_mut().update_revision = "next".to_owned(),
+        |it| it.world.observed.membership = Fact::Unknown("no token".to_owned()),
+    ];
+    for (number, change) in changes.iter().enumerate() {
+        let mut case = Case::on_three_nodes(&[1]);
+        change(&mut case);
+        assert!(
+            case.assessed()
+                .notes
+                .concat()
+                .contains("do not drain node node-1: "),
+            "{number}"
+        );
+    }
+}
+
+#[test]
+fn each_stage_of_a_seal_migration_has_one_next_command_and_is_no_outage() {
+    Case::migrating(&[], false).expect(&["seal-change"], &["--trial"], &["delete pod"]);
+    Case::migrating(&[2], false).expect(
+        &["seal-migration"],
+        &["delete pod prod-1"],
+        &["step-down"],
+    );
+    Case::migrating(&[1, 2], false).expect(&["seal-migration"], &["step-down"], &["delete pod"]);
+    Case::migrating(&[1, 2], true).expect(
+        &["seal-migration"],
+        &["delete pod prod-0"],
+        &["step-down"],
+    );
+    Case::migrating(&[0, 1, 2], true).expect(&[], &[], &[]);
+}
+
+#[test]
+fn after_a_failed_seal_migration_nothing_is_restarted_or_moved() {
+    let mut case = Case::migrating(&[1, 2], false);
+    case.evidence.migration_logs.insert(
+        pod(1),
+        vec!["previous: [INFO]  core: seal migration initiated".to_owned()],
+    );
+    let (ids, text) = case.problems();
+    assert_eq!(ids[0], "seal-migration-failed");
+    assert!(
+        text.contains("sys/rotate/root")
+            && !text.contains("delete pod")
+            && !text.contains("step-down"),
+        "{text}"
+    );
+}

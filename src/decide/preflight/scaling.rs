@@ -1,0 +1,370 @@
+//! The steps that change the number of a chart cluster's servers, in the order that keeps quorum.
+
+use std::path::Path;
+
+use crate::{
+    decide::facts::{
+        absent_servers, leadership,
+        maintenance::{self, GUIDE},
+        members,
+        storage_advice::{self, Release},
+    },
+    model::{
+        check_id,
+        command::Command,
+        finding::{Finding, Verdict},
+        inventory::Inventory,
+        names::PodName,
+        next_step::NextStep,
+        node::NodeView,
+        observation::Observation,
+        raft::Peer,
+        server_details::ConfigDetails,
+        workload::Workload,
+    },
+};
+
+const ID: &str = check_id::WORKLOAD_STATEFULSET;
+const APPLY: &str = "Keep these values";
+
+/// Manifests that have another number of replicas than the cluster.
+pub(crate) struct Scaling<'a> {
+    pub(crate) observed: &'a Observation,
+    pub(crate) set: &'a Workload,
+    pub(crate) replicas: u32,
+    /// Its server has the proposed configuration.
+    pub(crate) release: Release<'a>,
+    pub(crate) details: &'a ConfigDetails,
+    pub(crate) inventory: &'a Inventory,
+    pub(crate) changes_version: bool,
+    /// Whether an init container could prepare a new volume.
+    pub(crate) has_init_container: bool,
+}
+
+/// Skips the findings that ask for the flags of a rolling restart, for a change that the user carries out.
+pub(super) fn omit_restart(findings: &mut [Finding]) {
+    let is_of_restart = |flag: &String| flag == "--allow-downtime" || flag == "--wait-for-unseal";
+    for finding in findings
+        .iter_mut()
+        .filter(|it| it.missing_flags.iter().any(is_of_restart))
+    {
+        *finding = Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
+    }
+}
+
+impl Scaling<'_> {
+    /// Returns the finding of `workload.statefulset`, and adapts the `others`.
+    pub(crate) fn check(&self, others: &mut [Finding]) -> Finding {
+        let what = format!(
+            "the manifests scale the StatefulSet from {} to {} replicas",
+            self.set.replicas, self.replicas
+        );
+        omit_restart(others);
+        let mut finding = if self.replicas > self.set.replicas {
+            self.up(&what)
+        } else {
+            self.down(&what, others)
+        };
+        // The steps assume a healthy cluster, and values that work.
+        let applies = |it: &NextStep| it.description.starts_with(APPLY);
+        if let Some(other) = others
+            .iter()
+            .find(|it| it.verdict.stops())
+            .filter(|_| finding.next_steps.iter().any(applies))
+        {
+            finding = Finding::new(ID, finding.verdict, finding.message).remedy(format!(
+                "Fix {}, and repeat this command to see the steps",
+                other.id
+            ));
+        }
+        finding.remedy(format!("See {GUIDE}"))
+    }
+
+    /// The pods that only one of the two sizes has.
+    fn pods(&self) -> impl Iterator<Item = PodName> {
+        let (now, next) = (self.set.replicas, self.replicas);
+        // No cluster has that many servers, and the number comes from a file.
+        (now.min(next)..now.max(next))
+            .take(100)
+            .map(|it| PodName::of(&self.set.name, it))
+    }
+
+    /// Deletes the claims that hold the Raft data of these pods. Others can hold audit logs.
+    fn deletion(&self, pods: impl Iterator<Item = PodName>) -> Option<Command> {
+        let server = self.release.server;
+        let template = storage_advice::data_mount(&server.next)?
+            .1
+            .strip_suffix(server.pod.as_str())?;
+        let claims: Vec<String> = pods.map(|it| format!("{template}{it}")).collect();
+        let command = Command::kubectl(
+            &self.release.cluster.reference.namespace,
+            "delete pvc --ignore-not-found",
+        );
+        (!claims.is_empty()).then(|| command.args(claims))
+    }
+
+    fn up(&self, what: &str) -> Finding {
+        let (cluster, next) = (&self.release.cluster.reference, &self.release.server.next);
+        let template = storage_advice::data_mount(next)
+            .and_then(|it| it.1.strip_suffix(self.release.server.pod.as_str()));
+        let has_data = |pod: &PodName| {
+            let mut claims = self.inventory.claims_of(pod).into_iter().flatten();
+            claims.any(|it| it.volume.is_some() && it.name.strip_suffix(pod.as_str()) == template)
+        };
+        let list = self.observed.membership.known().filter(|it| !it.assumed);
+        let is_former = |pod: &PodName| {
+            list.is_some_and(|it| {
+                it.peers
+                    .iter()
+                    .all(|it| absent_servers::pod_of(it, self.set).is_some_and(|it| it != *pod))
+            })
+        };
+        if let Some(deletion) =
+            self.deletion(self.pods().filter(|it| has_data(it) && is_former(it)))
+        {
+            return Finding::fail(
+                ID,
+                format!(
+                    "{what}, onto the claims of servers that are not Raft members. With old data, \
+                     they would not join, and could elect their own leader"
+                ),
+            )
+            .run(
+                "Unless you need that data, delete the claims, and repeat this command",
+                deletion,
+            );
+        }
+        let has_new_volume = !self.pods().all(|it| has_data(&it));
+        if has_new_volume && self.details.initializes_itself {
+            return Finding::fail(
+                ID,
+                format!("{what}, and a new server could initialize a cluster of its own"),
+            )
+            .remedy("Remove the initialize stanzas, which have already run");
+        }
+        let is_mounted = |path: &&String| {
+            next.mounts
+                .iter()
+                .any(|it| Path::new(&it.path) == Path::new(path))
+        };
+        if let Some(path) = next
+            .path
+            .as_ref()
+            .filter(|it| has_new_volume && !self.has_init_container && !is_mounted(it))
+        {
+            return Finding::fail(
+                ID,
+                format!(
+                    "{what}, and a new server would exit, because nothing creates {path} on its \
+                     empty volume"
+                ),
+            )
+            .remedy("Keep that path, and create the directory in your values");
+        }
+        if self.changes_version {
+            return Finding::warn(
+                ID,
+                format!(
+                    "{what}, and the added pods start at once with the new version, without checks"
+                ),
+            )
+            .remedy("Scale first, and upgrade afterwards");
+        }
+        Finding::warn(
+            ID,
+            format!("{what}, and the added pods start at once without checks"),
+        )
+        .steps([self.release.apply(APPLY)])
+        .run(
+            "Repeat this, and follow its steps for each new server, until it exits with 0",
+            Command::baoctl("status", cluster).arg("--check"),
+        )
+        .remedy("If it then shows outdated pods, roll the change out to them")
+    }
+
+    fn down(&self, what: &str, others: &mut [Finding]) -> Finding {
+        let refusal = Finding::fail(
+            ID,
+            format!("{what}, which stops voters without removing them from Raft"),
+        );
+        let list = self
+            .observed
+            .membership
+            .known()
+            .filter(|it| !it.assumed && it.peers.iter().all(|it| it.pod.is_some()));
+        let (Some(list), Some(leader)) = (list, leadership::followed(self.observed)) else {
+            return refusal
+                .remedy("The steps need a leader, a token, and a pod for every Raft member");
+        };
+        let is_healthy = |pod: &PodName| {
+            list.peer(pod).is_some_and(|it| it.voter)
+                && self.observed.node(pod).is_some_and(NodeView::is_unsealed)
+        };
+        if self.replicas == 0
+            || self.changes_version
+            || !self
+                .set
+                .pod_names()
+                .take(self.replicas as usize)
+                .all(|it| is_healthy(&it))
+        {
+            return refusal.remedy(
+                "Keep the version, and at least one server. Each server that stays must be an \
+                 unsealed voter",
+            );
+        }
+        let mut leaving: Vec<(PodName, &Peer)> = self
+            .pods()
+            .filter_map(|it| Some((it.clone(), list.peer(&it)?)))
+            .collect();
+        // The checks fail for a server that is already removed, although it no longer matters.
+        let removed: Vec<PodName> = self.pods().filter(|it| list.peer(it).is_none()).collect();
+        let is_expected = |it: &Finding| {
+            let names = |pod: &PodName| it.message.contains(pod.as_str());
+            (check_id::OF_RAFT.contains(&it.id.as_str())
+                || check_id::OF_SERVERS.contains(&it.id.as_str()))
+                && (removed.iter().any(names)
+                    || !removed.is_empty() && it.id == check_id::RAFT_QUORUM_MARGIN)
+                && !self
+                    .set
+                    .pod_names()
+                    .any(|pod| pod != leader && !removed.contains(&pod) && names(&pod))
+        };
+        for finding in others
+            .iter_mut()
+            .filter(|it| it.verdict.stops() && is_expected(it))
+        {
+            *finding = Finding::new(
+                &finding.id,
+                Verdict::Skipped,
+                "it concerns servers that have left Raft",
+            );
+        }
+        // The leader cannot choose its successor, so the others leave first.
+        leaving.sort_by_key(|(pod, _)| *pod == leader);
+        let mut finding = if leaving.is_empty() {
+            Finding::warn(
+                ID,
+                format!("{what}, and the servers that stop have left Raft"),
+            )
+        } else {
+            refusal.steps([maintenance::snapshot(
+                &self.release.cluster.reference,
+                &format!("scaling-to-{}", self.replicas),
+            )])
+        };
+        for (pod, peer) in leaving {
+            let mut description = format!("Remove {pod} from Raft");
+            if pod == leader {
+                finding = finding.run(
+                    "Move the leader to a server that stays",
+                    maintenance::step_down(),
+                );
+                description.push_str(", once another server leads");
+            }
+            finding = finding.run(description, members::removal(&peer.id));
+        }
+        let claims = self.deletion(self.pods()).map(|it| {
+            NextStep::run(
+                "Once the pods are gone and the cluster works, delete their data, which a \
+                 scale-up must not reuse",
+                it,
+            )
+        });
+        finding
+            .steps([self.release.apply(&format!(
+                "{APPLY} ready, because a removed server serves outdated reads"
+            ))])
+            .steps(claims)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::Example,
+        model::{
+            fact::Fact,
+            server_config::{Server, ServerConfig},
+            storage::{Backing, Mount},
+        },
+    };
+
+    /// The verdict, and the last word of each command.
+    fn checked(example: &Example, replicas: u32, path: &str) -> (Verdict, String) {
+        let mount = Mount {
+            path: "/data".to_owned(),
+            sub_path: String::new(),
+            backing: Backing::Claim("data-prod-0".to_owned()),
+        };
+        let server = &Server {
+            pod: PodName::of("prod", 0),
+            reported: None,
+            running: None,
+            next: ServerConfig {
+                path: Some(path.to_owned()),
+                mounts: vec![mount],
+                ..ServerConfig::default()
+            },
+            next_labels: [].into(),
+            changed_since_start: [].into(),
+        };
+        let scaling = Scaling {
+            observed: &example.observed,
+            set: example.voters(),
+            replicas,
+            release: Release {
+                cluster: example.observed.cluster.known().expect("a cluster"),
+                server,
+            },
+            details: &ConfigDetails::default(),
+            inventory: &Inventory::default(),
+            changes_version: false,
+            has_init_container: false,
+        };
+        let finding = scaling.check(&mut []);
+        let words: Vec<String> = finding
+            .next_steps
+            .into_iter()
+            .filter_map(|it| it.command?.args.pop())
+            .collect();
+        (finding.verdict, words.join(" "))
+    }
+
+    #[test]
+    fn a_leader_that_leaves_steps_down_once_only_the_remaining_servers_can_succeed_it() {
+        let mut example = Example::three("2.7.2");
+        example.lead(1);
+        let steps = "prod-before-scaling-to-1.snap prod-2 step-down prod-1 data-prod-2";
+        assert_eq!(
+            checked(&example, 1, "/data"),
+            (Verdict::Fail, steps.to_owned())
+        );
+        example.down(0);
+        assert_eq!(
+            checked(&example, 1, "/data"),
+            (Verdict::Fail, String::new())
+        );
+    }
+
+    #[test]
+    fn a_scale_down_passes_once_its_servers_have_left_raft() {
+        let mut example = Example::of("2.7.2", 5);
+        let Fact::Known(list) = &mut example.observed.membership else {
+            panic!("no list")
+        };
+        list.peers.truncate(3);
+        assert_eq!(
+            checked(&example, 3, "/data"),
+            (Verdict::Warn, "data-prod-4".to_owned())
+        );
+    }
+
+    #[test]
+    fn a_scale_up_needs_a_raft_directory_that_exists_on_an_empty_volume() {
+        let example = Example::of("2.7.2", 1);
+        assert_eq!(checked(&example, 3, "/data/").0, Verdict::Warn);
+        assert_eq!(checked(&example, 3, "/data/raft").0, Verdict::Fail);
+    }
+}

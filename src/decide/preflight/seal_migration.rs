@@ -1,0 +1,104 @@
+//! The first steps from Shamir to auto-unseal. `status` names the later ones.
+
+use crate::{
+    decide::facts::{leadership, maintenance, storage_advice::Release},
+    model::{
+        check_id,
+        command::Command,
+        finding::{Finding, Verdict},
+        next_step::NextStep,
+        record::RunRecord,
+        server_details::ServerDetails,
+        survey::Survey,
+    },
+};
+
+/// Adds the steps to the refusal of `config.seal`. `is_proposal` says whether the values are yet to be applied.
+pub(crate) fn add_steps(
+    findings: &mut [Finding],
+    (run, survey): (&RunRecord, &Survey),
+    details: &[ServerDetails],
+    is_proposal: bool,
+) {
+    let Some(at) = findings
+        .iter()
+        .position(|it| it.id == check_id::CONFIG_SEAL && it.verdict == Verdict::Fail)
+    else {
+        return;
+    };
+    super::scaling::omit_restart(findings);
+    let steps = match obstacle(findings, (run, survey), details) {
+        Some(first) => Some(vec![NextStep::note(format!("To migrate, first {first}"))]),
+        None => steps(survey, is_proposal),
+    };
+    findings[at] = findings[at].clone().steps(steps.unwrap_or_default());
+}
+
+fn obstacle(
+    findings: &[Finding],
+    (run, survey): (&RunRecord, &Survey),
+    details: &[ServerDetails],
+) -> Option<String> {
+    let is_tried = findings
+        .iter()
+        .any(|it| it.id == check_id::TRIAL_SERVER && it.verdict == Verdict::Pass);
+    Some(if run.from != run.target.version {
+        format!("keep the image at {}", run.from)
+    } else if survey.observed.voters.known()?.partition().is_some() {
+        "set server.updateStrategyType to OnDelete".to_owned()
+    } else if details
+        .iter()
+        .flat_map(|it| it.running.iter().chain([&it.next]))
+        .any(|it| it.liveness_limit.is_some())
+    {
+        "roll out a change that disables the liveness probe, which working servers fail during a \
+         migration"
+            .to_owned()
+    } else if let Some(other) = findings
+        .iter()
+        .find(|it| it.verdict.stops() && it.id != check_id::CONFIG_SEAL)
+    {
+        format!("fix {}", other.id)
+    } else if !is_tried {
+        format!(
+            "repeat this command with --trial, until {} passes",
+            check_id::TRIAL_SERVER
+        )
+    } else {
+        return None;
+    })
+}
+
+fn steps(survey: &Survey, is_proposal: bool) -> Option<Vec<NextStep>> {
+    let observed = &survey.observed;
+    let (cluster, server, leader) = (
+        observed.user_managed()?,
+        survey.servers.known()?.first()?,
+        leadership::followed(observed)?,
+    );
+    let (name, standby) = (
+        &cluster.reference,
+        observed
+            .voters
+            .known()?
+            .pod_names()
+            .filter(|it| *it != leader)
+            .last(),
+    );
+    let restart = match standby {
+        Some(_) => "Have the key holders ready, and restart the first standby",
+        None => {
+            "Have the key holders ready, and restart the server, which is down until they unseal it"
+        }
+    };
+    let mut steps = vec![maintenance::snapshot(name, "auto-unseal")];
+    steps.extend(is_proposal.then(|| Release { cluster, server }.apply("Keep these values")));
+    steps.extend([
+        NextStep::run(
+            restart,
+            Command::kubectl(&name.namespace, "delete pod").arg(standby.unwrap_or(leader)),
+        ),
+        NextStep::run("To see each further step", Command::baoctl("status", name)),
+    ]);
+    Some(steps)
+}
