@@ -32,11 +32,11 @@ from .maintenance_case import (
     steps_of,
     writing,
 )
-from .migrate_case import REFUSED, Migration, suggested
+from .migrate_case import REFUSED, Command, Migration, suggested
 from .repair_case import HALTED
 from .rest import pod_uids
 from .restarted import renewed
-from .service_case import check_mentions
+from .service_case import check_mentions, commands
 
 _SAFE, _UNSAFE = "is safe to drain", "do not drain"
 _STEP_DOWN = "bao operator step-down"
@@ -96,6 +96,14 @@ def nodes(ctx: Context, is_local: bool) -> Entry:
     return _finished(user, writes)
 
 
+def _check_remaining(user: Maintainer, remaining: list[Command]) -> bool:
+    """Check that a repeated preflight prints the remaining steps, and reports no outage."""
+    result = user.preflight(SCALE, 0 if remaining[0][0] == "helm" else REFUSED)
+    steps = [it for it in steps_of(result, WORKLOAD) if "snapshot" not in it]
+    check(steps == remaining and "repair quorum" not in str(result), f"the steps are {steps}, not {remaining}")
+    return True
+
+
 def _scale_down(user: Maintainer, replicas: int, *removals: str) -> None:
     """Follow the printed steps. Until the last one has deleted the claims, a scale-up must be refused."""
     cluster, before = user.cluster, user.cluster.values.replicas
@@ -103,7 +111,10 @@ def _scale_down(user: Maintainer, replicas: int, *removals: str) -> None:
     user.edit(replicas=replicas)
     steps = [it for it in steps_of(user.preflight(SCALE, REFUSED), WORKLOAD) if "status" not in it]
     check_order(steps, "snapshot save", *removals, "helm upgrade", "delete pvc")
-    user.run(*steps[:-1])
+    for number, step in enumerate(steps[:-1]):
+        user.run(step)
+        if "remove-peer" in step or "step-down" in step:
+            until(partial(_check_remaining, user, steps[number + 1 :]), 30, "preflight keeps its steps", every=2)
     cluster.until_gone(departing, 90)
 
     user.edit(replicas=before)
@@ -156,6 +167,23 @@ def seal(ctx: Context) -> Entry:
     user.check_seal("shamir")
     codes = [it.ask("GET", later, token=cluster.token()).status for it in cluster.nodes()]
     check(codes == [404] * 3, f"a secret that the snapshot lacks gets the responses {codes}")
+    return _finished(user, writes)
+
+
+def seal_reverted(ctx: Context) -> Entry:
+    """The lower standby gets the new seal first, so the higher one could not return from a restart."""
+    user, cluster = _maintainer(ctx, shamir=True)
+    apply, status = documented(SEAL, "upgrade"), documented(SEAL, "status")
+    with writing(cluster) as writes:
+        user.edit(shamir=False)
+        user.run(apply, ["kubectl", "-n", cluster.namespace, "delete", "pod", "prod-1"])
+        user.run(user.next_remedy(status, 0))
+        advice = partial(user.baoctl, status, (0, *UNHEALTHY), "human")
+        until(lambda: "Do not restart prod-2" in advice().stdout, 30, "status keeps prod-2", every=2)
+        user.edit(shamir=True)
+        user.run(apply)
+        check_order(user.follow(status, 0), "delete prod-1", "unseal prod-1")
+    user.check_seal("shamir")
     return _finished(user, writes)
 
 
@@ -243,7 +271,27 @@ def corrected_config(ctx: Context) -> Entry:
     return _finished(user, writes)
 
 
+def corrected_crash(ctx: Context, version: str) -> Entry:
+    """The only server exits with an error that baoctl does not know. The corrected values have `version`."""
+    cluster = installed(ctx, VERSION, NEWER, replicas=1)
+    user, resume = Maintainer(ctx, cluster), ["baoctl", "resume", *ON]
+    cluster.helm_upgrade(image_of(NEWER), environment=(("BAO_LOG_LEVEL", "verbose"),))
+    user.baoctl([*_UPGRADE, "--no-trial", "--allow-downtime", "--accept-one-way", "--snapshot", "s.snap"], UNHEALTHY)
+    cluster.helm_upgrade(image_of(version), environment=())
+    if version == VERSION:
+        steps = commands(user.baoctl(resume, UNHEALTHY).result["halt"])[:2]
+        check_order(steps, "delete prod-0", "resume")
+        user.run(*steps)
+    else:
+        user.run(resume)
+    check(cluster.versions() == {"prod-0": version}, f"the server runs {cluster.versions()}")
+    return _finished(user, {}, version)
+
+
 SCENARIOS = [
+    Scenario("corrected-crash", GROUP, "resume replaces a crashing server", partial(corrected_crash, version=NEWER)),
+    Scenario("corrected-crash-back", GROUP, "the same, as a rollback", partial(corrected_crash, version=VERSION)),
+    Scenario("maintenance-seal-reverted", GROUP, "a seal migration in the wrong order is reverted", seal_reverted),
     Scenario("maintenance-journey", GROUP, "a default release gets Raft, auto-unseal and three servers", journey),
     Scenario("maintenance-seal", GROUP, "a move to auto-unseal, and a restore of the earlier snapshot", seal),
     Scenario("maintenance-scale", GROUP, "one Shamir server becomes three, and then one", scale),

@@ -121,7 +121,7 @@ class Maintainer:
     def follow(self, status: Command, settle_seconds: float = _SETTLE_SECONDS) -> list[Command]:
         """Run the first remedy that `status` prints until it reports no problem, and return those commands."""
         followed: list[Command] = []
-        while command := self._next_remedy(status, settle_seconds):
+        while command := self.next_remedy(status, settle_seconds):
             check(len(followed) < _MOST_COMMANDS, f"{followed} were not enough; the next one is {command}")
             followed.append(command)
             self.run(command)
@@ -164,7 +164,8 @@ class Maintainer:
         until(lambda: self.baoctl(["baoctl", "status", *ON, "--check"]), 60, "status --check passes", every=2)
         self.cluster.wait(30)
 
-    def _next_remedy(self, status: Command, settle_seconds: float) -> Command:
+    def next_remedy(self, status: Command, settle_seconds: float) -> Command:
+        """Return the first remedy that `status` prints, or an empty command if it reports no problem."""
         first_seen: dict[str, float] = {}
 
         def settled() -> tuple[Command]:
