@@ -13,6 +13,7 @@ use super::{
 use crate::{
     decide::facts::{cluster_ids, leadership, members, storage_type},
     model::{
+        blocker::Blocker,
         colour_parts::ColourParts,
         fact::Fact,
         names::{PodName, Pool},
@@ -56,8 +57,25 @@ pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
     known: Known<'_>,
 ) -> Observation {
     let mut observed = observe_but(ports, freshness, known).await;
+    Box::pin(settle_dispute(&ports.nodes, &mut observed)).await;
     late_pods::explain(&ports.kube, &mut observed).await;
     observed
+}
+
+/// Adds the Raft configuration of a disputed leader, if it shows that only removed servers disagree.
+/// They name their last leader for as long as they run (`docs/facts/openbao.md` O17).
+async fn settle_dispute(nodes: &impl BaoNodes, observed: &mut Observation) {
+    let has_dissent = matches!(leadership::leader(observed), Err(Blocker::LeaderDisputed { others, .. }) if !others.is_empty());
+    let Some(claimant) = cluster_ids::claimant_for_token(observed).filter(|_| has_dissent) else {
+        return;
+    };
+    let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
+    let list = nodes.membership(claimant, &expected).await.into();
+    let unknown = std::mem::replace(&mut observed.membership, list);
+    members::match_by_ip(observed);
+    if leadership::leader(observed).is_err() {
+        observed.membership = unknown;
+    }
 }
 
 /// What an observation can skip, and what it waits for.

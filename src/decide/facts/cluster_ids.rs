@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::leadership;
-use crate::model::{names::PodName, node::NodeView, observation::Observation, workload::Pod};
+use crate::model::{
+    names::PodName, node::NodeView, observation::Observation, raft::quorum, workload::Pod,
+};
 
 pub(crate) fn of(node: &NodeView) -> Option<&str> {
     node.health.known()?.cluster_id.as_deref()
@@ -23,6 +25,16 @@ pub(crate) fn groups(observed: &Observation) -> BTreeMap<&str, Vec<&PodName>> {
 /// The OpenBao cluster ID that the unfinished run recorded when it started.
 pub(crate) fn recorded(observed: &Observation) -> Option<&str> {
     observed.recorded_run()?.target.cluster_id.as_deref()
+}
+
+/// A disputed leader that may get the token, because a majority of the pods report its cluster ID, and
+/// none reports another.
+pub(crate) fn claimant_for_token(observed: &Observation) -> Option<&Pod> {
+    let claimant = leadership::sole_claimant(observed)?;
+    let (groups, set) = (groups(observed), observed.voters.known()?);
+    let own = groups.get(of(observed.node(&claimant.pod.name)?)?)?;
+    let same = set.pod_names().filter(|it| own.contains(&it)).count();
+    (groups.len() == 1 && same >= quorum(set.replicas as usize)).then_some(claimant)
 }
 
 /// Returns the leader's pod if it is safe to send the token there. If the servers report different

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::start_steps_done;
+use super::{cluster_ids, members, start_steps_done};
 use crate::model::{
     blocker::Blocker,
     names::PodName,
@@ -60,12 +60,31 @@ pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &P
 /// Exactly one server must report `is_self`, a majority (including that server) must name it as
 /// leader, and no server may name a different leader. Any disagreement means that a change of
 /// leader is still in progress, and baoctl does not act during one. Servers that a blue/green run
-/// is removing are ignored.
+/// is removing are ignored, and so are those that the leader is known to have removed.
 ///
 /// # Errors
 /// Returns a blocker if the voters cannot be read, or if there is no leader, more than one, or no
 /// agreement.
 pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
+    agreed(observed, &[])
+        .or_else(|dispute| agreed(observed, &former_members(observed)).or(Err(dispute)))
+}
+
+/// The running servers of the claimant's cluster that its Raft configuration no longer lists.
+fn former_members(observed: &Observation) -> Vec<PodName> {
+    let id = |pod: &PodName| cluster_ids::of(observed.node(pod)?);
+    let own = sole_claimant(observed).and_then(|it| id(&it.pod.name));
+    let pods = observed
+        .voters
+        .known()
+        .filter(|_| own.is_some() && !members::are_changing(observed));
+    pods.into_iter()
+        .flat_map(Workload::pod_names)
+        .filter(|it| id(it) == own && members::is_removed(it, observed))
+        .collect()
+}
+
+fn agreed<'a>(observed: &'a Observation, former: &[PodName]) -> Result<Leader<'a>, Blocker> {
     let workload = observed.voters.known().ok_or_else(|| Blocker::Unseen {
         what: "the voters".to_owned(),
         why: observed.voters.unknown().unwrap_or_default().to_owned(),
@@ -82,7 +101,7 @@ pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
     };
     let mut agree = 1;
     let mut others = Vec::new();
-    let removed = being_removed(observed);
+    let removed = [being_removed(observed).as_slice(), former].concat();
     for other in observed
         .candidates_for_leader()
         .filter(|other| other.pod.name != pod.pod.name && !removed.contains(&other.pod.name))
@@ -93,7 +112,7 @@ pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
             None => {}
         }
     }
-    let needed = quorum(workload.replicas as usize);
+    let needed = quorum(workload.replicas as usize - former.len());
     match answers(observed, pod) {
         Some(node) if agree >= needed && others.is_empty() => Ok(Leader { pod, node }),
         _ => Err(Blocker::LeaderDisputed {
