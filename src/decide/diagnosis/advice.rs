@@ -10,7 +10,7 @@ use super::{
 use crate::{
     decide::{
         blue_green,
-        facts::{leadership, members::promotion, start_steps_done::is_unrecorded},
+        facts::{leadership, members::promotion, pod_failure, start_steps_done::is_unrecorded},
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
         safety::{gates, idle, irreversible, leader_candidates, pod_deletion::ClaimAtRisk},
         steps::{chart_partition, hung_step_down},
@@ -184,7 +184,9 @@ impl Halted<'_> {
             ]);
             return steps;
         }
-        steps.extend(self.repair());
+        if self.kept_by_rollback().is_none() {
+            steps.extend(self.repair());
+        }
         steps.extend(self.no_old_leader());
         steps.extend(self.rollback());
         let failure = ConnectionFailure::in_error(&halt.message);
@@ -525,8 +527,9 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
-        let is_open =
-            run.kind().replaces_pods() && irreversible::may_have_led(run, observed).is_some();
+        let kept = self.kept_by_rollback();
+        let is_open = run.kind().replaces_pods()
+            && (kept.is_some() || irreversible::may_have_led(run, observed).is_some());
         if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
             let note = NextStep::note(format!(
                 "If the logs contain \"failed to load response wrapping policy\", no {} server \
@@ -534,7 +537,12 @@ impl Halted<'_> {
                 run.from
             ));
             let forward = another_target::forward(run, self.cluster);
-            return [note].into_iter().chain(forward).collect();
+            return kept
+                .into_iter()
+                .flatten()
+                .chain([note])
+                .chain(forward)
+                .collect();
         }
         let pod = irreversible::pod_to_end_outage(run, observed);
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
@@ -559,6 +567,27 @@ impl Halted<'_> {
              is elected within 20 seconds"
         );
         vec![NextStep::run(description, replace), self.to_resume(THEN)]
+    }
+
+    /// The steps that replace a crashing server which the rollback of an irreversible upgrade keeps.
+    fn kept_by_rollback(&self) -> Option<[NextStep; 2]> {
+        let (run, name) = (self.run, self.halt.pod.as_ref()?);
+        let (pod, set) = (self.observed.pod(name)?, self.observed.set_of(name)?);
+        let is_kept = self.halt.reason == HaltReason::NoLeader
+            && irreversible::is_being_undone(run)
+            && pod_failure::has_exited(pod)
+            && !run.target.is_image(pod.image.as_deref())
+            && run.target.is_image(set.image.as_deref());
+        let description = format!(
+            "If the new server has never been unsealed, it has not led. To return to {}",
+            run.from
+        );
+        is_kept.then(|| {
+            [
+                NextStep::run(description, self.kubectl("delete pod").arg(name)),
+                self.to_resume(THEN),
+            ]
+        })
     }
 
     fn descends(&self) -> bool {

@@ -66,6 +66,11 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
+/// Whether the run rolls back an irreversible upgrade.
+pub(crate) fn is_being_undone(run: &RunRecord) -> bool {
+    (run.abandoned.as_ref()).is_some_and(|left| is_one_way(&run.target.version, left))
+}
+
 /// Whether a pod got the new version between two observations, while the run had yet to take the
 /// snapshot that could undo it. The new server can lead before that snapshot is taken.
 pub(crate) fn may_outrun_snapshot(

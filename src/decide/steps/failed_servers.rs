@@ -8,9 +8,9 @@ use super::next_pod;
 use crate::{
     decide::{
         Decision,
-        facts::{leadership, pod_failure, versions::is_one_way},
+        facts::{leadership, pod_failure},
         observed::outage_watch::Failing,
-        safety::gates,
+        safety::{gates, irreversible},
         world::World,
     },
     model::{
@@ -66,11 +66,7 @@ pub(super) fn next(
             && !world.history.released.contains_key(&pod.pod.uid)
             && (is_unsealed || failing(pod).is_some())
     };
-    // Only the newer version may be able to lead, so its rollback must not replace a server.
-    let is_irreversible_rollback =
-        (run.abandoned.as_ref()).is_some_and(|left| is_one_way(&run.target.version, left));
     if kind != Pool::Voters
-        || is_irreversible_rollback
         || run.cr_only
         || set.pods.len() != set.replicas as usize
         || !set.pods.iter().all(is_settled)
@@ -80,6 +76,25 @@ pub(super) fn next(
     let waited = world
         .now
         .saturating_sub(outage.unsealed_since.or(outage.leaderless_since)?);
+    // Only the newer version may be able to lead, so its rollback must not replace a server.
+    if irreversible::is_being_undone(run) {
+        let none_starts = set
+            .pods
+            .iter()
+            .all(|it| failing(it) == Some(Failing::ToStart));
+        let pod = &old
+            .first()
+            .filter(|_| none_starts && waited >= ELECTION)?
+            .pod
+            .name;
+        let message = format!(
+            "there is no leader, and the rollback keeps {pod}, because its newer server may have \
+             led"
+        );
+        return Some(Decision::Halt(
+            Halt::new(HaltReason::NoLeader, message).about(pod),
+        ));
+    }
     // The servers of the old version have a rule of their own.
     let corrected = old.iter().find(|pod| {
         failing(pod).is_some()
@@ -160,6 +175,25 @@ mod tests {
         );
         example.lead(1);
         assert_eq!(decided(&example, &[0, 2]), None);
+    }
+
+    #[test]
+    fn a_crash_loop_with_an_unknown_error_is_also_ended_by_the_corrected_template() {
+        let mut example = leaderless();
+        example.down(2);
+        example.voters_mut().pods[2].container = ContainerState::Waiting {
+            reason: "CrashLoopBackOff".to_owned(),
+            message: None,
+        };
+        example.pass(ELECTION);
+        let pod = example.voters().pods[2].clone();
+        example
+            .history
+            .stranded
+            .read_failure(&pod, &["unknown log level: verbose".to_owned()]);
+        assert!(
+            matches!(decided(&example, &[0, 2]), Some(Decision::Act(Action::Release { pod: it, .. })) if it == pod.pod)
+        );
     }
 
     #[test]
