@@ -50,7 +50,7 @@ pub(super) fn add_note(assessment: &mut Assessment, context: Context<'_>) {
             maintenance::step_down(),
         )
     });
-    let note = match (why, leader) {
+    let verdict = match (why, leader) {
         (Some(why), _) => format!("do not drain node {node}: {why}. See {GUIDE}"),
         (None, Some(leader)) => format!(
             "do not drain node {node} while {} is the leader",
@@ -60,7 +60,7 @@ pub(super) fn add_note(assessment: &mut Assessment, context: Context<'_>) {
             format!("node {node} is safe to drain. Check again before you drain another one")
         }
     };
-    assessment.notes.push(note);
+    assessment.notes.push(verdict);
     assessment.before_drain = step;
 }
 

@@ -23,8 +23,6 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
     use ProblemId as P;
     match id {
         P::SeveralClusters => (Stops, &[check_id::BAO_ONE_CLUSTER_ID]),
-        // A user who migrates with a run has already ignored `config.seal`.
-        P::SealMigrationFailed => (Stops, &[check_id::WORKLOAD_STORAGE]),
         P::NoLeader | P::SealStalled => (Stops, &[check_id::RAFT_ONE_LEADER]),
         P::NodeLost
         | P::VolumeUnavailable
@@ -51,7 +49,8 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
         }
         P::VoterWithoutPod => (Stops, &[check_id::RAFT_NO_STRANGERS]),
         P::DeadEndpoint => (Stops, &[check_id::SERVICE_NOT_READY_ADDRESSES]),
-        P::StorageChange => (Stops, &[check_id::WORKLOAD_STORAGE]),
+        // A user who migrates the seal with a run has already ignored `config.seal`.
+        P::StorageChange | P::SealMigrationFailed => (Stops, &[check_id::WORKLOAD_STORAGE]),
         P::SealChange => (Stops, &[check_id::CONFIG_SEAL]),
         P::TemplateCannotStart => (
             Stops,

@@ -1,7 +1,12 @@
 //! Warns before advice that creates a pod, if that pod would get a change that nothing has checked.
 
 use crate::model::{
-    evidence::Evidence, names::PodName, next_step::NextStep, observation::Observation,
+    evidence::Evidence,
+    image,
+    names::PodName,
+    next_step::NextStep,
+    observation::Observation,
+    workload::{Pod, Workload},
 };
 
 /// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,
@@ -59,7 +64,7 @@ pub(super) fn describe(
     let set = observed.set_of(name)?;
     let pod = observed.pod(name)?;
     let mut servers = evidence.servers().iter();
-    let change = if pod.image != set.image && pod.revision != set.update_revision {
+    let change = if !has_same_image(pod, set) {
         format!("the image {}", set.image.as_ref()?)
     } else if pod.revision != set.update_revision {
         "a changed pod template".to_owned()
@@ -68,6 +73,17 @@ pub(super) fn describe(
         format!("the changed {}", server.changed_since_start.first()?)
     };
     Some(change)
+}
+
+/// Admission can give a pod a mirror or a digest of the template's image.
+pub(super) fn has_same_image(pod: &Pod, set: &Workload) -> bool {
+    let images = pod.image.as_deref().zip(set.image.as_deref());
+    images.is_none_or(|(own, next)| {
+        image::tag(own).is_some_and(|it| Some(it) == image::tag(next))
+            && pod.revision == set.update_revision
+            || own == next
+            || image::is_mirror(own, next)
+    })
 }
 
 /// Whether an unfinished upgrade has checked the template, and has the snapshot that it wanted.

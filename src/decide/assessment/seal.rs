@@ -15,7 +15,6 @@ use crate::{
         evidence::Evidence,
         fact::Fact,
         halt::log_evidence,
-        image,
         names::PodName,
         next_step::NextStep,
         node::{Health, NodeView},
@@ -103,8 +102,9 @@ impl Context<'_> {
             let message = format!(
                 "{name} is unsealed, but can fail its health check during a seal migration"
             );
-            let wait = "Restart no server until a leader has logged \"seal migration complete\". \
-                        Then restart this one if it is still not Ready";
+            let wait = "Unless baoctl status names one, restart no server until a leader has \
+                        logged \"seal migration complete\". Then restart this one if it is still \
+                        not Ready";
             return Some(
                 Problem::new(ProblemId::SealMigration, message).steps([NextStep::note(wait)]),
             );
@@ -207,6 +207,37 @@ impl Context<'_> {
         )
     }
 
+    /// The next step if the values have the leader's Shamir seal again, but a standby would still migrate.
+    fn reverted_migration(self, leader: &PodName) -> Option<(String, NextStep)> {
+        self.observed.user_managed()?;
+        let server = self
+            .evidence
+            .servers()
+            .iter()
+            .find(|it| it.pod == *leader)?;
+        let has_shamir = server.next.gap.is_none()
+            && (server.keeps_its_seal() || server.reported_seal() == Some(SHAMIR));
+        if !has_shamir || self.seal_migration(leader).is_some() {
+            return None;
+        }
+        let pod = self
+            .observed
+            .voters
+            .known()?
+            .pod_names()
+            .find(|it| self.seal_migration(it).is_some())?;
+        Some((
+            format!(
+                "the seal stanza is reverted, but {pod} would still migrate the seal if it were \
+                 elected"
+            ),
+            NextStep::run(
+                format!("Restart {pod}, and unseal it as usual"),
+                self.kubectl("delete pod").arg(&pod),
+            ),
+        ))
+    }
+
     /// The stage of a migration in which every server is unsealed, and its next step.
     fn next_migration_step(self, assessment: &Assessment) -> Option<(String, NextStep)> {
         let (set, leader) = (
@@ -220,14 +251,10 @@ impl Context<'_> {
                     .condition_of(pod)
                     .is_none_or(|it| it.id == ProblemId::SealMigration)
         };
-        let is_same_image = set.pods.iter().all(|it| {
-            it.revision == set.update_revision
-                || it
-                    .image
-                    .as_deref()
-                    .zip(set.image.as_deref())
-                    .is_some_and(|(a, b)| a == b || image::is_mirror(a, b))
-        });
+        let is_same_image = set
+            .pods
+            .iter()
+            .all(|it| pending_change::has_same_image(it, set));
         let is_blocked = [
             ProblemId::StorageChange,
             ProblemId::TemplateCannotStart,
@@ -235,12 +262,11 @@ impl Context<'_> {
         ]
         .iter()
         .any(|it| assessment.problem(*it).is_some());
-        if !self.gets_auto_unseal()
-            || !is_same_image
-            || is_blocked
-            || !set.pod_names().all(|it| works(&it))
-        {
+        if !is_same_image || is_blocked || !set.pod_names().all(|it| works(&it)) {
             return None;
+        }
+        if !self.gets_auto_unseal() {
+            return self.reverted_migration(&leader);
         }
         let old: Vec<PodName> = set
             .pod_names()
@@ -271,6 +297,11 @@ impl Context<'_> {
             });
         }
         let step = match standbys.next_back() {
+            Some(pod) if set.held_up_by(pod).is_some() => NextStep::note(format!(
+                "Do not restart {pod}, because it would not return while a lower pod is not \
+                 Ready. Revert the seal stanza, follow baoctl status, and begin again with the \
+                 highest standby"
+            )),
             Some(pod) => NextStep::run(format!("Restart {pod} with the new seal"), delete(pod)),
             None => NextStep::run(
                 "To start the migration, which you cannot undo and must not interrupt, move the \

@@ -14,7 +14,7 @@ pub(crate) fn snapshot(cluster: &ClusterRef, change: &str) -> NextStep {
     let command = Command::baoctl("snapshot save", cluster)
         .arg(format!("{}-before-{change}.snap", cluster.name));
     NextStep::run(
-        "Save a snapshot, outside your chart and your Git work tree",
+        "In a directory outside your chart and your Git work tree, save a snapshot",
         command,
     )
 }

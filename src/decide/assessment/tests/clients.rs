@@ -193,7 +193,7 @@ fn a_server_in_a_seal_migration_is_not_told_to_restart() {
     case.evidence.seal_migrations.insert(pod(2), true);
     case.expect(&["seal-migration"], &["unseal -migrate"], &["delete pod"]);
     case.world.node(2).health = Fact::Unknown("status 500".to_owned());
-    case.expect(&["seal-migration"], &["Restart no server"], &["-migrate"]);
+    case.expect(&["seal-migration"], &["restart no server"], &["-migrate"]);
 }
 
 #[test]

@@ -159,3 +159,26 @@ fn after_a_failed_seal_migration_nothing_is_restarted_or_moved() {
         "{text}"
     );
 }
+
+#[test]
+fn a_seal_migration_in_the_wrong_order_is_reverted_without_losing_a_pod() {
+    let mut case = Case::migrating(&[1], false);
+    case.world.voters_mut().ordered_ready = true;
+    case.world.voters_mut().pods[1].ready = false;
+    case.expect(
+        &["seal-migration"],
+        &["Revert the seal stanza"],
+        &["delete pod"],
+    );
+    let Fact::Known(configuration) = &mut case.evidence.configuration else {
+        panic!("no configuration")
+    };
+    for server in &mut configuration.servers {
+        server.next.seal = None;
+    }
+    case.expect(
+        &["seal-migration"],
+        &["delete pod prod-1"],
+        &["migration complete"],
+    );
+}
