@@ -306,7 +306,8 @@ impl Proposal {
             details: &details.next,
             inventory: &evidence.inventory,
             changes_version: run.from != run.target.version,
-            has_init_container: objects.has_init_container(),
+            may_create_directory: objects.has_init_container()
+                || run.target.version.line() >= (2, 7),
         };
         Some(scaling.check(others))
     }

@@ -37,8 +37,8 @@ pub(crate) struct Scaling<'a> {
     pub(crate) details: &'a ConfigDetails,
     pub(crate) inventory: &'a Inventory,
     pub(crate) changes_version: bool,
-    /// Whether an init container could prepare a new volume.
-    pub(crate) has_init_container: bool,
+    /// Whether an init container or the server could create the Raft directory on a new volume.
+    pub(crate) may_create_directory: bool,
 }
 
 /// Skips the findings that ask for the flags of a rolling restart, for a change that the user carries out.
@@ -150,7 +150,7 @@ impl Scaling<'_> {
         if let Some(path) = next
             .path
             .as_ref()
-            .filter(|it| has_new_volume && !self.has_init_container && !is_mounted(it))
+            .filter(|it| has_new_volume && !self.may_create_directory && !is_mounted(it))
         {
             return Finding::fail(
                 ID,
@@ -260,7 +260,10 @@ impl Scaling<'_> {
                     "Move the leader to a server that stays",
                     maintenance::step_down(),
                 );
-                description.push_str(", once another server leads");
+                description.push_str(
+                    ", but only once baoctl status shows another leader. A leader that removes \
+                     itself hangs",
+                );
             }
             finding = finding.run(description, members::removal(&peer.id));
         }
@@ -321,7 +324,7 @@ mod tests {
             details: &ConfigDetails::default(),
             inventory: &Inventory::default(),
             changes_version: false,
-            has_init_container: false,
+            may_create_directory: false,
         };
         let finding = scaling.check(&mut []);
         let words: Vec<String> = finding
