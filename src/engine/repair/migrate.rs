@@ -1,5 +1,7 @@
 //! What a migration reads besides the view of other repairs: the stores on the volume, and the mounts.
 
+use std::time::Duration;
+
 use super::{Failure, Repairer, helper::Job};
 use crate::{
     decide::{
@@ -11,10 +13,13 @@ use crate::{
     engine::{Kube, lease::Ownership},
     model::repair::{FileOperation, Goal, Mounts, Repair, Scan, Stage, Step},
     ports::{
-        BaoNodes, Clock, Workloads as _,
+        BaoNodes, Clock, PortError, Workloads as _,
         repair::{RepairKube, RepairNodes},
     },
 };
+
+/// How long to ask a server that has just been unsealed for its mounts.
+const SETUP_SECONDS: u32 = 10;
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     pub(super) async fn scan_in_server(&self, view: &View) -> Option<Scan> {
@@ -82,12 +87,21 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let Some(server) = view.leader().filter(|_| is_wanted) else {
             return Mounts::default();
         };
+        // A server claims to lead before its setup has loaded the tokens and the mounts.
+        let mut listed = self.api(self.nodes.root_mounts(server)).await;
+        for _ in 0..SETUP_SECONDS {
+            if repair.is_none() || matches!(listed, Ok(_) | Err(PortError::Forbidden(_))) {
+                break;
+            }
+            self.ports().clock.sleep(Duration::from_secs(1)).await;
+            listed = self.api(self.nodes.root_mounts(server)).await;
+        }
         // An audit device can fill the log, so only the lines about mounts are kept.
         let kube = self.ports().kube;
         let has_setup = !kube.log_lines(server, server_log::SETUP).await.is_empty();
         let failed = mounts::failed_mounts(&kube.log_lines(server, "failed to create ").await);
         Mounts {
-            listed: self.api(self.nodes.root_mounts(server)).await.ok(),
+            listed: listed.ok(),
             failed: Some(failed).filter(|it| has_setup || !it.is_empty()),
         }
     }
