@@ -383,7 +383,7 @@ mod tests {
                 terminal,
                 ..Look::default()
             };
-            let findings = vec![Finding::warn("version.behavior", "the details"), other];
+            let findings = vec![Finding::warn("version.vulnerable", "the details"), other];
             let event = Event {
                 seq: 1,
                 at: Timestamp::UNIX_EPOCH,
@@ -393,7 +393,7 @@ mod tests {
                 .addressing(Audience::Rehearsal)
                 .lines(&event);
             let text = String::from_utf8(lines.expect("lines")).expect("UTF-8");
-            assert!(text.contains("version.behavior"), "{text}");
+            assert!(text.contains("version.vulnerable"), "{text}");
             assert_eq!(!text.contains("the details"), is_brief, "{text}");
         }
     }

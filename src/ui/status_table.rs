@@ -67,7 +67,10 @@ pub(crate) fn assessed(
         writeln!(out)?;
         pod_table::placed(out, look, &status.pods, &assessment.servers)?;
     }
-    for problem in problems {
+    for problem in problems
+        .iter()
+        .filter(|it| !it.evidence.is_empty() || !it.next_steps.is_empty())
+    {
         let pods: Vec<&str> = problem.pods.iter().map(PodName::as_str).collect();
         let title = format!("{} {}", problem.id.name(), pods.join(", "));
         writeln!(

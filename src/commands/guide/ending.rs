@@ -1,8 +1,6 @@
 //! Says what the guide has left, and how to continue or repeat it.
 
-use super::{
-    Guide, POLL, RESUME, Seen, choices, environment::Environment, login::Token, migration,
-};
+use super::{Guide, POLL, RESUME, Seen, choices, environment::Environment, migration};
 use crate::{
     decide::facts::versions::is_one_way,
     error::Error,
@@ -41,7 +39,6 @@ impl<E: Environment> Guide<'_, E> {
 
     /// Revokes the token. If the upgrade has not finished, names what remains, and how to continue.
     pub(super) async fn end(&mut self, ended: Result<ExitCode, Error>) -> Result<ExitCode, Error> {
-        let had_token = matches!(self.token, Token::Temporary(..));
         self.revoke_token().await;
         if matches!(ended, Ok(ExitCode::Ok)) {
             return ended;
@@ -67,7 +64,7 @@ impl<E: Environment> Guide<'_, E> {
             self.user
                 .begin(&format!("You declined, so {} {state}.", self.cluster));
         }
-        // A run or a migration that has begun prints its own state, but its commands lack the token.
+        // A run or a migration that has begun prints its own state, but its commands need a token.
         let is_recorded = now
             .as_ref()
             .is_some_and(|it| it.cluster().run != Fact::Known(None));
@@ -76,7 +73,7 @@ impl<E: Environment> Guide<'_, E> {
         } else {
             self.remains(now.as_ref())
         };
-        if notes.is_empty() && resume.is_none() && !(is_declined || is_recorded && had_token) {
+        if notes.is_empty() && resume.is_none() && !(is_declined || is_recorded) {
             return ended;
         }
         let again = self.cli.typed.keep(Command::guided_upgrade(&self.cluster));

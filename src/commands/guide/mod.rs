@@ -127,7 +127,8 @@ pub(super) async fn run(cli: &GuideCli, screen: Screen) -> Result<ExitCode, Erro
             "the guided upgrade needs a terminal that shows its questions",
         )
         .run(
-            "In a pipeline, use a subcommand. To see its plan, and the flags that it needs",
+            "In a pipeline, apply the change, and use a subcommand. To see its plan, and the \
+             flags that it needs",
             command.arg("--dry-run"),
         ));
     }
