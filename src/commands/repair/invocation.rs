@@ -99,18 +99,14 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let mut warnings = plan.warnings;
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
-        warnings.extend(
-            Box::pin(unseal_test::failure(self.session, &view.observed))
-                .await
-                .map(|it| it.message),
-        );
+        let unseal = Box::pin(unseal_test::failure(self.session, &view.observed)).await;
+        warnings.extend(unseal.map(|it| it.message));
         let mut planned = report(Some(&plan.repair), &view);
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
         if let Some(trial) = &trial {
             let mut findings = trial.forecast();
-            findings.extend(
-                Box::pin(trial::replacement(&self.session.kubernetes, &view.observed)).await,
-            );
+            let replacement = trial::replacement(&self.session.kubernetes, &view.observed);
+            findings.extend(Box::pin(replacement).await);
             warnings.extend(warnings_of(findings)?);
         }
         planned.steps.splice(

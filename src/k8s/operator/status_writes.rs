@@ -156,7 +156,7 @@ impl<C: Clock + 'static> Phase for Kube<C> {
         Box::pin(async move {
             let (object, now) = (self.object_of(cluster).await?, self.clock.wall());
             let written = self.add(object, WriteMode::Real, |object, plane| {
-                status::upgrading(object, plane, message, now)
+                status::upgrading(object, plane, message, now);
             });
             written.await.map(drop)
         })
