@@ -575,9 +575,9 @@
 
 - file: src/decide/assessment/claims.rs
   rule: |
-    if self.has_endangered_volume {
+    } else if self.has_endangered_volume {
   wrong: |
-    if self.has_endangered_volume && !bugs::has(Bug::RestartsBeforeRetaining) {
+    } else if self.has_endangered_volume && !bugs::has(Bug::RestartsBeforeRetaining) {
 
 - file: src/decide/safety/pod_deletion.rs
   rule: |

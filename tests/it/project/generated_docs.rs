@@ -151,7 +151,7 @@ fn the_pages_show_the_recorded_output() {
         check_after(page, &format!("<!-- Recording: {recording} -->\n"), &block);
     }
     let upgrade = screen("upgrade");
-    let (questions, _) = upgrade.split_once("\n\nThe checks pass").expect("a result");
+    let (questions, _) = upgrade.split_once("\n\ntrial: ").expect("a trial");
     let block = format!("```text\n{questions}\n```\n");
     check_after("README.md", "<!-- Recording: upgrade -->\n", &block);
 }
