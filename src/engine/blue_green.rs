@@ -54,8 +54,9 @@ pub(super) async fn voters<K: Kube>(
     let named = kube.workload(cluster, Pool::Voters, freshness).await?;
     let status = cluster.status.blue_green.as_ref();
     let cleanup = status.filter(|status| status.phase == Some(BlueGreenPhase::Cleanup));
-    match cleanup.and_then(|status| status.green_revision.as_ref()) {
-        Some(green) if named.is_none() => Box::pin(kube.coloured(cluster, green, freshness)).await,
+    let recorded = || Some(cluster.blue_green_revisions()?.1);
+    match cleanup.and_then(|status| status.green_revision.clone().or_else(recorded)) {
+        Some(green) if named.is_none() => Box::pin(kube.coloured(cluster, &green, freshness)).await,
         _ => Ok(named),
     }
 }

@@ -55,6 +55,10 @@ fn present(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
         {
             written.clone()
         }
+        // The write of `Idle` was interrupted after its first request, which removes green's revision.
+        Some(BlueGreenPhase::Cleanup) if sides.members_of(&sides.falling).next().is_none() => {
+            BlueGreenPhase::Cleanup
+        }
         _ => seen,
     }
 }

@@ -84,11 +84,13 @@ impl Sweep<'_> {
                 continue;
             };
             recovered += 1;
-            problems.extend(
-                found
-                    .into_iter()
-                    .map(|it| format!("tick {step}, {before}\n   {it}")),
-            );
+            problems.extend(found.into_iter().map(|it| {
+                format!(
+                    "tick {step}, {before}\n   {it}\n   now: {} {}",
+                    state(&cluster),
+                    cluster.object(RESOURCE)["status"]["blueGreen"]
+                )
+            }));
         }
         assert!(problems.is_empty(), "{}", problems.join("\n\n"));
         recovered
