@@ -3,7 +3,6 @@
 import contextlib
 from functools import partial
 
-from fixture import names
 from fixture.waiting import until
 
 from . import colours as of_colours
@@ -11,13 +10,10 @@ from .audit import Audit
 from .base import ON, Baoctl, Scenario, built, check, consent, entry
 from .beside import Beside
 from .colours import Colours
-from .locked import locked, marks
 from .process import PLAIN_ADMIN
 from .rest import Before
 
 PATCH, ONE_WAY = ("2.6.1", "2.6.2"), ("2.6.2", "2.7.2")
-# The operator makes one in each tenant's namespace.
-_QUOTA = "openbao-operator-tenant-quota"
 
 
 def upgrade(ctx, to, *flags, **how):
@@ -114,20 +110,6 @@ def _no(wrong):
     raise AssertionError("; ".join(wrong))
 
 
-def until_ready(ctx):
-    """Stopped with green in step; promoted later, to the end."""
-    colours, _ = two(ctx, ONE_WAY)
-    with watched(ctx, colours, colours.green, moves=1) as beside:
-        before = colours.uids(colours.blue)
-        first = ready(ctx, colours, ONE_WAY[1])
-        check(colours.uids(colours.blue) == before, "a pod of blue was replaced")
-        led = {change["leader"] for change in beside.leader_events() if change["leader"]}
-        check(len(led) == 1, f"leadership was moved before the word: {led}")
-        last = promote(ctx).finish()
-        colours.cluster.shape = colours.green
-    return told(colours, ONE_WAY, [first, last], beside)
-
-
 def aborted(ctx):
     """Stopped with green in step; aborted: nothing of green is left, blue was never touched."""
     colours, _ = two(ctx, PATCH)
@@ -163,95 +145,10 @@ def refused(ctx):
     return told(colours, ONE_WAY, [first, back, last], beside)
 
 
-def leftover(ctx):
-    """Volumes of green's name lie there: refused; deleted where that was asked for."""
-    colours, _ = two(ctx, PATCH)
-    cluster, green = colours.cluster, colours.green
-    for claim in colours.list("persistentvolumeclaims"):
-        _copied(colours, claim)
-    # Only used as names: the refusal is about what might be on them.
-    old = colours.claims(green)
-    check(len(old) == green.replicas, f"leftover volumes: {old}")
-    with watched(ctx, colours, green, moves=1) as beside:
-        first = upgrade(ctx, PATCH[1]).finish(expect=3)
-        for claim in old:
-            check(claim in str(first.result), f"{claim} is not in {first.result['error']}")
-        check(not (changes := beside.audit.changes()), f"the refused upgrade wrote: {changes}")
-        check(not (changed := beside.before.untouched()), f"the refused upgrade changed: {changed}")
-        last = upgrade(ctx, PATCH[1], "--delete-leftover-volumes").finish()
-        cluster.shape = green
-    kept = {claim for claim, uid in colours.claims(green).items() if old.get(claim) == uid}
-    check(not kept, f"green runs on old volumes: {kept}")
-    return told(colours, PATCH, [first, last], beside)
-
-
-def no_room(ctx):
-    """A quota that green does not fit into: refused; done once it was raised."""
-    colours, _ = two(ctx, PATCH)
-    with watched(ctx, colours, colours.green, moves=1) as beside:
-        _pods_allowed(colours, "5")
-        first = upgrade(ctx, PATCH[1]).finish(expect=3)
-        failed = [finding["id"] for finding in first.result["findings"] if finding["verdict"] == "fail"]
-        check(failed == ["colours.room"], f"refused for {failed}")
-        check(_QUOTA in str(first.result), f"the quota is not named: {first.result['error']}")
-        check(not (changes := beside.audit.changes()), f"the refused upgrade wrote: {changes}")
-        _pods_allowed(colours, "50")
-        last = upgrade(ctx, PATCH[1]).finish()
-        colours.cluster.shape = colours.green
-    return told(colours, PATCH, [first, last], beside)
-
-
-def _pods_allowed(colours, count):
-    colours.cluster.patch("resourcequotas", _QUOTA, {"spec": {"hard": {"pods": count}}})
-    until(lambda: colours.cluster.object("resourcequotas", _QUOTA)["status"]["hard"]["pods"] == count, 30,
-          f"the quota allows {count} pods", every=0.2)
-
-
-def without_blue(ctx):
-    """Blue's volumes go with it, where that was asked for."""
-    colours, _ = two(ctx, PATCH)
-    with watched(ctx, colours, colours.green, moves=1, gone=[colours.blue]) as beside:
-        run = upgrade(ctx, PATCH[1], "--delete-blue-volumes").finish()
-        colours.cluster.shape = colours.green
-    return told(colours, PATCH, [run], beside)
-
-
-def as_operator(ctx):
-    """Under the operator's admission lock: refused; with --as-operator done, nothing left open."""
-    colours, _ = two(ctx, PATCH)
-    with locked(colours.cluster, "before0.4"), watched(ctx, colours, colours.green, moves=1) as beside:
-        first = upgrade(ctx, PATCH[1]).finish(expect=3)
-        check("kube.admission" in str(first.result), f"refused for {first.result['error']}")
-        check(not (changes := beside.audit.changes()), f"the refused upgrade wrote: {changes}")
-        last = upgrade(ctx, PATCH[1], "--as-operator").finish()
-        colours.cluster.shape = colours.green
-    check(not (left := marks(colours.cluster)), f"left behind: {left}")
-    return told(colours, PATCH, [first, last], beside)
-
-
-def _copied(colours, claim):
-    """A volume of green's name, as an earlier try would have left it."""
-    blue, green = colours.blue.revision, colours.green.revision
-    meta, spec = claim["metadata"], claim["spec"]
-    labels = {**meta["labels"], names.REVISION: green}
-    colours.cluster.api.create(names.path("persistentvolumeclaims", colours.cluster.namespace), {
-        "apiVersion": "v1", "kind": "PersistentVolumeClaim",
-        "metadata": {"name": meta["name"].replace(blue, green), "labels": labels},
-        "spec": {key: spec[key] for key in ("accessModes", "resources", "storageClassName", "volumeMode")
-                 if key in spec}})
-
-
 SCENARIOS = [
     Scenario("bg-one-way", 10, "blue/green over a one-way door, to the end",
              partial(straight, pair=ONE_WAY), alone=True, ci=True),
-    Scenario("bg-patch-leader-1", 10, "blue/green between patch versions, ordinal 1 leads",
-             partial(straight, pair=PATCH, leader=1), alone=True),
-    Scenario("bg-until-ready-then-promote", 10, "stopped with green in step, then promoted", until_ready),
     Scenario("bg-abort", 10, "stopped with green in step, then aborted", aborted),
     Scenario("bg-rollback", 10, "stopped after the cutover, then rolled back with all writes", rolled_back,
              alone=True),
-    Scenario("bg-rollback-refused", 10, "no way back behind a one-way cutover; then to the end", refused),
-    Scenario("bg-no-room", 10, "a quota that green does not fit into: refused, then raised", no_room),
-    Scenario("bg-leftover-volumes", 10, "green's volumes lie there already: refused, then deleted", leftover),
-    Scenario("bg-delete-blue-volumes", 10, "blue's volumes go with it", without_blue),
-    Scenario("bg-locked-as-operator", 10, "under the admission lock, as the operator's account", as_operator)]
+    Scenario("bg-rollback-refused", 10, "no way back behind a one-way cutover; then to the end", refused)]

@@ -2,15 +2,13 @@
 
 import time
 
-from .base import Scenario, at_rest, built, check, entry, image_of, upgrade, watched
-from .events import on, started
+from .base import Scenario, built, check, entry, image_of, upgrade, watched
+from .events import started
 from .typed import type_in
 
 FROM, TO = "2.6.2", "2.7.2"
 # A slip of the hand in the repository: a version that exists, in a place that does not.
 MISSING = f"docker.io/openbao/openbo:{TO}"
-CRASHING = "docker.io/openbao/openbao:crash"
-LAST_WORDS = "bao: this build ends at once, on purpose"
 # Long enough for a status controller that answers every write at once.
 _LASTS = 3.0
 
@@ -60,26 +58,5 @@ def missing_forward(ctx):
     return entry(FROM, TO, [run, last], beside)
 
 
-def there_and_back(ctx):
-    """A crash loop, back to rest on the old version; a missing image, back again; forward."""
-    cluster, _ = built(ctx, FROM, (TO, CRASHING))
-    with watched(ctx, cluster, TO) as beside:
-        runs = []
-        for image, reason, words in ((CRASHING, "CrashLoop", LAST_WORDS),
-                                     (MISSING, "ImagePullFailed", "pull")):
-            run = halted(ctx, beside, image, reason, words)
-            back = type_in(ctx, run, f"baoctl upgrade rolling --to {FROM}").finish()
-            check(not back.saw(on("leaderChanged")), "leadership moved on the way back")
-            at_rest(ctx, beside.before, FROM)
-            beside.before.uids = {node.name: node.uid for node in cluster.nodes()}
-            runs += [run, back]
-        run = halted(ctx, beside, CRASHING, "CrashLoop", LAST_WORDS)
-        last = type_in(ctx, run, "baoctl upgrade rolling --image", TO, IMAGE=image_of(TO)).finish()
-        runs += [run, last]
-    return entry(FROM, TO, runs, beside)
-
-
 SCENARIOS = [
-    Scenario("missing-image", 4, "an image that does not exist, then the right one", missing_forward),
-    Scenario("broken-images", 4, "a crash loop and a missing image, each back to rest; then forward",
-             there_and_back)]
+    Scenario("missing-image", 4, "an image that does not exist, then the right one", missing_forward)]

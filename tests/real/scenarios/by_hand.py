@@ -8,13 +8,12 @@ from functools import partial
 
 from .base import Scenario, built, check, entry, image_of
 from .beside import Beside
-from .pod_trouble import containers
 from .rolling import PAIRS
 
 
 def upgraded(cluster, to):
     """Replace every pod, the leader last; returns how long its step-down stopped writes, in ms."""
-    server, *others = containers(cluster)
+    server, *others = cluster.object("statefulsets", cluster.name)["spec"]["template"]["spec"]["containers"]
     cluster.patch("statefulsets", cluster.name, {"spec": {
         "updateStrategy": {"type": "OnDelete", "rollingUpdate": None},
         "template": {"spec": {"containers": [{**server, "image": image_of(to)}, *others]}}}})

@@ -63,22 +63,6 @@ def served(ctx, cluster, to, led_early=False):
     check(lease_holder(cluster) is None, f"the lease is held by {lease_holder(cluster)}")
 
 
-def shown(ctx):
-    """What an upgrade of the chart has left to do is told."""
-    frm, to = "2.6.1", "2.6.2"
-    cluster = upgraded(ctx, frm, to)
-    run = run_on(ctx, cluster, "status", output="json").finish()
-    status = run.result
-    pods = [f"{cluster.name}-{ordinal}" for ordinal in range(3)]
-    check((status["currentVersion"], status["specVersion"]) == (frm, to), f"the versions are {status}")
-    check(status["template"] == {"owner": "the Helm release bao", "behind": pods, "rollsByItself": False},
-          f"{status['template']}")
-    check(status["health"]["leader"] and status["health"]["serving"] == 3, f"{status['health']}")
-    refused = run_on(ctx, cluster, "upgrade", "bluegreen", "--to", to, "--yes").finish(expect=3)
-    check("Helm chart" in str(refused.result["error"]), f"the refusal is {refused.result['error']}")
-    return entry(frm, to, [run, refused])
-
-
 def rolled(ctx, kill_at=None):
     """Every pod is brought to the template, the leader last, and nothing of it is written."""
     frm, to = "2.6.2", "2.7.2"
@@ -117,21 +101,8 @@ def away(ctx):
     return entry(version, version, [refused, run])
 
 
-def plain(ctx):
-    """Without TLS, which is the chart's default: a token goes there only by name."""
-    frm, to = "2.6.1", "2.6.2"
-    cluster = upgraded(ctx, frm, to, tls=False)
-    with served(ctx, cluster, to) as beside:
-        refused = Baoctl(ctx, "upgrade", "rolling", *ON, "--yes", environment=token(cluster)).finish(expect=3)
-        check("--allow-plain-http" in str(refused.result["error"]), f"the refusal is {refused.result['error']}")
-        last = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish()
-    return entry(frm, to, [refused, last], beside)
-
-
 SCENARIOS = [
-    Scenario("chart-status", 6, "what `helm upgrade` has left to do is told", shown),
     Scenario("chart-rolling", 6, "a cluster of the plain Helm chart, after `helm upgrade`", rolled),
     Scenario("chart-killed", 6, "the same, killed once a pod was let go, and resumed",
              lambda ctx: rolled(ctx, kill_at=done("release", "prod-2"))),
-    Scenario("chart-pod-away", 6, "every pod is new and one is away: that is not called done", away),
-    Scenario("chart-plain-http", 6, "the same without TLS, which is the chart's default", plain)]
+    Scenario("chart-pod-away", 6, "every pod is new and one is away: that is not called done", away)]

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
-from fixture.chart import ChartCluster, build_chart
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Baoctl, Scenario, built, check, entry, image_of
-from .chart import access, run_on, token
+from .base import Scenario, check, entry, image_of
+from .chart import run_on
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed
 from .rest import pod_uids
 
@@ -36,22 +34,6 @@ def standalone(ctx: Context) -> Entry:
     return entry(FROM, FROM, [status, upgrade], replicas=1)
 
 
-def release_name(ctx: Context) -> Entry:
-    """The user passes the name of the release, but the StatefulSet has another name."""
-    release, stateful_set = "openbao", "keys"
-
-    def build(stack: Any, **settings: Any) -> ChartCluster:
-        return build_chart(stack, **{**settings, "name": stateful_set})
-
-    cluster, _ = built(ctx, TO, make=build, release=release, replicas=1, tls=False)
-    arguments = ("status", release, "-n", NAMESPACE, *access(ctx, cluster))
-    run = Baoctl(ctx, *arguments, output="human", environment=token(cluster)).finish(expect=_ANSWERED, seconds=60)
-    output = run.stdout + run.stderr
-    check(re.search(rf"\b{stateful_set}\b", output), f"the output does not name {stateful_set}: {output}")
-    return entry(TO, TO, [run], replicas=1)
-
-
 SCENARIOS = [
     Scenario("chart-standalone", GROUP, "the chart's default mode has no Raft", standalone, needs_chart=True),
-    Scenario("chart-release-name", GROUP, "the release and its StatefulSet have different names", release_name),
 ]

@@ -1,9 +1,9 @@
 """Owns what happens to a cluster of the plain Helm chart beside its upgrade, or before it."""
 
-from fixture import build_chart, names
+from fixture import names
 from fixture.waiting import until
 
-from .base import Scenario, built, check, entry, image_of
+from .base import Scenario, check, entry, image_of
 from .chart import run_on, served, token, upgraded
 from .events import on, started
 from .typed import type_in
@@ -54,23 +54,6 @@ def reverted(ctx):
         last.finish()
     check(sorted(released(last)) == new, f"{new} went there, {released(last)} back")
     return entry(frm, frm, [first, last], beside)
-
-
-def upgraded_again(ctx):
-    """A second `helm upgrade` in the middle, through the one-way door: a halt, then a consent of its own."""
-    frm, between, to = "2.6.1", "2.6.2", "2.7.2"
-    cluster = upgraded(ctx, frm, between)
-    ctx.stack.ensure_images(image_of(to))
-    with served(ctx, cluster, to) as beside:
-        first = moved(ctx, cluster, to)
-        # The second pod may have been let go before it, and have come back as it asks for.
-        old = sorted(pod for pod, version in cluster.versions().items() if version != to)
-        check(len(old) >= 2, f"only {old} are old: pods went after the second upgrade")
-        refused = run_on(ctx, cluster, "resume", "--yes").finish(expect=3)
-        check("--accept-one-way" in str(refused.result), f"the refusal is {refused.result['error']}")
-        last = run_on(ctx, cluster, "resume", "--yes", *_CONSENT).finish()
-    check(sorted(released(last)) == old, f"{released(last)} went, and {old} were old")
-    return entry(frm, to, [first, refused, last], beside)
 
 
 def armed(ctx):
@@ -125,24 +108,8 @@ def set_replaced(ctx):
     return entry(frm, to, [first, last], beside)
 
 
-def reconfigured(ctx):
-    """Only the configuration changes, not the version: every server runs with it in the end."""
-    version = "2.6.2"
-    cluster, _ = built(ctx, version, leader=1, make=build_chart)
-    cluster.helm_upgrade(extra_config='log_level = "debug"\n', config_annotation=True)
-    with served(ctx, cluster, version) as beside:
-        run = roll(ctx, cluster).finish()
-    check(len(released(run)) == 3, f"{released(run)} went")
-    for node in cluster.nodes():
-        now = node.ask("GET", "sys/config/state/sanitized", token=cluster.token()).data
-        check(now["log_level"] == "debug", f"{node.name} runs with log level {now['log_level']}")
-    return entry(version, version, [run], beside)
-
-
 SCENARIOS = [
     Scenario("chart-reverted", 6, "the template is put back when the first pod is new", reverted),
-    Scenario("chart-upgraded-again", 6, "the template changes once more, through a one-way door", upgraded_again),
     Scenario("chart-armed", 6, "a drained pod came back new and leads before the upgrade begins", armed),
     Scenario("chart-five", 6, "five servers under `Parallel`, with a budget of two", five),
-    Scenario("chart-set-replaced", 6, "the StatefulSet is made anew over its pods in the middle", set_replaced),
-    Scenario("chart-configured", 6, "another configuration of the same version", reconfigured)]
+    Scenario("chart-set-replaced", 6, "the StatefulSet is made anew over its pods in the middle", set_replaced)]

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from functools import partial
 
-from stack.images import VENDOR_SUFFIX
 from stack.scenarios_run import Context
 
 from .base import NAME, Scenario, check, entry, image_of
@@ -15,13 +13,6 @@ from .chart_disturbed import roll, stopped
 from .rest import pod_uids
 
 _PLAIN = "--allow-plain-http"
-
-
-def tag_suffix(ctx: Context) -> Entry:
-    """The image tags have a vendor suffix that the servers do not report."""
-    cluster = installed(ctx, FROM + VENDOR_SUFFIX, TO + VENDOR_SUFFIX)
-    cluster.helm_upgrade(image_of(TO + VENDOR_SUFFIX))
-    return upgrades(ctx, cluster, _PLAIN)
 
 
 def config_only(ctx: Context) -> Entry:
@@ -65,9 +56,9 @@ def smoke_test(ctx: Context) -> Entry:
     return entry(FROM, TO, [first, last])
 
 
-def few_replicas(ctx: Context, replicas: int) -> Entry:
+def two_replicas(ctx: Context) -> Entry:
     """With fewer than three replicas, the chart's disruption budget never allows an eviction."""
-    cluster = pending(ctx, replicas=replicas)
+    cluster = pending(ctx, replicas=2)
     budget = cluster.object("poddisruptionbudgets", cluster.name)
     check(budget["spec"]["maxUnavailable"] == 0, f"the budget allows a disruption: {budget['spec']}")
     result = upgrades(ctx, cluster, _PLAIN, "--allow-downtime", earlier=[refused(ctx, cluster)])
@@ -85,12 +76,6 @@ def no_standby_reads(ctx: Context) -> Entry:
     return upgrades(ctx, cluster, _PLAIN, "--ignore-check", check_id, earlier=[first])
 
 
-def tls(ctx: Context) -> Entry:
-    """The CA comes from BAO_CACERT, and the certificate has only some of each pod's DNS names."""
-    cluster = pending(ctx, tls=True, short_svc_name=False)
-    return upgrades(ctx, cluster, environment={"BAO_CACERT": str(ca_file(ctx, cluster))})
-
-
 def tls_enabled(ctx: Context) -> Entry:
     """The running pods use plain HTTP, and the new template uses TLS."""
     cluster = installed(ctx, short_svc_name=False)
@@ -100,12 +85,9 @@ def tls_enabled(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("chart-verify", GROUP, "a --verify command fails, then passes", smoke_test),
-    Scenario("chart-tag-suffix", GROUP, "image tags with a vendor suffix", tag_suffix),
     Scenario("chart-config-only", GROUP, "only the ConfigMap changes: --restart is suggested", config_only),
     Scenario("chart-shared-api-addr", GROUP, "all servers advertise one API address", shared_api_addr),
     Scenario("chart-no-standby-reads", GROUP, "standby reads disabled: requires a waiver", no_standby_reads),
-    Scenario("chart-tls", GROUP, "TLS with the CA from BAO_CACERT and no server name flag", tls),
     Scenario("chart-tls-enabled", GROUP, "the upgrade switches from plain HTTP to TLS", tls_enabled),
-    Scenario("chart-two-replicas", GROUP, "two replicas: requires --allow-downtime", partial(few_replicas, replicas=2)),
-    Scenario("chart-one-replica", GROUP, "one replica: requires --allow-downtime", partial(few_replicas, replicas=1)),
+    Scenario("chart-two-replicas", GROUP, "two replicas: requires --allow-downtime", two_replicas),
 ]

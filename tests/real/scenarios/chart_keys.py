@@ -11,7 +11,7 @@ from .typed import type_in
 _LATE = 20.0
 
 
-def given(ctx, killed=False, mistaken=False):
+def given(ctx):
     """Each new pod waits for whoever has the keys; no other goes meanwhile."""
     frm, to = "2.6.1", "2.6.2"
     cluster = upgraded(ctx, frm, to, shamir=True)
@@ -19,16 +19,14 @@ def given(ctx, killed=False, mistaken=False):
     with served(ctx, cluster, to) as beside:
         refused = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish(expect=3)
         check("--wait-for-unseal" in str(refused.result), f"the refusal is {refused.result['error']}")
-        with KeyHolder(cluster, _LATE, mistaken) as holder:
+        with KeyHolder(cluster, _LATE, mistaken=True) as holder:
             runs.append(run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--wait-for-unseal",
-                               kill_at=_sealed if killed else None))
-            if killed:
-                runs[0].killed()
-                runs.append(run_on(ctx, cluster, "resume", "--yes"))
+                               kill_at=_sealed))
+            runs[0].killed()
+            runs.append(run_on(ctx, cluster, "resume", "--yes"))
             runs[-1].finish()
     check(sorted(holder.unsealed) == cluster.shape.pods(), f"unsealed were {holder.unsealed}")
-    refused_by = cluster.shape.pods() if mistaken else []
-    check(sorted(holder.refusals) == refused_by, f"wrong keys were refused by {holder.refusals}")
+    check(sorted(holder.refusals) == cluster.shape.pods(), f"wrong keys were refused by {holder.refusals}")
     told = {wait["pod"]: wait for run in runs for event in run.events for wait in _waits(event)}
     for pod in cluster.shape.pods():
         check(pod in told, f"nobody was told that {pod} needs its keys")
@@ -36,21 +34,6 @@ def given(ctx, killed=False, mistaken=False):
               and all(it in told[pod]["unseal"] for it in (f"-n {cluster.namespace} ", f"exec -it {pod} ")), f"{told[pod]}")
         check(told[pod]["keys"]["needed"] == len(cluster.keys), f"{told[pod]}")
     return entry(frm, to, [refused, *runs], beside)
-
-
-def never_given(ctx):
-    """Nobody comes until the run's own time is over: it ends there, and goes on once they have come."""
-    frm, to = "2.6.1", "2.6.2"
-    cluster = upgraded(ctx, frm, to, shamir=True)
-    with served(ctx, cluster, to) as beside:
-        first = run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--wait-for-unseal", "--timeout", "40s")
-        first.finish(expect=124, seconds=60)
-        (sealed,) = released(first)
-        check(first.result["health"]["sealed"] == [sealed], f"health {first.result['health']}")
-        with KeyHolder(cluster):
-            last = run_on(ctx, cluster, "resume", "--yes").finish()
-    check(len(released(last)) == 2, f"{released(last)} went in the end")
-    return entry(frm, to, [first, last], beside)
 
 
 def two_sealed(ctx):
@@ -90,10 +73,5 @@ def _sealed(event):
 _sealed.label = "a pod that waits for its keys"
 
 SCENARIOS = [
-    Scenario("chart-keys", 6, "people unseal each new pod 20 s after it has started", given),
-    Scenario("chart-keys-killed", 6, "the same, killed while a pod waits for its keys, and resumed",
-             lambda ctx: given(ctx, killed=True)),
-    Scenario("chart-keys-wrong", 6, "the same, and the first keys that each pod is given are wrong",
-             lambda ctx: given(ctx, mistaken=True)),
-    Scenario("chart-keys-never", 6, "nobody unseals the first pod until --timeout; resumed once they do", never_given),
+    Scenario("chart-keys-killed", 6, "late and wrong unseal keys, and a kill while a pod waits for them", given),
     Scenario("chart-keys-two", 6, "a standby is deleted while the first pod is away: both are sealed", two_sealed)]

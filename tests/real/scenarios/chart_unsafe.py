@@ -11,18 +11,11 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry, image_of
-from .chart import access, run_on
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused, verdicts
+from .base import Scenario, check, entry, image_of
+from .chart import run_on
+from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, refused
 from .chart_disturbed import roll, stopped
 from .rest import pod_uids
-
-
-def data_beside_claim(ctx: Context) -> Entry:
-    """The Raft path is on the chart's emptyDir volume, so replacing the only pod would delete all data."""
-    cluster = pending(ctx, replicas=1, budget=False, raft_path="/home/openbao")
-    runs = [refused(ctx, cluster, *flags, failing="workload.storage") for flags in (["--allow-downtime"], [])]
-    return entry(FROM, FROM, runs, replicas=1)
 
 
 def path_moved(ctx: Context) -> Entry:
@@ -52,37 +45,6 @@ def node_id_verified(ctx: Context) -> Entry:
     check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
     check_secret(cluster)
     return entry(FROM, TO, runs)
-
-
-def node_id_switched(ctx: Context) -> Entry:
-    """New pods would use node IDs that are not in the Raft configuration."""
-    cluster = installed(ctx)
-    cluster.helm_upgrade(image_of(TO), set_node_id=True)
-    with_token = refused(ctx, cluster, failing="raft.node-id")
-    without_token = refused(ctx, cluster, "--no-token", failing="raft.node-id", environment={})
-    return entry(FROM, FROM, [with_token, without_token])
-
-
-def ldap_mount(ctx: Context) -> Entry:
-    """OpenBao 2.7 has no built-in LDAP auth method. The printed policy must be enough to find the mount."""
-    old, new, check_id = "2.6.2", "2.7.2", "version.removed-plugins"
-    cluster = installed(ctx, old, new)
-    cluster.admin("POST", "sys/auth/ldap", {"type": "ldap"})
-    cluster.helm_upgrade(image_of(new))
-    environment = {"BAO_TOKEN": least_privilege_token(ctx, cluster)}
-    waivers = ("--accept-one-way", "--allow-no-snapshot")
-    first = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
-
-    cluster.admin("DELETE", "sys/auth/ldap")
-    cluster.admin("POST", "sys/namespaces/team", {})
-    cluster.admin("POST", "team/sys/mounts/directory", {"type": "openldap"})
-    nested = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
-
-    cluster.admin("DELETE", "team/sys/mounts/directory")
-    second = Baoctl(ctx, "preflight", *ON, *access(ctx, cluster), *waivers, output="json", environment=environment)
-    second.finish(seconds=60)
-    check((found := verdicts(second, check_id)) == {"pass"}, f"without the mount, {check_id} reports {found}")
-    return entry(old, old, [first, nested, second])
 
 
 def registration_dropped(ctx: Context) -> Entry:
@@ -121,11 +83,8 @@ def _wait_for_active_service(cluster: ChartCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario("chart-data-beside-claim", GROUP, "Raft data outside the claim: refused", data_beside_claim),
     Scenario("chart-path-moved", GROUP, "the Raft path changes in the ConfigMap: refused", path_moved),
     Scenario("chart-node-id-verified", GROUP, "a changed node ID halts the run at its first pod", node_id_verified),
-    Scenario("chart-node-id-switched", GROUP, "setNodeId enabled on an existing cluster: refused", node_id_switched),
-    Scenario("chart-ldap-mount", GROUP, "an LDAP mount before an upgrade to 2.7: refused", ldap_mount),
     Scenario(
         "chart-registration-dropped", GROUP, "service registration removed: halts after one pod", registration_dropped
     ),

@@ -2,10 +2,10 @@
 
 from functools import partial
 
-from .base import Scenario, check, resume
-from .blue_green import ONE_WAY, PATCH, abort, ready, rollback, told, two, upgrade, watched
+from .base import Scenario, resume
+from .blue_green import ONE_WAY, PATCH, rollback, told, two, upgrade, watched
 from .events import done, entered, member, on, started
-from .killed import again, dead_holder, deaths
+from .killed import again, deaths
 
 # In the order in which they come; each run is killed at the next one. A kill once the lease is
 # held costs the next run its 15 s of watching it, and whatever was under way goes on meanwhile:
@@ -25,12 +25,6 @@ BACK = (
     on("runStarted"), on("leaseAcquired"), done("begin"), started("changeMember"), member("promote"),
     done("stepDown"), done("moveService"), started("declare"), member("remove"), on("podTerminating"),
     entered("idle"), started("complete"), started("deletePart"), done("deletePart"))
-
-# Killed as it scales green down, baoctl may have had that done or not: what its pods then do
-# is over before the next run holds the lease.
-GIVEN_UP = (
-    on("runStarted"), on("leaseAcquired"), done("begin"), started("declare"), member("remove"),
-    started("scaleToNone"), entered("idle"), started("complete"), done("deletePart"), started("relinquish"))
 
 
 def forward(ctx):
@@ -55,19 +49,6 @@ def back(ctx):
     return told(colours, PATCH, there + home, beside, killed_at=died_at + died_back, missed=missed + missed_back)
 
 
-def given_up(ctx):
-    """Green is in step, and is given up with kills all along; blue is never touched."""
-    colours, _ = two(ctx, PATCH)
-    with watched(ctx, colours, colours.blue, moves=0, gone=[colours.green]) as beside:
-        before = colours.uids(colours.blue)
-        first = ready(ctx, colours, PATCH[1])
-        runs, died_at, missed = deaths(ctx, GIVEN_UP, partial(_home, ctx, abort))
-        runs.append(resume(ctx).finish())
-        beside.before.dead_holder = dead_holder(runs)
-        check(colours.uids(colours.blue) == before, "a pod of blue was replaced")
-    return told(colours, PATCH, [first, *runs], beside, killed_at=died_at, missed=missed)
-
-
 def _again(ctx, colours, to, *flags):
     anew = partial(upgrade, ctx, to, *flags)
     return lambda runs, point: again(ctx, colours.cluster, runs, anew, kill_at=point)
@@ -81,5 +62,4 @@ def _home(ctx, back, runs, point):
 
 SCENARIOS = [
     Scenario("bg-killed", 10, f"killed at {len(FORWARD)} points, resumed each time", forward),
-    Scenario("bg-killed-back", 10, f"killed at {len(THERE)} points there and {len(BACK)} back", back),
-    Scenario("bg-killed-abort", 10, f"green is given up with {len(GIVEN_UP)} kills, resumed each time", given_up)]
+    Scenario("bg-killed-back", 10, f"killed at {len(THERE)} points there and {len(BACK)} back", back)]

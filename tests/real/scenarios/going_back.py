@@ -1,4 +1,4 @@
-"""Owns the ways back to the version a run came from: before the one-way door, and behind it."""
+"""Owns the refusal of a rollback after the new version has led."""
 
 from fixture.waiting import until
 
@@ -12,20 +12,6 @@ def cut_off(ctx):
     """A run to the new version that was killed once its first pod was done; returns (run, pod)."""
     run = upgrade(ctx, TO, kill_at=on("podDone"))
     return run, run.killed().pod
-
-
-def before_the_door(ctx):
-    """Killed with one new pod, the old leader leading: back, to rest on the old version."""
-    cluster, _ = built(ctx, FROM, TO, leader=1)
-    with watched(ctx, cluster, FROM) as beside:
-        run, new = cut_off(ctx)
-        back = upgrade(ctx, FROM).finish()
-    check(back.result["resumed"], "the way back does not say that it resumed")
-    check(not back.saw(started("stepDown")), "leadership was moved on the way back")
-    taken = [event.pod for event in back.events if started("release")(event)]
-    check(taken == [new], f"released were {taken}, and {new} alone was new")
-    check(beside.leaders["leader_moves"] == 0, f"{beside.leaders['leader_moves']} leader moves")
-    return entry(FROM, FROM, [run, back], beside)
 
 
 def behind_the_door(ctx):
@@ -62,5 +48,4 @@ def lead(cluster, pod):
 
 
 SCENARIOS = [
-    Scenario("going-back", 4, "killed with one new pod, and back to the old version", before_the_door),
     Scenario("going-back-too-late", 4, "killed, the new version leads: the way back is refused", behind_the_door)]

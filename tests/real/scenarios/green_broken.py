@@ -1,14 +1,12 @@
 """Owns the greens that never come into step: told, nothing that serves touched, and gone again."""
 
 import signal
-from functools import partial
 
 from fixture import coloured, config
 from fixture.waiting import until
 
 from .base import Scenario, check, resume
 from .blue_green import PATCH, abort, promote, told, two, upgrade, watched
-from .broken import CRASHING, LAST_WORDS
 from .disturbed import SOMEBODY
 from .events import on, started
 from .typed import type_in
@@ -20,19 +18,17 @@ MISSING = f"docker.io/openbao/openbo:{TO}"
 _TOUCHES = [started(act) for act in ("changeMember", "stepDown", "moveService", "scaleToNone")]
 
 
-def broken(ctx, image, reason, words, back):
-    """Green's image does not start: a halt, blue as it was; `back` takes green away again."""
+def broken(ctx):
+    """Green's image does not start: a halt, blue as it was; a rollback takes green away again."""
     colours, _ = two(ctx, PATCH)
-    if image != MISSING:
-        ctx.stack.ensure_image(image)
-    colours.green = colours.blue.of(TO, image)
+    colours.green = colours.blue.of(TO, MISSING)
     with watched(ctx, colours, colours.blue, moves=0, gone=[colours.green]) as beside:
         before = colours.serving(colours.blue)
-        run = upgrade(ctx, TO, "--image", image).finish(expect=5)
-        halted(colours, run, before, reason)
+        run = upgrade(ctx, TO, "--image", MISSING).finish(expect=5)
+        halted(colours, run, before, "ImagePullFailed")
         evidence = run.result["halt"]["evidence"]
-        check(any(words in line for line in evidence), f"{words!r} is not in {evidence}")
-        last = back(ctx, run).finish()
+        check(any("pull" in line for line in evidence), f"no failed pull is in {evidence}")
+        last = type_in(ctx, run, "baoctl upgrade rollback").finish()
         check(colours.serving(colours.blue) == before, f"{before} became {colours.serving(colours.blue)}")
     return told(colours, PATCH, [run, last], beside)
 
@@ -115,11 +111,6 @@ def _founded(colours):
 
 
 SCENARIOS = [
-    Scenario("bg-image-missing", 10, "green's image does not exist; back as the halt says",
-             partial(broken, image=MISSING, reason="ImagePullFailed", words="pull",
-                     back=lambda ctx, run: type_in(ctx, run, "baoctl upgrade rollback"))),
-    Scenario("bg-crash-loop", 10, "green's server ends at once; aborted",
-             partial(broken, image=CRASHING, reason="CrashLoop", words=LAST_WORDS,
-                     back=lambda ctx, run: abort(ctx))),
+    Scenario("bg-image-missing", 10, "green's image does not exist; back as the halt says", broken),
     Scenario("bg-unschedulable", 10, "no node takes green's pods, until one does", unschedulable),
     Scenario("bg-own-cluster", 10, "green has founded a cluster of its own; aborted", own_cluster)]

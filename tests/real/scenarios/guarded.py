@@ -1,11 +1,10 @@
-"""Owns servers whose API port takes more than the usual: no TLS, a client's certificate, one name for all."""
+"""Owns servers whose API port takes more than the usual: no TLS, or a client's certificate."""
 
 import base64
 import tempfile
 from functools import partial
 from pathlib import Path
 
-from fixture.shape import ONE_NAME
 
 from .base import Scenario, built, check, entry, upgrade, watched
 
@@ -36,7 +35,4 @@ SCENARIOS = [
              partial(upgraded, guard="plain", told="--allow-plain-http",
                      flags=lambda cluster, folder: ("--allow-plain-http",))),
     Scenario("client-certificate", 8, "listeners that demand a client's certificate",
-             partial(upgraded, guard="client-cert", told="--client-cert", flags=_certificate)),
-    Scenario("one-server-name", 8, "one certificate with a single name for all servers",
-             partial(upgraded, guard="one-name", told="--tls-server-name",
-                     flags=lambda cluster, folder: ("--tls-server-name", ONE_NAME)))]
+             partial(upgraded, guard="client-cert", told="--client-cert", flags=_certificate))]

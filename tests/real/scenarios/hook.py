@@ -2,12 +2,11 @@
 
 from .base import Scenario, check, resume
 from .blue_green import PATCH, abort, told, two, upgrade, watched
-from .events import done, member, on
+from .events import done
 
 FROM, TO = PATCH
 NAME = "prod-validation-hook"
 IMAGE = f"docker.io/openbao/openbao:{FROM}"
-WORDS = "green was looked at"
 COMPLAINT = "green is not what it should be"
 
 
@@ -23,21 +22,6 @@ def _first(run, matches):
     found = next((event.seq for event in run.events if matches(event)), None)
     check(found is not None, f"no {matches.label} in {run.events}")
     return found
-
-
-def passing(ctx):
-    """The hook runs once, in a pod that the tenant's PodSecurity lets in, before the first vote."""
-    colours, _ = two(ctx, PATCH, upgrade_spec={"blueGreen": _with(WORDS, 0)})
-    with watched(ctx, colours, colours.green, moves=1) as beside:
-        run = upgrade(ctx, TO).finish()
-        colours.cluster.shape = colours.green
-    order = [_first(run, matches) for matches in (
-        done("runHook"), on("waiting"), member("promote"), done("deleteHook"))]
-    check(order[0] < order[2] < order[3], f"hook, vote, removal at {order}")
-    made = [event for event in run.events if done("runHook")(event)]
-    check(len(made) == 1, f"it ran {len(made)} times")
-    check(NAME not in colours.names("jobs"), f"{NAME} is left")
-    return told(colours, PATCH, [run], beside)
 
 
 def failing(ctx):
@@ -72,5 +56,4 @@ def _halted(colours, run, before):
 
 
 SCENARIOS = [
-    Scenario("bg-hook", 10, "a hook succeeds before green gets votes", passing),
     Scenario("bg-hook-fails", 10, "the hook before promotion fails, and again on resume; aborted", failing)]

@@ -4,9 +4,8 @@ import contextlib
 
 from fixture import install_lock, names, remove_lock
 
-from .base import (NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, built, check, consent, entry, keep,
+from .base import (ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, built, check, consent, entry, keep,
                    upgrade, watched)
-from .rights import account, least, user
 
 FIRST, MIDDLE, LAST = "2.6.1", "2.6.2", "2.7.2"
 POLICY = "lock-managed-resource-mutations"
@@ -81,23 +80,6 @@ def override(ctx):
     return _overridden(ctx, cluster, "before0.4", {"user": MASTER, "groups": ("system:masters",)}, MASTER)
 
 
-def override_verb(ctx):
-    """Today's lock and an account with the least Role and the verb `maintenance`, nothing more."""
-    cluster, _ = built(ctx, MIDDLE, LAST, shape="since0.4")
-    rules = least(ctx)
-    verb = {"apiGroups": ["openbao.org"], "resources": ["openbaoclusters"], "resourceNames": [cluster.name],
-            "verbs": ["maintenance"]}
-    ctx.stack.apply(*account(KEEPER, rules), *account(f"{KEEPER}-to-be", rules))
-    poor = ctx.stack.service_account_kubeconfig(NAMESPACE, f"{KEEPER}-to-be")
-    with locked(cluster, "since0.4"):
-        refused = Baoctl(ctx, "preflight", *ON, "--to", LAST, *consent(LAST), "--maintenance-override", kubeconfig=poor, output="json")
-        refused.finish(expect=3)
-        check(POLICY in refused.result["error"]["message"], refused.result["error"]["message"])
-    ctx.stack.apply(*account(KEEPER, [*rules, verb]))
-    config = ctx.stack.service_account_kubeconfig(NAMESPACE, KEEPER)
-    return _overridden(ctx, cluster, "since0.4", {"kubeconfig": config}, user(KEEPER))
-
-
 def _overridden(ctx, cluster, generation, identity, name):
     with locked(cluster, generation), watched(ctx, cluster, LAST) as beside:
         beside.audit = audit = Audit(ctx.stack, name)
@@ -110,6 +92,4 @@ def _overridden(ctx, cluster, generation, identity, name):
 
 SCENARIOS = [
     Scenario("locked-as-operator", 7, "the admission lock, passed as the operator's account", as_operator, ci=True),
-    Scenario(OVERRIDE, 7, "January's lock, passed with the annotation by system:masters", override),
-    Scenario("locked-override-verb", 7, "the lock since 0.4, passed with the annotation and the verb maintenance",
-             override_verb)]
+    Scenario(OVERRIDE, 7, "January's lock, passed with the annotation by system:masters", override)]

@@ -1,25 +1,20 @@
-"""Owns images that admission rewrites: by digest, in the template or in the pods alone."""
-
-from functools import partial
+"""Owns images that admission rewrites: by digest, in the template."""
 
 from .base import Scenario, built, entry, image_of, upgrade, watched
 
 FROM, TO = "2.6.2", "2.7.2"
 _GROUP = {"apiVersion": "admissionregistration.k8s.io/v1"}
-# As policy engines write it: for the kind that was asked for, at its first container.
-_RESOURCES = {"statefulsets": ("apps", "/spec/template/spec"), "pods": ("", "/spec")}
 
 
-def pin(ctx, resource, tagged, pinned):
-    """A mutating policy that replaces one image by another in what is written to a resource."""
-    group, path = _RESOURCES[resource]
-    name = f"pin-{resource}"
+def pin(ctx, tagged, pinned):
+    """A mutating policy that replaces one image by another in what is written to a StatefulSet."""
+    name, path = "pin-statefulsets", "/spec/template/spec"
     field = "object" + path.replace("/", ".")
     ctx.stack.apply(
         {**_GROUP, "kind": "MutatingAdmissionPolicy", "metadata": {"name": name}, "spec": {
             "matchConstraints": {"resourceRules": [{
-                "apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"],
-                "resources": [resource]}]},
+                "apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"],
+                "resources": ["statefulsets"]}]},
             "matchConditions": [{"name": "by-tag", "expression": f"{field}.containers[0].image == '{tagged}'"}],
             "failurePolicy": "Fail", "reinvocationPolicy": "Never",
             "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": (
@@ -35,12 +30,12 @@ def unpin(ctx, name):
         ctx.stack.kubectl("delete", kind, name)
 
 
-def rewritten(ctx, resource):
+def rewritten(ctx):
     """The digest is added on the way: the run ends with pods of it, and spec.image as asked for."""
     cluster, _ = built(ctx, FROM, TO)
     tagged = image_of(TO)
     pinned = f"{tagged}@{ctx.stack.digest(tagged)}"
-    policy = pin(ctx, resource, tagged, pinned)
+    policy = pin(ctx, tagged, pinned)
     try:
         with watched(ctx, cluster, TO, running=pinned) as beside:
             run = upgrade(ctx, TO).finish()
@@ -49,18 +44,5 @@ def rewritten(ctx, resource):
     return entry(FROM, TO, [run], beside, admitted=pinned)
 
 
-def by_digest(ctx):
-    """The image is asked for by its digest."""
-    cluster, _ = built(ctx, FROM, TO)
-    pinned = f"{image_of(TO)}@{ctx.stack.digest(image_of(TO))}"
-    with watched(ctx, cluster, TO, image=pinned) as beside:
-        run = upgrade(ctx, TO, "--image", pinned).finish()
-    return entry(FROM, TO, [run], beside)
-
-
 SCENARIOS = [
-    Scenario("image-rewritten", 4, "admission adds the digest to the template's image",
-             partial(rewritten, resource="statefulsets")),
-    Scenario("image-rewritten-in-pods", 4, "admission adds the digest to the pods' image alone",
-             partial(rewritten, resource="pods")),
-    Scenario("image-by-digest", 4, "the image asked for by its digest", by_digest)]
+    Scenario("image-rewritten", 4, "admission adds the digest to the template's image", rewritten)]

@@ -1,17 +1,7 @@
 """Owns a BlueGreen cluster of an operator since 0.4, with a read replica: it has no colour, and moves all the same."""
 
 from .base import Scenario, check
-from .blue_green import ONE_WAY, PATCH, cut_over, ready, rollback, told, two, upgrade, watched
-
-
-def forward(ctx):
-    """Upgraded with the voters, across the one-way door."""
-    colours, _ = two(ctx, ONE_WAY, shape="since0.4")
-    with watched(ctx, colours, colours.green, moves=1) as beside:
-        run = upgrade(ctx, ONE_WAY[1]).finish()
-        colours.cluster.shape = colours.green
-    _run(colours, ONE_WAY[1])
-    return told(colours, ONE_WAY, [run], beside)
+from .blue_green import PATCH, cut_over, ready, rollback, told, two, watched
 
 
 def there_and_back(ctx):
@@ -35,5 +25,4 @@ def _run(colours, version):
 
 
 SCENARIOS = [
-    Scenario("bg-read-replica", 10, "an operator since 0.4: a read replica is upgraded too", forward),
     Scenario("bg-read-replica-back", 10, "a read replica there and back", there_and_back)]

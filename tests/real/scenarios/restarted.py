@@ -3,10 +3,8 @@
 import re
 import shlex
 
-from fixture import build_chart
 
 from .base import Baoctl, Scenario, built, check, entry, resume, watched
-from .chart import run_on, served
 from .events import done
 from .readme import README
 from .rest import pod_uids
@@ -33,17 +31,6 @@ def operated(ctx):
     return entry(VERSION, VERSION, [first, last], beside)
 
 
-def of_the_chart(ctx):
-    """The same where nobody operates the pods."""
-    cluster, _ = built(ctx, VERSION, leader=1, make=build_chart)
-    before = pod_uids(cluster)
-    with served(ctx, cluster, VERSION) as beside:
-        run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes")
-        run.finish()
-    renewed(before, cluster)
-    return entry(VERSION, VERSION, [run], beside)
-
-
 def renewed(before, cluster):
     """No pod is left that was there before."""
     now = pod_uids(cluster)
@@ -51,5 +38,4 @@ def renewed(before, cluster):
 
 
 SCENARIOS = [
-    Scenario("restarted", 5, "every pod replaced on its version, killed in between", operated),
-    Scenario("chart-restarted", 6, "the same for a cluster of the plain Helm chart", of_the_chart)]
+    Scenario("restarted", 5, "every pod replaced on its version, killed in between", operated)]

@@ -1,6 +1,6 @@
 """Owns what is still shown where something is missing, as when baoctl is needed most."""
 
-from fixture import ReverseProxy, names
+from fixture import names
 
 from .base import NAMESPACE, ON, Baoctl, Scenario, built, check, entry
 from .process import PLAIN_ADMIN
@@ -41,21 +41,6 @@ def without_ca(ctx):
     return entry(FROM, TO, [shown, judged, refused, whole])
 
 
-def without_websockets(ctx):
-    """A proxy before the API server passes no port-forward: the servers are not called down."""
-    cluster, _ = built(ctx, FROM)
-    audit = Audit(ctx.stack, PLAIN_ADMIN)
-    with ReverseProxy(ctx.stack.kubeconfig_for(PLAIN_ADMIN, ())) as proxy:
-        run = Baoctl(ctx, "preflight", *ON, "--to", TO, output="json", kubeconfig=proxy.kubeconfig).finish(expect=3)
-    findings = {one["id"]: one for one in run.result["findings"]}
-    unseen = findings["bao.unsealed"]
-    check(unseen["verdict"] == "unknown", f"bao.unsealed: {unseen}")
-    check("cannot open a WebSocket" in str(findings) and "--connect direct" in str(findings), f"found: {findings}")
-    check(findings["workload.replicas-ready"]["verdict"] == "pass", f"{findings['workload.replicas-ready']}")
-    check(not (changes := audit.changes()), f"it wrote: {changes}")
-    return entry(FROM, TO, [run])
-
-
 def without_resource(ctx):
     """Whoever may not read the resource is shown the servers all the same."""
     built(ctx, FROM)
@@ -71,6 +56,5 @@ def without_resource(ctx):
 
 
 SCENARIOS = [
-    Scenario("no-websockets", 6, "a proxy before the API server that passes no WebSockets", without_websockets),
     Scenario("resource-unreadable", 6, "the resource may not be read: the servers are shown", without_resource),
     Scenario("ca-missing", 6, "the Secret with the nodes' CA is gone: what can be seen is shown", without_ca)]

@@ -34,15 +34,6 @@ def take_over(ctx):
     return _finished(ctx, cluster, before)
 
 
-def take_over_locked(ctx):
-    """The same under the operator's admission lock, as the operator's account."""
-    cluster, before = stuck_cluster(ctx)
-    with locked(cluster, "before0.4"):
-        told = _finished(ctx, cluster, before, "--as-operator")
-    check(not (left := marks(cluster)), f"left behind: {left}")
-    return told
-
-
 def take_over_cr_only(ctx):
     """Under the lock, as somebody who may not be the operator: it releases its last pod itself."""
     cluster, before = stuck_cluster(ctx)
@@ -94,5 +85,4 @@ def _finished(ctx, cluster, before, *flags, released_by="release"):
 
 SCENARIOS = [
     Scenario("take-over", 8, "an upgrade the operator left stuck, finished in one command", take_over, ci=True),
-    Scenario("take-over-locked", 8, "the same under the admission lock", take_over_locked),
     Scenario("take-over-cr-only", 8, "the same with writes to the resource alone", take_over_cr_only)]

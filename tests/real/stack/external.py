@@ -87,8 +87,7 @@ class ExternalStack(Access):
 
     def ensure_image(self, reference):
         """Published OpenBao versions come from the cluster's registry; the stack's own images do not exist."""
-        unpublished = (":crash", images.VENDOR_SUFFIX)
-        if not reference.startswith("docker.io/openbao/openbao:") or reference.endswith(unpublished):
+        if not reference.startswith("docker.io/openbao/openbao:") or reference == images.CRASHING:
             raise NotAvailable(f"{reference} exists only on the stack's own node")
 
     def digest(self, reference):

@@ -11,8 +11,6 @@ from .errors import StackError
 PAUSE = "localhost/pause:1"
 EXECUTOR = "localhost/executor:1"
 CRASHING = "docker.io/openbao/openbao:crash"
-# Every pinned version also exists as a vendor's rebuild, whose tag has this suffix.
-VENDOR_SUFFIX = "-acme-1.0.0"
 _OPENBAO = "docker.io/openbao/openbao:"
 # The client inside the executor image; any of the pinned versions would do.
 _EXECUTOR_CLIENT = "2.6.2"
@@ -38,7 +36,7 @@ def _versions() -> list[str]:
 
 def known():
     """Every reference that `write` can make."""
-    tagged = [_OPENBAO + version + suffix for suffix in ("", VENDOR_SUFFIX) for version in _versions()]
+    tagged = [_OPENBAO + version for version in _versions()]
     return [PAUSE, EXECUTOR, CRASHING, baoctl_image.REFERENCE, *tagged, *operator.IMAGES]
 
 
@@ -63,10 +61,7 @@ def write(stream, reference, scratch, pause_program):
         program = {"name": "bin/upgrade-executor", "file": Path(__file__).with_name("executor.sh")}
         layers = [base, _server(_EXECUTOR_CLIENT), oci.write_layer(scratch / "executor.tar", [program])]
         return oci.write_archive(stream, reference, layers, ["/bin/upgrade-executor"], "1000:1000")
-    layers = [base, _server(reference.removeprefix(_OPENBAO).removesuffix(VENDOR_SUFFIX))]
-    if reference.endswith(VENDOR_SUFFIX):
-        # Without its own layer, the kubelet could report this tag for pods that use the official image.
-        layers.append(oci.write_layer(scratch / "vendor.tar", [{"name": "etc/vendor", "data": b"acme\n"}]))
+    layers = [base, _server(reference.removeprefix(_OPENBAO))]
     return oci.write_archive(stream, reference, layers, ["/bin/bao"], "100:1000")
 
 
