@@ -25,12 +25,13 @@ def files():
 
 def all_cases():
     """Every case in the form of a scenario of tests/real/run."""
-    from scenarios.base import Scenario
+    from scenarios.base import Scenario, Stage
 
     found = []
     for name, path in files().items():
         summary = scenario_file.read(path).name
-        found.append(Scenario(name, 10, summary, partial(_body, path=path), ci=name in CI))
+        stage = Stage.CONFORMANCE if name in CI else Stage.CONFORMANCE_LONG
+        found.append(Scenario(name, stage, summary, partial(_body, path=path)))
     return found
 
 

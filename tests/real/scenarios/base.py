@@ -17,12 +17,13 @@ from .beside import Beside
 from .process import PLAIN_ADMIN, Baoctl
 from .report import entry
 from .rest import Before, at_rest
+from .stage import Stage
 
 NAME, NAMESPACE = "prod", "vault"
 ON = (NAME, "-n", NAMESPACE)
 
 __all__ = ["Audit", "Baoctl", "Before", "Beside", "NAME", "NAMESPACE", "ON", "PLAIN_ADMIN",
-           "Scenario", "at_rest", "built", "check", "consent", "entry", "image_of", "keep",
+           "Scenario", "Stage", "at_rest", "built", "check", "consent", "entry", "image_of", "keep",
            "resume", "upgrade", "watched"]
 
 
@@ -30,35 +31,38 @@ __all__ = ["Audit", "Baoctl", "Before", "Beside", "NAME", "NAMESPACE", "ON", "PL
 class Scenario:
     """One scenario. `body(ctx)` returns its entry for the report, or raises.
 
-    `ci`: runs when nothing is named, too. `alone`: it measures times for --bench, nothing runs
+    `stage`: the CI stage that runs it. `alone`: it measures times for --bench, nothing runs
     beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `needs_operator`: it
     runs beside the real operator instead of the stand-in. `nodes`: it requires exactly this many
     worker nodes, at least two.
     """
 
     name: str
-    group: int
+    stage: Stage
     summary: str
     body: Callable
-    ci: bool = False
     alone: bool = False
     needs_chart: bool = False
     needs_operator: bool = False
     needs_plugins: bool = False
     nodes: int = 0
 
-    def run(self, ctx):
-        """Run it, and remove what it made, whatever comes of it."""
+    def require_software(self) -> None:
+        """Raise NotAvailable if the scenario needs the real chart or operator, and this run lacks it."""
         if self.needs_chart and not helm.chart():
             raise NotAvailable("the real Helm chart is required; pass --chart DIR")
-        if self.nodes and len(ctx.stack.workers) != self.nodes:
-            raise NotAvailable(f"{self.nodes} nodes of the harness's own cluster are required")
         if self.needs_operator:
             require_operator()
+
+    def run(self, ctx):
+        """Run it, and remove what it made, whatever comes of it."""
+        self.require_software()
+        if self.nodes and len(ctx.stack.workers) != self.nodes:
+            raise NotAvailable(f"{self.nodes} nodes of the harness's own cluster are required")
         try:
             found = self.body(ctx)
             check(not found.get("lost"), f"{found.get('lost')} acknowledged writes are lost")
-            return {"group": self.group, **found}
+            return {"stage": str(self.stage), **found}
         except Exception:
             for cluster in _clusters.made:
                 _describe(ctx, cluster)

@@ -4,7 +4,7 @@ import signal
 
 from fixture import processes
 
-from .base import Scenario, check
+from .base import Scenario, Stage, check
 from .blue_green import ONE_WAY, told, two, upgrade, watched
 from .events import member, on
 
@@ -32,4 +32,5 @@ def leader_dies(ctx):
 
 
 SCENARIOS = [
-    Scenario("bg-leader-dies", 10, "blue's leader is killed while green is promoted", leader_dies, alone=True)]
+    Scenario("bg-leader-dies", Stage.BLUEGREEN,
+             "blue's leader is killed while green is promoted", leader_dies, alone=True)]

@@ -1,4 +1,4 @@
-"""Owns group 10: blue/green upgrades, there, half way and back."""
+"""Owns blue/green upgrades, there, half way and back."""
 
 import contextlib
 from functools import partial
@@ -7,7 +7,7 @@ from fixture.waiting import until
 
 from . import colours as of_colours
 from .audit import Audit
-from .base import ON, Baoctl, Scenario, built, check, consent, entry
+from .base import ON, Baoctl, Scenario, Stage, built, check, consent, entry
 from .beside import Beside
 from .colours import Colours
 from .process import PLAIN_ADMIN
@@ -146,9 +146,9 @@ def refused(ctx):
 
 
 SCENARIOS = [
-    Scenario("bg-one-way", 10, "blue/green over a one-way door, to the end",
-             partial(straight, pair=ONE_WAY), alone=True, ci=True),
-    Scenario("bg-abort", 10, "stopped with green in step, then aborted", aborted),
-    Scenario("bg-rollback", 10, "stopped after the cutover, then rolled back with all writes", rolled_back,
+    Scenario("bg-one-way", Stage.CI, "blue/green over a one-way door, to the end",
+             partial(straight, pair=ONE_WAY), alone=True),
+    Scenario("bg-abort", Stage.BLUEGREEN, "stopped with green in step, then aborted", aborted),
+    Scenario("bg-rollback", Stage.REAL, "stopped after the cutover, then rolled back with all writes", rolled_back,
              alone=True),
-    Scenario("bg-rollback-refused", 10, "no way back behind a one-way cutover; then to the end", refused)]
+    Scenario("bg-rollback-refused", Stage.BLUEGREEN, "no way back behind a one-way cutover; then to the end", refused)]

@@ -1,8 +1,8 @@
-"""Owns group 4: a target that does not start, the halt, and what is typed after it."""
+"""Owns a target that does not start, the halt, and what is typed after it."""
 
 import time
 
-from .base import Scenario, built, check, entry, image_of, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, image_of, upgrade, watched
 from .events import started
 from .typed import type_in
 
@@ -59,4 +59,4 @@ def missing_forward(ctx):
 
 
 SCENARIOS = [
-    Scenario("missing-image", 4, "an image that does not exist, then the right one", missing_forward)]
+    Scenario("missing-image", Stage.REAL, "an image that does not exist, then the right one", missing_forward)]

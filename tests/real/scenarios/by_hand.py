@@ -6,7 +6,7 @@ than one in a cluster at rest (641 to 746 ms, and 583 to 667 ms), whoever asks f
 
 from functools import partial
 
-from .base import Scenario, built, check, entry, image_of
+from .base import Scenario, Stage, built, check, entry, image_of
 from .beside import Beside
 from .rolling import PAIRS
 
@@ -42,5 +42,5 @@ def by_hand(ctx, leader):
     return entry(PAIRS[0][0], versions[-1], leader_ordinal=leader, by_hand_gap_ms=gaps)
 
 
-SCENARIOS = [Scenario(f"by-hand-leader-{leader}", 1, "the same upgrades by hand, to compare with",
+SCENARIOS = [Scenario(f"by-hand-leader-{leader}", Stage.BENCH, "the same upgrades by hand, to compare with",
                       partial(by_hand, leader=leader), alone=True) for leader in (1, 0, 2)]

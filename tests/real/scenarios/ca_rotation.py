@@ -9,9 +9,9 @@ from fixture import pki
 from fixture.chart import ChartCluster
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry
+from .base import ON, Baoctl, Scenario, Stage, check, entry
 from .chart import ca_file, token
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
+from .chart_case import FROM, TO, Entry, check_secret, pending
 from .events import on
 
 
@@ -68,6 +68,6 @@ def outdated_file(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("ca-rotation-secret", GROUP, "the CA in the listener's Secret is rotated during a run", secret),
-    Scenario("ca-rotation-outdated-file", GROUP, "the CA is rotated, but --ca-cert is not", outdated_file),
+    Scenario("ca-rotation-secret", Stage.UNHEALTHY, "the CA in the listener's Secret is rotated during a run", secret),
+    Scenario("ca-rotation-outdated-file", Stage.UNHEALTHY, "the CA is rotated, but --ca-cert is not", outdated_file),
 ]

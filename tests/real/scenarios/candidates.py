@@ -1,6 +1,6 @@
 """Owns a new version whose nodes are Ready and could not lead: their audit sink cannot be written."""
 
-from .base import Scenario, built, check, entry, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, upgrade, watched
 from .events import on, started
 from .typed import type_in
 
@@ -41,4 +41,4 @@ def cannot_lead(ctx):
 
 
 SCENARIOS = [
-    Scenario("cannot-lead", 4, "new nodes are Ready, and their audit sink cannot be written", cannot_lead)]
+    Scenario("cannot-lead", Stage.ROLLING, "new nodes are Ready, and their audit sink cannot be written", cannot_lead)]

@@ -5,7 +5,7 @@ import shlex
 
 from fixture import build_chart
 
-from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check, entry, image_of
+from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, Stage, built, check, entry, image_of
 from .events import done
 from .kubernetes_auth import login_flags
 from .readme import OF_THE_CHART, commands
@@ -102,7 +102,7 @@ def away(ctx):
 
 
 SCENARIOS = [
-    Scenario("chart-rolling", 6, "a cluster of the plain Helm chart, after `helm upgrade`", rolled),
-    Scenario("chart-killed", 6, "the same, killed once a pod was let go, and resumed",
+    Scenario("chart-rolling", Stage.REAL, "a cluster of the plain Helm chart, after `helm upgrade`", rolled),
+    Scenario("chart-killed", Stage.CHART, "the same, killed once a pod was let go, and resumed",
              lambda ctx: rolled(ctx, kill_at=done("release", "prod-2"))),
-    Scenario("chart-pod-away", 6, "every pod is new and one is away: that is not called done", away)]
+    Scenario("chart-pod-away", Stage.CHART, "every pod is new and one is away: that is not called done", away)]

@@ -16,7 +16,6 @@ from .restarted import renewed
 Entry = dict[str, Any]
 
 FROM, TO = "2.6.1", "2.6.2"
-GROUP = 6
 _SECRET_PATH = "kv/data/before-upgrade"
 _SECRET = {"value": "written before the upgrade"}
 

@@ -6,9 +6,9 @@ import re
 
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
+from .base import Scenario, Stage, check, entry, image_of
 from .chart import run_on
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed
+from .chart_case import FROM, TO, Entry, check_secret, installed
 from .rest import pod_uids
 
 # The labels with which baoctl's text output marks a degraded or unavailable cluster.
@@ -35,5 +35,5 @@ def standalone(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("chart-standalone", GROUP, "the chart's default mode has no Raft", standalone, needs_chart=True),
+    Scenario("chart-standalone", Stage.CHART, "the chart's default mode has no Raft", standalone, needs_chart=True),
 ]

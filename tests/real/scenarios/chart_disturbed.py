@@ -3,7 +3,7 @@
 from fixture import names
 from fixture.waiting import until
 
-from .base import Scenario, check, entry, image_of
+from .base import Scenario, Stage, check, entry, image_of
 from .chart import run_on, served, token, upgraded
 from .events import on, started
 from .typed import type_in
@@ -109,7 +109,8 @@ def set_replaced(ctx):
 
 
 SCENARIOS = [
-    Scenario("chart-reverted", 6, "the template is put back when the first pod is new", reverted),
-    Scenario("chart-armed", 6, "a drained pod came back new and leads before the upgrade begins", armed),
-    Scenario("chart-five", 6, "five servers under `Parallel`, with a budget of two", five),
-    Scenario("chart-set-replaced", 6, "the StatefulSet is made anew over its pods in the middle", set_replaced)]
+    Scenario("chart-reverted", Stage.CHART, "the template is put back when the first pod is new", reverted),
+    Scenario("chart-armed", Stage.CHART, "a drained pod came back new and leads before the upgrade begins", armed),
+    Scenario("chart-five", Stage.CHART, "five servers under `Parallel`, with a budget of two", five),
+    Scenario("chart-set-replaced", Stage.CHART,
+             "the StatefulSet is made anew over its pods in the middle", set_replaced)]

@@ -10,8 +10,8 @@ from fixture.chart_imitation import Manifest
 from fixture.chart_values import Values, standalone_config
 from stack.scenarios_run import Context
 
-from .base import NAME, NAMESPACE, Scenario, check, image_of
-from .chart_case import GROUP, TO, Entry
+from .base import NAME, NAMESPACE, Scenario, Stage, check, image_of
+from .chart_case import TO, Entry
 
 _VARIANTS: list[dict[str, Any]] = [
     {},
@@ -65,4 +65,6 @@ def _flatten(path: str, value: Any) -> dict[str, object]:
     return {path: value}
 
 
-SCENARIOS = [Scenario("chart-imitation", GROUP, "the imitation matches `helm template`", imitation, needs_chart=True)]
+SCENARIOS = [
+    Scenario("chart-imitation", Stage.CHART, "the imitation matches `helm template`", imitation, needs_chart=True)
+]

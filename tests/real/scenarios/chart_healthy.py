@@ -6,9 +6,9 @@ import shlex
 
 from stack.scenarios_run import Context
 
-from .base import NAME, Scenario, check, entry, image_of
+from .base import NAME, Scenario, Stage, check, entry, image_of
 from .chart import ca_file, run_on
-from .chart_case import FROM, GROUP, TO, Entry, installed, pending, refused, upgrades
+from .chart_case import FROM, TO, Entry, installed, pending, refused, upgrades
 from .chart_disturbed import roll, stopped
 from .rest import pod_uids
 
@@ -84,10 +84,10 @@ def tls_enabled(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("chart-verify", GROUP, "a --verify command fails, then passes", smoke_test),
-    Scenario("chart-config-only", GROUP, "only the ConfigMap changes: --restart is suggested", config_only),
-    Scenario("chart-shared-api-addr", GROUP, "all servers advertise one API address", shared_api_addr),
-    Scenario("chart-no-standby-reads", GROUP, "standby reads disabled: requires a waiver", no_standby_reads),
-    Scenario("chart-tls-enabled", GROUP, "the upgrade switches from plain HTTP to TLS", tls_enabled),
-    Scenario("chart-two-replicas", GROUP, "two replicas: requires --allow-downtime", two_replicas),
+    Scenario("chart-verify", Stage.CHART, "a --verify command fails, then passes", smoke_test),
+    Scenario("chart-config-only", Stage.CHART, "only the ConfigMap changes: --restart is suggested", config_only),
+    Scenario("chart-shared-api-addr", Stage.CHART, "all servers advertise one API address", shared_api_addr),
+    Scenario("chart-no-standby-reads", Stage.CHART, "standby reads disabled: requires a waiver", no_standby_reads),
+    Scenario("chart-tls-enabled", Stage.CHART, "the upgrade switches from plain HTTP to TLS", tls_enabled),
+    Scenario("chart-two-replicas", Stage.CHART, "two replicas: requires --allow-downtime", two_replicas),
 ]

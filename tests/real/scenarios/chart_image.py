@@ -6,7 +6,7 @@ import shlex
 from fixture import build_chart, names
 from fixture.api import ApiError
 
-from .base import NAMESPACE, Baoctl, Scenario, built, check, entry, image_of
+from .base import NAMESPACE, Baoctl, Scenario, Stage, built, check, entry, image_of
 from .chart import access, run_on, served, token
 from .events import done
 from .readme import README
@@ -60,5 +60,5 @@ def set_by_name(ctx):
 
 
 SCENARIOS = [
-    Scenario("chart-set-image", 6, "the image put into the chart's template by baoctl, killed right after it",
+    Scenario("chart-set-image", Stage.CHART, "the image put into the chart's template by baoctl, killed right after it",
              set_by_name)]

@@ -2,7 +2,7 @@
 
 from fixture import KeyHolder
 
-from .base import Scenario, check, entry
+from .base import Scenario, Stage, check, entry
 from .chart import run_on, served, upgraded
 from .chart_disturbed import released
 from .events import done
@@ -73,5 +73,7 @@ def _sealed(event):
 _sealed.label = "a pod that waits for its keys"
 
 SCENARIOS = [
-    Scenario("chart-keys-killed", 6, "late and wrong unseal keys, and a kill while a pod waits for them", given),
-    Scenario("chart-keys-two", 6, "a standby is deleted while the first pod is away: both are sealed", two_sealed)]
+    Scenario("chart-keys-killed", Stage.CHART,
+             "late and wrong unseal keys, and a kill while a pod waits for them", given),
+    Scenario("chart-keys-two", Stage.CHART,
+             "a standby is deleted while the first pod is away: both are sealed", two_sealed)]

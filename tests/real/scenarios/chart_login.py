@@ -11,9 +11,9 @@ from fixture.chart import ChartCluster
 from stack import images
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, check, entry
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry
 from .chart import served
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
+from .chart_case import FROM, TO, Entry, check_secret, pending
 from .kubernetes_auth import login_flags
 from .rest import pod_uids
 from .restarted import renewed
@@ -93,6 +93,8 @@ def credentials(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("chart-login", GROUP, "after `bao login` and `helm upgrade`, only -n is needed", logged_in),
-    Scenario("chart-credentials", GROUP, "token lifetimes, the printed token command, Kubernetes auth", credentials),
+    Scenario("chart-login", Stage.REAL, "after `bao login` and `helm upgrade`, only -n is needed", logged_in),
+    Scenario(
+        "chart-credentials", Stage.REAL, "token lifetimes, the printed token command, Kubernetes auth", credentials
+    ),
 ]

@@ -14,9 +14,9 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import run_on, served, token
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .chart_disturbed import released, roll
 from .drill_case import Document, Incident, diagnosed, problems
 from .events import done
@@ -297,21 +297,29 @@ def repaired(ctx: Context) -> Entry:
 SCENARIOS = [
     *(
         Scenario(
-            f"rolling-update-leader-{it}", GROUP, f"RollingUpdate, led by ordinal {it}", partial(upgraded, leader=it)
+            f"rolling-update-leader-{it}",
+            Stage.ROLLING_UPDATE,
+            f"RollingUpdate, led by ordinal {it}",
+            partial(upgraded, leader=it),
         )
         for it in range(3)
     ),
     Scenario(
-        "rolling-update-killed", GROUP, "RollingUpdate, killed halfway", partial(upgraded, leader=0, is_killed=True)
+        "rolling-update-killed",
+        Stage.ROLLING_UPDATE,
+        "RollingUpdate, killed halfway",
+        partial(upgraded, leader=0, is_killed=True),
     ),
-    Scenario("rolling-update-rollback", GROUP, "RollingUpdate, reverted with Helm", rolled_back),
-    Scenario("rolling-update-pod-lost", GROUP, "an upgraded pod is lost under a hold", pod_lost),
-    Scenario("rolling-update-too-old", GROUP, "no server under a hold can lead", too_old),
-    Scenario("rolling-update-config", GROUP, "a repair while a changed configuration is held", changed_config),
-    Scenario("rolling-update-undo", GROUP, "RollingUpdate, restored to the earlier version", undone),
-    Scenario("rolling-update-path", GROUP, "the Raft path changes under a hold", moved_path),
-    Scenario("rolling-update-fleet", GROUP, "RollingUpdate in a fleet", in_a_fleet),
-    Scenario("rolling-update-stuck", GROUP, "taking over a stuck rollout", stuck),
-    Scenario("rolling-update-roles", GROUP, "pausing with and without the permission to hold", roles),
-    Scenario("rolling-update-repair", GROUP, "a repair and a restore under a hold", repaired),
+    Scenario("rolling-update-rollback", Stage.ROLLING_UPDATE, "RollingUpdate, reverted with Helm", rolled_back),
+    Scenario("rolling-update-pod-lost", Stage.ROLLING_UPDATE, "an upgraded pod is lost under a hold", pod_lost),
+    Scenario("rolling-update-too-old", Stage.ROLLING_UPDATE, "no server under a hold can lead", too_old),
+    Scenario(
+        "rolling-update-config", Stage.ROLLING_UPDATE, "a repair while a changed configuration is held", changed_config
+    ),
+    Scenario("rolling-update-undo", Stage.ROLLING_UPDATE, "RollingUpdate, restored to the earlier version", undone),
+    Scenario("rolling-update-path", Stage.ROLLING_UPDATE, "the Raft path changes under a hold", moved_path),
+    Scenario("rolling-update-fleet", Stage.ROLLING_UPDATE, "RollingUpdate in a fleet", in_a_fleet),
+    Scenario("rolling-update-stuck", Stage.ROLLING_UPDATE, "taking over a stuck rollout", stuck),
+    Scenario("rolling-update-roles", Stage.ROLLING_UPDATE, "pausing with and without the permission to hold", roles),
+    Scenario("rolling-update-repair", Stage.ROLLING_UPDATE, "a repair and a restore under a hold", repaired),
 ]

@@ -1,6 +1,6 @@
 """Owns clusters of the plain Helm chart that are upgraded without a token."""
 
-from .base import ON, Baoctl, Scenario, check, entry
+from .base import ON, Baoctl, Scenario, Stage, check, entry
 from .chart import access, served, upgraded
 from .chart_disturbed import released
 from .events import started
@@ -24,4 +24,4 @@ def tokenless(ctx):
     return entry(frm, to, [refused, last], beside)
 
 
-SCENARIOS = [Scenario("chart-no-token", 6, "the same without a token", tokenless)]
+SCENARIOS = [Scenario("chart-no-token", Stage.CHART, "the same without a token", tokenless)]

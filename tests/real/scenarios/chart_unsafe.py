@@ -11,9 +11,9 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
+from .base import Scenario, Stage, check, entry, image_of
 from .chart import run_on
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, refused
+from .chart_case import FROM, TO, Entry, check_secret, installed, refused
 from .chart_disturbed import roll, stopped
 from .rest import pod_uids
 
@@ -83,9 +83,14 @@ def _wait_for_active_service(cluster: ChartCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario("chart-path-moved", GROUP, "the Raft path changes in the ConfigMap: refused", path_moved),
-    Scenario("chart-node-id-verified", GROUP, "a changed node ID halts the run at its first pod", node_id_verified),
+    Scenario("chart-path-moved", Stage.CHART, "the Raft path changes in the ConfigMap: refused", path_moved),
     Scenario(
-        "chart-registration-dropped", GROUP, "service registration removed: halts after one pod", registration_dropped
+        "chart-node-id-verified", Stage.CHART, "a changed node ID halts the run at its first pod", node_id_verified
+    ),
+    Scenario(
+        "chart-registration-dropped",
+        Stage.CHART,
+        "service registration removed: halts after one pod",
+        registration_dropped,
     ),
 ]

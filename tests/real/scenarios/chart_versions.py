@@ -8,9 +8,9 @@ from stack import servers, wheels
 from stack.errors import NotAvailable
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, entry, image_of
 from .chart import served, token
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .rest import pod_uids
 from .restarted import renewed
 
@@ -58,6 +58,6 @@ def given_servers(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("chart-within-2.7", GROUP, "2.7.0 to 2.7.1 to 2.7.2, without a waiver", within_2_7),
-    Scenario("chart-given-servers", GROUP, "upgrades through the versions of --servers", given_servers),
+    Scenario("chart-within-2.7", Stage.REAL, "2.7.0 to 2.7.1 to 2.7.2, without a waiver", within_2_7),
+    Scenario("chart-given-servers", Stage.CHART, "upgrades through the versions of --servers", given_servers),
 ]

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from .base import Scenario, resume
+from .base import Scenario, Stage, resume
 from .blue_green import ONE_WAY, PATCH, rollback, told, two, upgrade, watched
 from .events import done, entered, member, on, started
 from .killed import again, deaths
@@ -61,5 +61,5 @@ def _home(ctx, back, runs, point):
 
 
 SCENARIOS = [
-    Scenario("bg-killed", 10, f"killed at {len(FORWARD)} points, resumed each time", forward),
-    Scenario("bg-killed-back", 10, f"killed at {len(THERE)} points there and {len(BACK)} back", back)]
+    Scenario("bg-killed", Stage.BLUEGREEN, f"killed at {len(FORWARD)} points, resumed each time", forward),
+    Scenario("bg-killed-back", Stage.BLUEGREEN, f"killed at {len(THERE)} points there and {len(BACK)} back", back)]

@@ -11,9 +11,9 @@ from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import run_on, token
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused
+from .chart_case import FROM, TO, Entry, check_secret, installed, pending, refused
 from .chart_disturbed import released
 from .unhealthy import follow, reported
 
@@ -98,20 +98,22 @@ def dead_servers(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("config-listeners", GROUP, "the API is on another port, beside a listener of another CA", listeners),
+    Scenario(
+        "config-listeners", Stage.UNHEALTHY, "the API is on another port, beside a listener of another CA", listeners
+    ),
     Scenario(
         "config-split-listener",
-        GROUP,
+        Stage.UNHEALTHY,
         "new values move the loopback listener to another port",
         partial(split_listener, route="port-forward", ports=(8200, 8443)),
     ),
     Scenario(
         "config-moved-listener",
-        GROUP,
+        Stage.UNHEALTHY,
         "new values move the listener that a direct connection uses",
         partial(split_listener, route="direct", ports=(8443, 8200)),
     ),
-    Scenario("config-non-voter", GROUP, "a permanent non-voter is replaced first", non_voter),
-    Scenario("config-seal-key", GROUP, "a static seal would lose its key: refused", seal_key),
-    Scenario("config-dead-servers", GROUP, "autopilot removes a sealed server", dead_servers),
+    Scenario("config-non-voter", Stage.UNHEALTHY, "a permanent non-voter is replaced first", non_voter),
+    Scenario("config-seal-key", Stage.UNHEALTHY, "a static seal would lose its key: refused", seal_key),
+    Scenario("config-dead-servers", Stage.UNHEALTHY, "autopilot removes a sealed server", dead_servers),
 ]

@@ -1,4 +1,4 @@
-"""Owns the disturbances of group 5 that are none of OpenBao's: the way there, a pod, the resource."""
+"""Owns the disturbances that are none of OpenBao's: the way there, a pod, the resource."""
 
 import dataclasses
 import time
@@ -7,7 +7,7 @@ from fixture import names, waiting
 from fixture.workload import stateful_set
 
 from . import allowed
-from .base import Scenario, built, check, entry, resume, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, resume, upgrade, watched
 from .events import done, on, started
 from .typed import type_in
 
@@ -166,7 +166,10 @@ def stopped(cluster, run, reason, word):
 
 
 SCENARIOS = [
-    Scenario("rough-ride", 5, "API server restarted, streams cut, status rewritten, a standby deleted", rough),
-    Scenario("unpaused", 5, "the operator un-paused, and its workload controller's apply replayed", unpaused),
-    Scenario("rollout-restarted", 5, "kubectl rollout restart while a new pod leads and an old one is left", restarted),
-    Scenario("foreign-changes", 5, "spec.paused and spec.version changed by somebody else", foreign_changes)]
+    Scenario("rough-ride", Stage.ROLLING,
+             "API server restarted, streams cut, status rewritten, a standby deleted", rough),
+    Scenario("unpaused", Stage.ROLLING,
+             "the operator un-paused, and its workload controller's apply replayed", unpaused),
+    Scenario("rollout-restarted", Stage.ROLLING,
+             "kubectl rollout restart while a new pod leads and an old one is left", restarted),
+    Scenario("foreign-changes", Stage.REAL, "spec.paused and spec.version changed by somebody else", foreign_changes)]

@@ -7,8 +7,8 @@ from fixture.node_faults import ResizableVolume
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check
-from .chart_case import GROUP, Entry, installed
+from .base import Scenario, Stage, check
+from .chart_case import Entry, installed
 from .drill_case import TEXT, VERSION, Incident, affected, diagnosed, healthy, problems
 from .repair_case import HALTED, Case, self_joining
 from .unhealthy import empty, initialize
@@ -99,10 +99,10 @@ def data_differs(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-root-token", GROUP, "a corrupt member, and only the root token", root_token),
-    Scenario("drill-new-release", GROUP, "a new release and a snapshot", new_release),
-    Scenario("drill-two-clusters", GROUP, "two clusters, of which the original is unknown", two_clusters),
-    Scenario("drill-one-voter", GROUP, "one voter beside two blocked servers", one_voter),
-    Scenario("drill-interrupted", GROUP, "a corrupt member, and then an interrupted repair", interrupted_repair),
-    Scenario("drill-data-differs", GROUP, "one server has other data after a failed restore", data_differs),
+    Scenario("drill-root-token", Stage.DRILLS, "a corrupt member, and only the root token", root_token),
+    Scenario("drill-new-release", Stage.DRILLS, "a new release and a snapshot", new_release),
+    Scenario("drill-two-clusters", Stage.DRILLS, "two clusters, of which the original is unknown", two_clusters),
+    Scenario("drill-one-voter", Stage.DRILLS, "one voter beside two blocked servers", one_voter),
+    Scenario("drill-interrupted", Stage.DRILLS, "a corrupt member, and then an interrupted repair", interrupted_repair),
+    Scenario("drill-data-differs", Stage.DRILLS, "one server has other data after a failed restore", data_differs),
 ]

@@ -6,8 +6,8 @@ from fixture.outages import delete_all_pods, serve_expired_certificate
 from fixture.transit import key_service_down, transit_seal
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, image_of
-from .chart_case import GROUP, Entry, installed
+from .base import Scenario, Stage, check, image_of
+from .chart_case import Entry, installed
 from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, problems, remedies
 from .repair_case import Case, self_joining
 from .rest import pod_uids
@@ -65,7 +65,7 @@ def loopback_address(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-seal-down", GROUP, "the key service of a transit seal is down", seal_down),
-    Scenario("drill-certificate", GROUP, "an expired certificate whose Secret was renewed", expired_certificate),
-    Scenario("drill-loopback", GROUP, "a single server with a loopback Raft address", loopback_address),
+    Scenario("drill-seal-down", Stage.DRILLS, "the key service of a transit seal is down", seal_down),
+    Scenario("drill-certificate", Stage.DRILLS, "an expired certificate whose Secret was renewed", expired_certificate),
+    Scenario("drill-loopback", Stage.DRILLS, "a single server with a loopback Raft address", loopback_address),
 ]

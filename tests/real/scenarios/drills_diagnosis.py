@@ -15,9 +15,9 @@ from fixture.outages import delete_all_pods
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, built, check, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry, image_of
 from .chart import token
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .chart_rolling_update import check_strategy_restored
 from .drill_case import NEWER, TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies
 from .migrate_case import instruction, printed, suggested
@@ -302,14 +302,18 @@ def first_snapshot(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-read-only", GROUP, "a read-only volume", read_only),
-    Scenario("drill-removed-corrupt", GROUP, "a corrupt server that was removed from Raft", removed_and_corrupt),
-    Scenario("drill-wrong-label", GROUP, "a standby has the active label", wrong_label),
-    Scenario("drill-root-no-leader", GROUP, "lost quorum, and only the root token", root_token_without_leader),
-    Scenario("drill-unknown-cause", GROUP, "servers that exit without a message, and an old event", unknown_cause),
-    Scenario("drill-wrong-template", GROUP, "pod templates that stop servers with intact data", wrong_template),
-    Scenario("drill-reverted-values", GROUP, "the values return to a version that cannot lead", reverted_values),
-    Scenario("drill-held-by-pipeline", GROUP, "another user's hold, and a downgrade under it", held_by_pipeline),
-    Scenario("drill-partial-input", GROUP, "manifests in several files, or without the ConfigMap", partial_input),
-    Scenario("drill-first-snapshot", GROUP, "a snapshot before the operator's first upgrade", first_snapshot),
+    Scenario("drill-read-only", Stage.DRILLS, "a read-only volume", read_only),
+    Scenario("drill-removed-corrupt", Stage.DRILLS, "a corrupt server that was removed from Raft", removed_and_corrupt),
+    Scenario("drill-wrong-label", Stage.DRILLS, "a standby has the active label", wrong_label),
+    Scenario("drill-root-no-leader", Stage.DRILLS, "lost quorum, and only the root token", root_token_without_leader),
+    Scenario(
+        "drill-unknown-cause", Stage.DRILLS, "servers that exit without a message, and an old event", unknown_cause
+    ),
+    Scenario("drill-wrong-template", Stage.DRILLS, "pod templates that stop servers with intact data", wrong_template),
+    Scenario("drill-reverted-values", Stage.DRILLS, "the values return to a version that cannot lead", reverted_values),
+    Scenario("drill-held-by-pipeline", Stage.DRILLS, "another user's hold, and a downgrade under it", held_by_pipeline),
+    Scenario(
+        "drill-partial-input", Stage.DRILLS, "manifests in several files, or without the ConfigMap", partial_input
+    ),
+    Scenario("drill-first-snapshot", Stage.DRILLS, "a snapshot before the operator's first upgrade", first_snapshot),
 ]

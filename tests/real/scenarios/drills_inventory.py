@@ -14,8 +14,8 @@ from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, check
+from .chart_case import Entry
 from .drill_case import TEXT, Document, Incident, affected, diagnosed, healthy, problems, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
@@ -211,9 +211,9 @@ def backups_overtaken(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-scaled-down", GROUP, "a scale-down from three servers to one, and back", scaled_down),
-    Scenario("drill-reused-directories", GROUP, "new claims get the old directories", reused_directories),
-    Scenario("drill-network-volumes", GROUP, "two nodes are off, and their volumes can move", network_volumes),
-    Scenario("drill-volume-backups", GROUP, "volumes from backups of different ages", backups_of_different_ages),
-    Scenario("drill-backups-overtaken", GROUP, "new writes hide that one backup was newer", backups_overtaken),
+    Scenario("drill-scaled-down", Stage.DRILLS, "a scale-down from three servers to one, and back", scaled_down),
+    Scenario("drill-reused-directories", Stage.DRILLS, "new claims get the old directories", reused_directories),
+    Scenario("drill-network-volumes", Stage.DRILLS, "two nodes are off, and their volumes can move", network_volumes),
+    Scenario("drill-volume-backups", Stage.DRILLS, "volumes from backups of different ages", backups_of_different_ages),
+    Scenario("drill-backups-overtaken", Stage.NODES, "new writes hide that one backup was newer", backups_overtaken),
 ]

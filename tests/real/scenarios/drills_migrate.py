@@ -11,8 +11,8 @@ from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, image_of
-from .chart_case import GROUP, Entry, verdicts
+from .base import Scenario, Stage, check, image_of
+from .chart_case import Entry, verdicts
 from .drill_case import NEWER, VERSION, Document, problems
 from .migrate_case import CRITICAL, OLD_IMAGE, REFUSED, Migration, printed, suggested
 from .repair_case import advice
@@ -166,12 +166,14 @@ def _remove_old_files(case: Migration) -> None:
 
 
 SCENARIOS = [
-    Scenario("drill-migrate-pending", GROUP, "a standalone server with a pending change of storage", pending),
-    Scenario("drill-migrate-empty", GROUP, "a standalone server that has restarted empty", empty),
-    Scenario("drill-migrate-crashing", GROUP, "a standalone server with file storage on 2.7", crashing),
-    Scenario("drill-migrate-pebbledb", GROUP, "a standalone server with pebbledb and a static seal", pebbledb),
+    Scenario("drill-migrate-pending", Stage.DRILLS, "a standalone server with a pending change of storage", pending),
+    Scenario("drill-migrate-empty", Stage.DRILLS, "a standalone server that has restarted empty", empty),
+    Scenario("drill-migrate-crashing", Stage.DRILLS, "a standalone server with file storage on 2.7", crashing),
+    Scenario("drill-migrate-pebbledb", Stage.DRILLS, "a standalone server with pebbledb and a static seal", pebbledb),
     *(
-        Scenario(f"drill-migrate-old-{it}", GROUP, f"old values name the locked {it}", partial(old_values, source=it))
+        Scenario(
+            f"drill-migrate-old-{it}", Stage.DRILLS, f"old values name the locked {it}", partial(old_values, source=it)
+        )
         for it in ("file", "pebbledb")
     ),
 ]

@@ -19,9 +19,9 @@ from stack.relay import Relay
 from stack.scenarios_run import Context
 from stack.workers import Worker
 
-from .base import PLAIN_ADMIN, Scenario, check, entry, image_of
+from .base import PLAIN_ADMIN, Scenario, Stage, check, entry, image_of
 from .chart import served
-from .chart_case import GROUP, Entry
+from .chart_case import Entry
 from .drill_case import Incident, affected, healthy, problems, read_status, remedies
 from .events import done
 from .repair_case import HALTED
@@ -155,27 +155,29 @@ def audit_blocked(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario(
         "drill-two-nodes-killed",
-        GROUP,
+        Stage.NODES,
         "a quorum recovery beside two silent nodes",
         two_nodes_killed,
         alone=True,
         nodes=3,
     ),
-    Scenario("drill-audit-blocked", GROUP, "a NetworkPolicy blocks a new audit device", audit_blocked, nodes=3),
+    Scenario("drill-audit-blocked", Stage.NODES, "a NetworkPolicy blocks a new audit device", audit_blocked, nodes=3),
     Scenario(
         "drill-leader-node-killed",
-        GROUP,
+        Stage.NODES,
         "the Services lead to a node that is off",
         partial(leader_node_lost, fault=Worker.kill),
         nodes=3,
     ),
     Scenario(
         "drill-leader-node-cut",
-        GROUP,
+        Stage.NODES,
         "the Services lead to a node that is cut off",
         partial(leader_node_lost, fault=Worker.cut),
         nodes=3,
     ),
-    Scenario("drill-slow-api", GROUP, "an upgrade with one second added to every API call", slow_api),
-    Scenario("drill-silent-connections", GROUP, "baoctl's connections fall silent during a run", silent_connections),
+    Scenario("drill-slow-api", Stage.NODES, "an upgrade with one second added to every API call", slow_api),
+    Scenario(
+        "drill-silent-connections", Stage.NODES, "baoctl's connections fall silent during a run", silent_connections
+    ),
 ]

@@ -11,13 +11,11 @@ from fixture.outages import delete_all_pods
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, built, check
+from .base import Baoctl, Scenario, Stage, built, check
 from .chart_case import Entry
 from .drill_case import NEWER, TEXT, VERSION, Incident, diagnosed, healthy, remedies
 from .locked import locked, marks
 from .repair_case import Case
-
-_GROUP = 7
 
 
 def _with_data(ctx: Context, to: tuple[str, ...] = ()) -> Case:
@@ -122,9 +120,9 @@ def too_old(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-locked-member", _GROUP, "a corrupt member under the admission lock", member),
-    Scenario("drill-locked-claims", _GROUP, "claims without a pod under the admission lock", withheld),
-    Scenario("drill-locked-quorum", _GROUP, "lost quorum under the admission lock", quorum),
-    Scenario("drill-locked-restore", _GROUP, "a restore under the admission lock", restore),
-    Scenario("drill-locked-too-old", _GROUP, "old servers cannot lead, under the admission lock", too_old),
+    Scenario("drill-locked-member", Stage.DRILLS, "a corrupt member under the admission lock", member),
+    Scenario("drill-locked-claims", Stage.DRILLS, "claims without a pod under the admission lock", withheld),
+    Scenario("drill-locked-quorum", Stage.DRILLS, "lost quorum under the admission lock", quorum),
+    Scenario("drill-locked-restore", Stage.DRILLS, "a restore under the admission lock", restore),
+    Scenario("drill-locked-too-old", Stage.DRILLS, "old servers cannot lead, under the admission lock", too_old),
 ]

@@ -13,8 +13,8 @@ from pathlib import Path
 from stack.network import NODE_IP, POD_RANGE
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
-from .chart_case import GROUP, Entry, check_secret, installed
+from .base import Scenario, Stage, check, entry, image_of
+from .chart_case import Entry, check_secret, installed
 from .drill_case import NEWER, VERSION
 from .migrate_case import REFUSED, printed
 from .repair_case import Case
@@ -76,4 +76,4 @@ def leader_last(ctx: Context) -> Entry:
     return entry(VERSION, NEWER, exit_code=0)
 
 
-SCENARIOS = [Scenario("drill-postgresql", GROUP, "upgrading servers that use PostgreSQL", leader_last)]
+SCENARIOS = [Scenario("drill-postgresql", Stage.DRILLS, "upgrading servers that use PostgreSQL", leader_last)]

@@ -12,8 +12,8 @@ from fixture.outages import delete_all_pods
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, check
+from .chart_case import Entry
 from .drill_case import Document, Incident, diagnosed, healthy, problems, read_status, remedies
 from .events import done
 from .repair_case import HALTED, advice
@@ -325,19 +325,23 @@ def no_false_alarm(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-liveness-kills", GROUP, "a mistyped liveness probe keeps killing the servers", liveness_kills),
-    Scenario("drill-liveness-seals", GROUP, "a liveness probe kills a server with a Shamir seal", liveness_seals),
-    Scenario("drill-requests-hang", GROUP, "the leader's audit log blocks every request", requests_hang),
-    Scenario("drill-service-deleted", GROUP, "the headless Service is deleted", service_deleted),
-    Scenario("drill-service-deleted-in-run", GROUP, "that Service is deleted during a run", service_deleted_in_run),
-    Scenario("drill-wrong-port", GROUP, "a Service targets a port without a listener", wrong_port),
-    Scenario("drill-sidecar-exits", GROUP, "a standby's sidecar keeps failing", sidecar_exits),
-    Scenario("drill-unregistered", GROUP, "no pod gets the active label", unregistered),
-    Scenario("drill-frozen-standby", GROUP, "a standby's process is frozen", frozen_standby),
-    Scenario("drill-liveness-one-pod", GROUP, "one pod has a mistyped liveness probe", liveness_one_pod),
-    Scenario("drill-seal-added", GROUP, "a Shamir cluster restarts with a seal stanza", seal_added),
-    Scenario("drill-pod-addresses", GROUP, "Raft lists pod IPs, and all pods restart", pod_addresses),
-    Scenario("drill-release-renamed", GROUP, "a new fullnameOverride leaves the data behind", release_renamed),
-    Scenario("drill-unschedulable", GROUP, "the only pod is unschedulable", unschedulable),
-    Scenario("drill-no-false-alarm", GROUP, "write load and one earlier restart", no_false_alarm),
+    Scenario(
+        "drill-liveness-kills", Stage.NODES, "a mistyped liveness probe keeps killing the servers", liveness_kills
+    ),
+    Scenario("drill-liveness-seals", Stage.NODES, "a liveness probe kills a server with a Shamir seal", liveness_seals),
+    Scenario("drill-requests-hang", Stage.NODES, "the leader's audit log blocks every request", requests_hang),
+    Scenario("drill-service-deleted", Stage.NODES, "the headless Service is deleted", service_deleted),
+    Scenario(
+        "drill-service-deleted-in-run", Stage.NODES, "that Service is deleted during a run", service_deleted_in_run
+    ),
+    Scenario("drill-wrong-port", Stage.NODES, "a Service targets a port without a listener", wrong_port),
+    Scenario("drill-sidecar-exits", Stage.NODES, "a standby's sidecar keeps failing", sidecar_exits),
+    Scenario("drill-unregistered", Stage.NODES, "no pod gets the active label", unregistered),
+    Scenario("drill-frozen-standby", Stage.NODES, "a standby's process is frozen", frozen_standby),
+    Scenario("drill-liveness-one-pod", Stage.NODES, "one pod has a mistyped liveness probe", liveness_one_pod),
+    Scenario("drill-seal-added", Stage.NODES, "a Shamir cluster restarts with a seal stanza", seal_added),
+    Scenario("drill-pod-addresses", Stage.NODES, "Raft lists pod IPs, and all pods restart", pod_addresses),
+    Scenario("drill-release-renamed", Stage.NODES, "a new fullnameOverride leaves the data behind", release_renamed),
+    Scenario("drill-unschedulable", Stage.NODES, "the only pod is unschedulable", unschedulable),
+    Scenario("drill-no-false-alarm", Stage.NODES, "write load and one earlier restart", no_false_alarm),
 ]

@@ -15,8 +15,8 @@ from fixture.outages import VOLUMES, dead_node, pin_volume, volume_of
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import PLAIN_ADMIN, Audit, Scenario, check
-from .chart_case import GROUP, Entry, installed
+from .base import PLAIN_ADMIN, Audit, Scenario, Stage, check
+from .chart_case import Entry, installed
 from .drill_case import TEXT, VERSION, Document, Incident, affected, diagnosed, healthy, problems, remedies, rerouted
 from .repair_case import Case, self_joining
 
@@ -194,9 +194,9 @@ def full_volume(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-dead-node", GROUP, "the leader's node is off", one_dead_node),
-    Scenario("drill-dead-nodes", GROUP, "two nodes are off", two_dead_nodes),
-    Scenario("drill-lost-volume", GROUP, "a lost volume, and then one that is too small", lost_volume),
-    Scenario("drill-exclusive-claims", GROUP, "corrupt members on ReadWriteOncePod claims", exclusive_claims),
-    Scenario("drill-full-volume", GROUP, "one full volume, and then two", full_volume),
+    Scenario("drill-dead-node", Stage.DRILLS, "the leader's node is off", one_dead_node),
+    Scenario("drill-dead-nodes", Stage.DRILLS, "two nodes are off", two_dead_nodes),
+    Scenario("drill-lost-volume", Stage.DRILLS, "a lost volume, and then one that is too small", lost_volume),
+    Scenario("drill-exclusive-claims", Stage.DRILLS, "corrupt members on ReadWriteOncePod claims", exclusive_claims),
+    Scenario("drill-full-volume", Stage.DRILLS, "one full volume, and then two", full_volume),
 ]

@@ -7,9 +7,9 @@ from fixture.chart_values import PLUGIN_DIRECTORY
 from fixture.cloud import Cloud
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
+from .base import Scenario, Stage, check, entry, image_of
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .released_rights import released_role
 from .seals import stanza
 from .trial_case import (
@@ -71,6 +71,6 @@ def one_server(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("egress-audit", GROUP, "the servers cannot reach a new audit device", audit_device, ci=True, nodes=3),
-    Scenario("egress-one-server", GROUP, "three blocked destinations", one_server, needs_plugins=True, nodes=3),
+    Scenario("egress-audit", Stage.CI, "the servers cannot reach a new audit device", audit_device, nodes=3),
+    Scenario("egress-one-server", Stage.TRIAL, "three blocked destinations", one_server, needs_plugins=True, nodes=3),
 ]

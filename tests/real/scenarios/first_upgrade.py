@@ -13,9 +13,9 @@ from fixture.key_holder import KeyHolder
 from stack import images
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import served, token
-from .chart_case import GROUP, Entry, check_secret, installed, verdicts
+from .chart_case import Entry, check_secret, installed, verdicts
 from .chart_rolling_update import check_strategy_restored
 from .readme import README, commands
 from .rest import pod_uids
@@ -126,11 +126,13 @@ def damaged_snapshot(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("first-upgrade-damaged-snapshot", GROUP, "a resume after the snapshot was truncated", damaged_snapshot),
-    Scenario("first-upgrade", GROUP, "the commands of the page about a first upgrade", follow_page),
+    Scenario(
+        "first-upgrade-damaged-snapshot", Stage.REAL, "a resume after the snapshot was truncated", damaged_snapshot
+    ),
+    Scenario("first-upgrade", Stage.PACKAGED, "the commands of the page about a first upgrade", follow_page),
     Scenario(
         "first-upgrade-held",
-        GROUP,
+        Stage.REAL,
         "a first upgrade with RollingUpdate, interrupted and repeated",
         partial(follow_page, strategy="RollingUpdate", is_interrupted=True),
     ),

@@ -24,7 +24,6 @@ from .secrecy import leaks
 from .snapshots import members
 
 FROM, TO = "2.6.1", "2.6.2"
-GROUP = 8
 FLEET = "test"
 FIRST_WAVE, SECOND_WAVE = "canary", "production"
 # Longer than the time from the last Ready pod to the end of an upgrade, so that a skipped soak is detected.

@@ -14,14 +14,13 @@ from fixture.waiting import until
 from stack import baoctl_image
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, check, image_of
+from .base import Baoctl, Scenario, Stage, check, image_of
 from .fleet_case import (
     CA_FILE,
     FIRST_WAVE,
     FLEET,
     FROM,
     GENERATION,
-    GROUP,
     SECOND_WAVE,
     TO,
     TOKEN_FILE,
@@ -193,4 +192,6 @@ def _jobs_namespace(ctx: Context) -> Iterator[Path]:
         stack.kubectl("delete", "namespace", _NAMESPACE, "--wait=false")
 
 
-SCENARIOS = [Scenario("fleet-jobs", GROUP, "the Jobs of `fleet manifests` upgrade three clusters in waves", upgraded)]
+SCENARIOS = [
+    Scenario("fleet-jobs", Stage.FLEET, "the Jobs of `fleet manifests` upgrade three clusters in waves", upgraded)
+]

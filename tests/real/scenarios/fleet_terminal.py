@@ -6,10 +6,9 @@ from typing import Any
 
 from stack.scenarios_run import Context
 
-from .base import PLAIN_ADMIN, Audit, Baoctl, Scenario, check, image_of
+from .base import PLAIN_ADMIN, Audit, Baoctl, Scenario, Stage, check, image_of
 from .fleet_case import (
     FROM,
-    GROUP,
     SECOND_WAVE,
     TO,
     Fleet,
@@ -70,4 +69,4 @@ def _check_listing(ctx: Context, fleet: Fleet) -> None:
         check(found == expected, f"status -A {' '.join(flags)}: expected {expected}, found {found}")
 
 
-SCENARIOS = [Scenario("fleet-terminal", GROUP, "`fleet upgrade` upgrades three clusters in two waves", upgraded)]
+SCENARIOS = [Scenario("fleet-terminal", Stage.FLEET, "`fleet upgrade` upgrades three clusters in two waves", upgraded)]

@@ -2,7 +2,7 @@
 
 from fixture.waiting import until
 
-from .base import Scenario, built, check, entry, resume, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, resume, upgrade, watched
 from .events import on, started
 
 FROM, TO = "2.6.2", "2.7.2"
@@ -48,4 +48,5 @@ def lead(cluster, pod):
 
 
 SCENARIOS = [
-    Scenario("going-back-too-late", 4, "killed, the new version leads: the way back is refused", behind_the_door)]
+    Scenario("going-back-too-late", Stage.ROLLING,
+             "killed, the new version leads: the way back is refused", behind_the_door)]

@@ -5,7 +5,7 @@ import signal
 from fixture import coloured, config
 from fixture.waiting import until
 
-from .base import Scenario, check, resume
+from .base import Scenario, Stage, check, resume
 from .blue_green import PATCH, abort, promote, told, two, upgrade, watched
 from .disturbed import SOMEBODY
 from .events import on, started
@@ -111,6 +111,6 @@ def _founded(colours):
 
 
 SCENARIOS = [
-    Scenario("bg-image-missing", 10, "green's image does not exist; back as the halt says", broken),
-    Scenario("bg-unschedulable", 10, "no node takes green's pods, until one does", unschedulable),
-    Scenario("bg-own-cluster", 10, "green has founded a cluster of its own; aborted", own_cluster)]
+    Scenario("bg-image-missing", Stage.BLUEGREEN, "green's image does not exist; back as the halt says", broken),
+    Scenario("bg-unschedulable", Stage.BLUEGREEN, "no node takes green's pods, until one does", unschedulable),
+    Scenario("bg-own-cluster", Stage.BLUEGREEN, "green has founded a cluster of its own; aborted", own_cluster)]

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 
-from .base import Scenario, built, check, entry, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, upgrade, watched
 
 FROM, TO = "2.6.2", "2.7.2"
 
@@ -31,8 +31,8 @@ def _certificate(cluster, folder):
 
 
 SCENARIOS = [
-    Scenario("plain-http", 8, "listeners without TLS: a token goes there only by name",
+    Scenario("plain-http", Stage.ROLLING, "listeners without TLS: a token goes there only by name",
              partial(upgraded, guard="plain", told="--allow-plain-http",
                      flags=lambda cluster, folder: ("--allow-plain-http",))),
-    Scenario("client-certificate", 8, "listeners that demand a client's certificate",
+    Scenario("client-certificate", Stage.ROLLING, "listeners that demand a client's certificate",
              partial(upgraded, guard="client-cert", told="--client-cert", flags=_certificate))]

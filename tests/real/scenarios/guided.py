@@ -18,9 +18,9 @@ from fixture.waiting import until
 from stack import helm, images
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, built, check, entry, watched
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry, watched
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .chart_rolling_update import check_strategy_restored
 from .dialogue import CTRL_C, Dialogue, commands
 from .locked import locked
@@ -445,23 +445,29 @@ def _run_bao(user: _User, printed: list[list[str]]) -> None:
 SCENARIOS = [
     *(
         Scenario(
-            name, GROUP, f"the guide with the dependency {key}", partial(umbrella, dependency=key), needs_chart=True
+            name,
+            Stage.UMBRELLA,
+            f"the guide with the dependency {key}",
+            partial(umbrella, dependency=key),
+            needs_chart=True,
         )
         for name, key in (("chart-umbrella", "openbao"), ("chart-umbrella-alias", "secrets"))
     ),
-    Scenario("guided-pending-change", GROUP, "the guide offers a pending change first", pending_change),
-    Scenario("guided-paused", GROUP, "`pause` stops a guide that waits for the values", paused),
-    Scenario("guided-default", GROUP, "one command migrates and upgrades a default install", default_install),
-    Scenario("guided-shamir", GROUP, "one command upgrades three Shamir servers", shamir, ci=True),
-    Scenario("guided-rolling-update", GROUP, "the guide with RollingUpdate and TLS, interrupted", rolling_update),
-    Scenario("guided-operator", GROUP, "the guide on an operator cluster with the admission lock", operator),
-    Scenario("guided-stopped", GROUP, "the guide is stopped at each question, and continued", stopped),
-    Scenario("guided-first-commands", GROUP, "each first command leads to the next", first_commands),
-    Scenario("guided-lost-hold", GROUP, "the hold is removed while the guide waits", lost_hold),
-    Scenario("guided-switched-context", GROUP, "the context changes while the guide waits", switched_context),
-    Scenario("guided-late-restart", GROUP, "the only server restarts at the last question", late_restart),
-    Scenario("guided-held-migration", GROUP, "a migration under a hold", partial(disturbed_migration, is_held=True)),
+    Scenario("guided-pending-change", Stage.PATHS, "the guide offers a pending change first", pending_change),
+    Scenario("guided-paused", Stage.PATHS, "`pause` stops a guide that waits for the values", paused),
+    Scenario("guided-default", Stage.REAL, "one command migrates and upgrades a default install", default_install),
+    Scenario("guided-shamir", Stage.CI, "one command upgrades three Shamir servers", shamir),
+    Scenario("guided-rolling-update", Stage.REAL, "the guide with RollingUpdate and TLS, interrupted", rolling_update),
+    Scenario("guided-operator", Stage.REAL, "the guide on an operator cluster with the admission lock", operator),
+    Scenario("guided-stopped", Stage.REAL, "the guide is stopped at each question, and continued", stopped),
+    Scenario("guided-first-commands", Stage.REAL, "each first command leads to the next", first_commands),
+    Scenario("guided-lost-hold", Stage.REAL, "the hold is removed while the guide waits", lost_hold),
+    Scenario("guided-switched-context", Stage.REAL, "the context changes while the guide waits", switched_context),
+    Scenario("guided-late-restart", Stage.REAL, "the only server restarts at the last question", late_restart),
     Scenario(
-        "guided-late-migration", GROUP, "a restart precedes the copy", partial(disturbed_migration, is_held=False)
+        "guided-held-migration", Stage.REAL, "a migration under a hold", partial(disturbed_migration, is_held=True)
+    ),
+    Scenario(
+        "guided-late-migration", Stage.REAL, "a restart precedes the copy", partial(disturbed_migration, is_held=False)
     ),
 ]

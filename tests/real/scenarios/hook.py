@@ -1,6 +1,6 @@
 """Owns the hook that has to succeed before green gets its first vote."""
 
-from .base import Scenario, check, resume
+from .base import Scenario, Stage, check, resume
 from .blue_green import PATCH, abort, told, two, upgrade, watched
 from .events import done
 
@@ -56,4 +56,5 @@ def _halted(colours, run, before):
 
 
 SCENARIOS = [
-    Scenario("bg-hook-fails", 10, "the hook before promotion fails, and again on resume; aborted", failing)]
+    Scenario("bg-hook-fails", Stage.BLUEGREEN,
+             "the hook before promotion fails, and again on resume; aborted", failing)]

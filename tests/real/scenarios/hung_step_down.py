@@ -6,7 +6,7 @@ from typing import Any
 
 from stack.scenarios_run import Context
 
-from .base import Scenario, built, check, entry, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, upgrade, watched
 from .events import done, on, started
 from .leading import SlowDownload
 from .snapshots import filled
@@ -43,4 +43,6 @@ def evicted(ctx: Context) -> dict[str, Any]:
     return entry(FROM, TO, [run], beside, evicted_after_s=evicted_after, moved_after_s=moved_after)
 
 
-SCENARIOS = [Scenario("hung-step-down", 5, "a download blocks the step-down until the leader is evicted", evicted)]
+SCENARIOS = [
+    Scenario("hung-step-down", Stage.ROLLING, "a download blocks the step-down until the leader is evicted", evicted)
+]

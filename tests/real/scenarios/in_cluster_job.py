@@ -12,7 +12,7 @@ from stack import baoctl_image
 from stack.paths import REPOSITORY
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Audit, Scenario, built, check, entry, watched
+from .base import NAMESPACE, Audit, Scenario, Stage, built, check, entry, watched
 from .locked import locked
 from .rights import user
 from .terminal import shell
@@ -58,4 +58,6 @@ def _outcome(cluster: OpenBaoCluster) -> dict[str, Any] | None:
     return status if status.get("succeeded") or status.get("failed") else None
 
 
-SCENARIOS = [Scenario("in-cluster-job", 8, "examples/job.yaml upgrades the cluster with baoctl's image", upgraded)]
+SCENARIOS = [
+    Scenario("in-cluster-job", Stage.PACKAGED, "examples/job.yaml upgrades the cluster with baoctl's image", upgraded)
+]

@@ -1,10 +1,10 @@
-"""Owns group 3: signals, a pause from another terminal, a second baoctl."""
+"""Owns signals, a pause from another terminal, a second baoctl."""
 
 import signal
 
 from stack.waiting import until
 
-from .base import (NAMESPACE, ON, Audit, Baoctl, Scenario, built, check, consent, entry, resume, upgrade,
+from .base import (NAMESPACE, ON, Audit, Baoctl, Scenario, Stage, built, check, consent, entry, resume, upgrade,
                    watched)
 from .events import done, on
 from .rest import lease_holder, pod_uids
@@ -159,8 +159,9 @@ def _contend(ctx, cluster, other):
 
 
 SCENARIOS = [
-    Scenario("point-of-no-return", 3, "interrupted, resumed, stopped before the new version leads; then to the end", at_the_door),
-    Scenario("interrupted", 3, "SIGINT, resumed, SIGTERM, resumed to the end", interrupted),
-    Scenario("interrupted-twice", 3, "a second SIGINT leaves at once; resumed to the end", at_once),
-    Scenario("at-a-terminal", 3, "Ctrl-C at the question; Ctrl-S while pods are replaced", at_a_terminal),
-    Scenario("paused", 3, "paused from a second terminal; a second baoctl is turned away", paused)]
+    Scenario("point-of-no-return", Stage.ROLLING,
+             "interrupted, resumed, stopped before the new version leads; then to the end", at_the_door),
+    Scenario("interrupted", Stage.ROLLING, "SIGINT, resumed, SIGTERM, resumed to the end", interrupted),
+    Scenario("interrupted-twice", Stage.ROLLING, "a second SIGINT leaves at once; resumed to the end", at_once),
+    Scenario("at-a-terminal", Stage.REAL, "Ctrl-C at the question; Ctrl-S while pods are replaced", at_a_terminal),
+    Scenario("paused", Stage.REAL, "paused from a second terminal; a second baoctl is turned away", paused)]

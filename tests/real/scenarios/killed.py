@@ -1,10 +1,10 @@
-"""Owns group 2: baoctl killed at every kind of event of its own stream, then resumed."""
+"""Owns baoctl killed at every kind of event of its own stream, then resumed."""
 
 import itertools
 from functools import partial
 from pathlib import Path
 
-from .base import Scenario, built, check, entry, resume, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, resume, upgrade, watched
 from .events import done, first_of, on, started
 from .snapshots import filled, whole
 
@@ -119,9 +119,9 @@ def _recorded(runs):
 
 
 SCENARIOS = [
-    Scenario("killed-partition", 2, f"SIGKILL at {len(WITH_PARTITION)} points of a run by partition",
+    Scenario("killed-partition", Stage.ROLLING, f"SIGKILL at {len(WITH_PARTITION)} points of a run by partition",
              partial(killed, points=WITH_PARTITION, leader=0)),
-    Scenario("killed-eviction", 2, f"SIGKILL at {len(WITH_EVICTION)} points of a run by eviction",
-             partial(killed, points=WITH_EVICTION, leader=1), ci=True),
-    Scenario("killed-snapshot", 2, f"SIGKILL at {len(WITH_SNAPSHOT)} points, during the snapshot above all",
+    Scenario("killed-eviction", Stage.CI, f"SIGKILL at {len(WITH_EVICTION)} points of a run by eviction",
+             partial(killed, points=WITH_EVICTION, leader=1)),
+    Scenario("killed-snapshot", Stage.ROLLING, f"SIGKILL at {len(WITH_SNAPSHOT)} points, during the snapshot above all",
              partial(killed, points=WITH_SNAPSHOT, leader=2, snapshot=True))]

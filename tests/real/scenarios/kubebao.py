@@ -23,6 +23,7 @@ from .base import (
     Before,
     Beside,
     Scenario,
+    Stage,
     built,
     check,
     consent,
@@ -238,26 +239,44 @@ def _check_migratable(cluster: OpenBaoCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario("kubebao-rolling", 12, "operator 0.7: no rollout is left", partial(rolling, operator="0.7"), ci=True),
-    Scenario("kubebao-0.6-rolling", 12, "operator 0.6: 2.6 to 2.7 leaves no rollout", partial(rolling, operator="0.6")),
-    Scenario("kubebao-0.5-rolling", 12, "operator 0.4 and 0.5: the printed Role is enough", rolling_before_0_6),
-    Scenario("kubebao-rollback", 12, "operator 0.7: rollback from the point of no return", rollback),
-    Scenario("kubebao-take-over", 12, "operator 0.7: take over its failed upgrade", take_over),
+    Scenario("kubebao-rolling", Stage.CI, "operator 0.7: no rollout is left", partial(rolling, operator="0.7")),
+    Scenario(
+        "kubebao-0.6-rolling",
+        Stage.KUBEBAO,
+        "operator 0.6: 2.6 to 2.7 leaves no rollout",
+        partial(rolling, operator="0.6"),
+    ),
+    Scenario(
+        "kubebao-0.5-rolling", Stage.KUBEBAO, "operator 0.4 and 0.5: the printed Role is enough", rolling_before_0_6
+    ),
+    Scenario("kubebao-rollback", Stage.KUBEBAO, "operator 0.7: rollback from the point of no return", rollback),
+    Scenario("kubebao-take-over", Stage.KUBEBAO, "operator 0.7: take over its failed upgrade", take_over),
     Scenario(
         "kubebao-bg",
-        12,
+        Stage.KUBEBAO,
         "operator 0.7: blue/green with bare --as-operator",
         partial(blue_and_green, flag="--as-operator"),
     ),
     Scenario(
-        "kubebao-bg-override", 11, f"operator 0.7: blue/green with {OVERRIDE}", partial(blue_and_green, flag=OVERRIDE)
+        "kubebao-bg-override",
+        Stage.KUBEBAO,
+        f"operator 0.7: blue/green with {OVERRIDE}",
+        partial(blue_and_green, flag=OVERRIDE),
     ),
-    Scenario("kubebao-bg-switched", 12, "operator 0.7: blue/green from an unrevisioned blue", after_switch),
-    Scenario("kubebao-migration", 12, "pause writes nothing while both objects of a migration exist", migration),
+    Scenario("kubebao-bg-switched", Stage.KUBEBAO, "operator 0.7: blue/green from an unrevisioned blue", after_switch),
     Scenario(
-        "kubebao-admission", 12, "operator 0.7: the fixture's admission rules", partial(admission, operator="0.7")
+        "kubebao-migration", Stage.KUBEBAO, "pause writes nothing while both objects of a migration exist", migration
     ),
     Scenario(
-        "kubebao-0.6-admission", 12, "operator 0.6: the fixture's admission rules", partial(admission, operator="0.6")
+        "kubebao-admission",
+        Stage.KUBEBAO,
+        "operator 0.7: the fixture's admission rules",
+        partial(admission, operator="0.7"),
+    ),
+    Scenario(
+        "kubebao-0.6-admission",
+        Stage.KUBEBAO,
+        "operator 0.6: the fixture's admission rules",
+        partial(admission, operator="0.6"),
     ),
 ]

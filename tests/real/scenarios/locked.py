@@ -1,10 +1,10 @@
-"""Owns group 7: the operator's admission lock, and the ways of passing it."""
+"""Owns the operator's admission lock, and the ways of passing it."""
 
 import contextlib
 
 from fixture import install_lock, names, remove_lock
 
-from .base import (ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, built, check, consent, entry, keep,
+from .base import (ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, Stage, built, check, consent, entry, keep,
                    upgrade, watched)
 
 FIRST, MIDDLE, LAST = "2.6.1", "2.6.2", "2.7.2"
@@ -91,5 +91,5 @@ def _overridden(ctx, cluster, generation, identity, name):
 
 
 SCENARIOS = [
-    Scenario("locked-as-operator", 7, "the admission lock, passed as the operator's account", as_operator, ci=True),
-    Scenario(OVERRIDE, 7, "January's lock, passed with the annotation by system:masters", override)]
+    Scenario("locked-as-operator", Stage.CI, "the admission lock, passed as the operator's account", as_operator),
+    Scenario(OVERRIDE, Stage.ROLLING, "January's lock, passed with the annotation by system:masters", override)]

@@ -16,8 +16,8 @@ from fixture.outages import volume_of
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Scenario, check, entry, image_of
-from .chart_case import GROUP, Entry, check_secret, installed
+from .base import ON, Scenario, Stage, check, entry, image_of
+from .chart_case import Entry, check_secret, installed
 from .drill_case import NEWER, VERSION
 from .maintenance_case import (
     NODES,
@@ -289,14 +289,42 @@ def corrected_crash(ctx: Context, version: str) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("corrected-crash", GROUP, "resume replaces a crashing server", partial(corrected_crash, version=NEWER)),
-    Scenario("corrected-crash-back", GROUP, "the same, as a rollback", partial(corrected_crash, version=VERSION)),
-    Scenario("maintenance-seal-reverted", GROUP, "a seal migration in the wrong order is reverted", seal_reverted),
-    Scenario("maintenance-journey", GROUP, "a default release gets Raft, auto-unseal and three servers", journey),
-    Scenario("maintenance-seal", GROUP, "a move to auto-unseal, and a restore of the earlier snapshot", seal),
-    Scenario("maintenance-scale", GROUP, "one Shamir server becomes three, and then one", scale),
-    Scenario("maintenance-scale-five", GROUP, "three Shamir servers become five, and then three", scale_five),
-    Scenario("maintenance-corrected-config", GROUP, "resume replaces a pod with an old ConfigMap", corrected_config),
-    Scenario("maintenance-nodes", GROUP, "a drain with a network volume", partial(nodes, is_local=False), nodes=3),
-    Scenario("maintenance-nodes-local", GROUP, "a drain with a local volume", partial(nodes, is_local=True), nodes=3),
+    Scenario(
+        "corrected-crash",
+        Stage.MAINTENANCE,
+        "resume replaces a crashing server",
+        partial(corrected_crash, version=NEWER),
+    ),
+    Scenario(
+        "corrected-crash-back", Stage.MAINTENANCE, "the same, as a rollback", partial(corrected_crash, version=VERSION)
+    ),
+    Scenario(
+        "maintenance-seal-reverted", Stage.MAINTENANCE, "a seal migration in the wrong order is reverted", seal_reverted
+    ),
+    Scenario(
+        "maintenance-journey", Stage.MAINTENANCE, "a default release gets Raft, auto-unseal and three servers", journey
+    ),
+    Scenario(
+        "maintenance-seal", Stage.MAINTENANCE, "a move to auto-unseal, and a restore of the earlier snapshot", seal
+    ),
+    Scenario("maintenance-scale", Stage.MAINTENANCE, "one Shamir server becomes three, and then one", scale),
+    Scenario(
+        "maintenance-scale-five", Stage.MAINTENANCE, "three Shamir servers become five, and then three", scale_five
+    ),
+    Scenario(
+        "maintenance-corrected-config",
+        Stage.MAINTENANCE,
+        "resume replaces a pod with an old ConfigMap",
+        corrected_config,
+    ),
+    Scenario(
+        "maintenance-nodes", Stage.MAINTENANCE, "a drain with a network volume", partial(nodes, is_local=False), nodes=3
+    ),
+    Scenario(
+        "maintenance-nodes-local",
+        Stage.MAINTENANCE,
+        "a drain with a local volume",
+        partial(nodes, is_local=True),
+        nodes=3,
+    ),
 ]

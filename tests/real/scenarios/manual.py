@@ -20,8 +20,8 @@ from stack.errors import NotAvailable
 from stack.scenarios_run import Context
 
 from . import readme
-from .base import Scenario, check, entry, image_of
-from .chart_case import GROUP, Entry, check_secret, installed
+from .base import Scenario, Stage, check, entry, image_of
+from .chart_case import Entry, check_secret, installed
 from .dialogue import Dialogue, commands
 from .drill_case import diagnosed
 from .repair_case import Case
@@ -164,6 +164,6 @@ def restore_from_s3(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("manual-recordings", GROUP, "the commands whose output the manual shows", recordings),
-    Scenario("manual-s3", GROUP, "the manual's recipe for a snapshot in an S3 bucket", restore_from_s3),
+    Scenario("manual-recordings", Stage.MANUAL, "the commands whose output the manual shows", recordings),
+    Scenario("manual-s3", Stage.MANUAL, "the manual's recipe for a snapshot in an S3 bucket", restore_from_s3),
 ]

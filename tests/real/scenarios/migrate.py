@@ -10,8 +10,8 @@ from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, image_of
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, check, image_of
+from .chart_case import Entry
 from .chart_rolling_update import check_strategy_restored
 from .drill_case import NEWER, TEXT, VERSION
 from .migrate_case import REFUSED, Migration, printed, suggested
@@ -311,19 +311,23 @@ def _migrate_again(case: Migration) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("migrate-killed", GROUP, "a migration is killed after each write", killed),
-    Scenario("migrate-outdated-copy", GROUP, "a write follows the copy", partial(outdated_copy, restarts=False)),
-    Scenario("migrate-outdated-raft", GROUP, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)),
-    Scenario("migrate-cancelled", GROUP, "a migration is cancelled while the server is stopped", cancelled),
-    Scenario("migrate-cancelled-late", GROUP, "a migration is cancelled after a write to Raft", cancelled_late),
-    Scenario("migrate-returned", GROUP, "the printed commands return to the old storage", returned),
-    Scenario("migrate-again-from-lock", GROUP, "a second migration of a server that exits on a lock", again_from_lock),
-    Scenario("migrate-default-paths", GROUP, "the chart's default storage after a migration", default_paths),
-    Scenario("migrate-return-abandoned", GROUP, "a return to the old storage is abandoned", return_abandoned),
-    Scenario("migrate-claim-saved", GROUP, "the claim is deleted and saved during a migration", claim_saved),
-    Scenario("migrate-back-to-newer", GROUP, "a return, and then Raft with a newer version", back_to_newer),
-    Scenario("migrate-namespaces", GROUP, "file storage has an OpenBao namespace", namespaces),
-    Scenario("migrate-quota", GROUP, "a ResourceQuota, and an audit log on the data volume", quota),
-    Scenario("migrate-reverted", GROUP, "old values are applied after a migration", reverted),
-    Scenario("migrate-rolling-update", GROUP, "a standalone server with RollingUpdate", rolling_update),
+    Scenario("migrate-killed", Stage.REPAIR, "a migration is killed after each write", killed),
+    Scenario("migrate-outdated-copy", Stage.REPAIR, "a write follows the copy", partial(outdated_copy, restarts=False)),
+    Scenario(
+        "migrate-outdated-raft", Stage.REPAIR, "Raft starts on an outdated copy", partial(outdated_copy, restarts=True)
+    ),
+    Scenario("migrate-cancelled", Stage.REPAIR, "a migration is cancelled while the server is stopped", cancelled),
+    Scenario("migrate-cancelled-late", Stage.REPAIR, "a migration is cancelled after a write to Raft", cancelled_late),
+    Scenario("migrate-returned", Stage.REPAIR, "the printed commands return to the old storage", returned),
+    Scenario(
+        "migrate-again-from-lock", Stage.REPAIR, "a second migration of a server that exits on a lock", again_from_lock
+    ),
+    Scenario("migrate-default-paths", Stage.REPAIR, "the chart's default storage after a migration", default_paths),
+    Scenario("migrate-return-abandoned", Stage.REPAIR, "a return to the old storage is abandoned", return_abandoned),
+    Scenario("migrate-claim-saved", Stage.REPAIR, "the claim is deleted and saved during a migration", claim_saved),
+    Scenario("migrate-back-to-newer", Stage.REPAIR, "a return, and then Raft with a newer version", back_to_newer),
+    Scenario("migrate-namespaces", Stage.REPAIR, "file storage has an OpenBao namespace", namespaces),
+    Scenario("migrate-quota", Stage.REPAIR, "a ResourceQuota, and an audit log on the data volume", quota),
+    Scenario("migrate-reverted", Stage.REPAIR, "old values are applied after a migration", reverted),
+    Scenario("migrate-rolling-update", Stage.REPAIR, "a standalone server with RollingUpdate", rolling_update),
 ]

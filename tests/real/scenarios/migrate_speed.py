@@ -15,8 +15,8 @@ from fixture.node import exchange
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, check, entry
+from .chart_case import Entry
 from .drill_case import VERSION
 from .migrate_case import Migration
 
@@ -102,6 +102,8 @@ def speed(ctx: Context, count: int) -> Entry:
 
 
 SCENARIOS = [
-    Scenario(f"migrate-speed-{it}", GROUP, f"the downtime with {it:,} secrets", partial(speed, count=it), alone=True)
+    Scenario(
+        f"migrate-speed-{it}", Stage.BENCH, f"the downtime with {it:,} secrets", partial(speed, count=it), alone=True
+    )
     for it in (1_000, 10_000)
 ]

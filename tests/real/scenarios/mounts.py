@@ -8,9 +8,9 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import access
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused, verdicts
+from .chart_case import FROM, TO, Entry, check_secret, installed, pending, refused, verdicts
 from .chart_unsafe import least_privilege_token
 
 _ONE_WAY = ("--accept-one-way", "--allow-no-snapshot")
@@ -97,8 +97,10 @@ def namespace_during_the_run(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("mounts-nested-ldap", GROUP, "LDAP two namespaces down: refused, or halted in time", nested_ldap),
-    Scenario("mounts-seal-one-server", GROUP, "a restart seals a namespace", namespace_on_one_server),
-    Scenario("mounts-seal-three-servers", GROUP, "a namespace stays unsealed", namespace_on_three_servers),
-    Scenario("mounts-seal-late", GROUP, "a namespace is sealed during the run", namespace_during_the_run),
+    Scenario(
+        "mounts-nested-ldap", Stage.UNHEALTHY, "LDAP two namespaces down: refused, or halted in time", nested_ldap
+    ),
+    Scenario("mounts-seal-one-server", Stage.UNHEALTHY, "a restart seals a namespace", namespace_on_one_server),
+    Scenario("mounts-seal-three-servers", Stage.UNHEALTHY, "a namespace stays unsealed", namespace_on_three_servers),
+    Scenario("mounts-seal-late", Stage.UNHEALTHY, "a namespace is sealed during the run", namespace_during_the_run),
 ]

@@ -8,7 +8,7 @@ from typing import Any
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, PLAIN_ADMIN, Audit, Baoctl, Scenario, built, check, entry, upgrade, watched
+from .base import ON, PLAIN_ADMIN, Audit, Baoctl, Scenario, Stage, built, check, entry, upgrade, watched
 from .events import on
 from .going_back import FROM, TO, lead
 from .rest import pod_uids
@@ -52,4 +52,4 @@ def rollback_refused(ctx: Context) -> dict[str, Any]:
     return entry(FROM, TO, [first, rollback, forward], beside)
 
 
-SCENARIOS = [Scenario("none-can-lead", 4, "no old server can lead: rollback is refused", rollback_refused)]
+SCENARIOS = [Scenario("none-can-lead", Stage.REAL, "no old server can lead: rollback is refused", rollback_refused)]

@@ -13,14 +13,13 @@ from fixture.operated import OperatedCluster, build_operated
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAME, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check, entry, image_of
+from .base import NAME, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, Stage, built, check, entry, image_of
 from .drill_case import NEWER, TEXT, Incident, diagnosed
 from .drills_operator import return_to_newer
 from .repair_case import Case
 
 Entry = dict[str, Any]
 
-GROUP = 8
 FROM, TO = "2.6.1", "2.6.2"
 # No image has this tag.
 MISSING = "2.6.99"
@@ -241,7 +240,7 @@ def _check_support_bundle(ctx: Context, cluster: OperatedCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario(name, GROUP, summary, body, needs_operator=True)
+    Scenario(name, Stage.OPERATOR, summary, body, needs_operator=True)
     for name, summary, body in (
         ("operator-rolling-stuck", "roll back or correct a rolling upgrade to a missing image", rolling_stuck),
         ("operator-bluegreen-promoted", "finish a blue/green upgrade after the operator stops", blue_green_promoted),

@@ -17,11 +17,11 @@ from fixture.resource_watch import ResourceWatch
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, built, check, entry, image_of
+from .base import Baoctl, Scenario, Stage, built, check, entry, image_of
 from .dialogue import Dialogue, commands
 from .events import done, on
 from .locked import locked
-from .operated import FROM, GROUP, TO, Entry
+from .operated import FROM, TO, Entry
 from .terminal import shell
 
 _REFUSED, _PAUSED = 3, 7
@@ -196,8 +196,8 @@ def first_trial(ctx: Context, is_real: bool) -> Entry:
 
 
 SCENARIOS = [
-    Scenario(f"{prefix}-{name}", GROUP, summary, partial(body, is_real=is_real), needs_operator=is_real)
-    for prefix, is_real in (("stand-in", False), ("operator", True))
+    Scenario(f"{prefix}-{name}", stage, summary, partial(body, is_real=is_real), needs_operator=is_real)
+    for prefix, stage, is_real in (("stand-in", Stage.PATHS, False), ("operator", Stage.OPERATOR, True))
     for name, summary, body in (
         ("status-rolling", "the status shows a killed, resumed and paused run", rolling_status),
         ("status-bluegreen", "the status shows a blue/green run", blue_green_status),

@@ -9,7 +9,7 @@ from typing import Any
 from fixture import GuardedStandIn, LeaderWatch, OpenBaoCluster, names
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Before, Scenario, at_rest, built, check, consent, entry, upgrade, watched
+from .base import ON, Baoctl, Before, Scenario, Stage, at_rest, built, check, consent, entry, upgrade, watched
 from .kubebao import AS_OPERATOR, FROM, TO, check_one_login, restricted
 
 _MOUNT = "auth/jwt-operator"
@@ -107,7 +107,7 @@ def _public_key() -> str:
 
 
 SCENARIOS = [
-    Scenario("kubebao-idle", 12, "operator 0.7: an idle cluster is upgraded with one login", idle),
-    Scenario("kubebao-denied", 12, "operator 0.7: rollback after a denied step-down", denied_step_down),
-    Scenario("kubebao-logins", 12, "operator 0.7: each failed login names its cause", logins),
+    Scenario("kubebao-idle", Stage.KUBEBAO, "operator 0.7: an idle cluster is upgraded with one login", idle),
+    Scenario("kubebao-denied", Stage.KUBEBAO, "operator 0.7: rollback after a denied step-down", denied_step_down),
+    Scenario("kubebao-logins", Stage.KUBEBAO, "operator 0.7: each failed login names its cause", logins),
 ]

@@ -11,9 +11,9 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from . import readme
-from .base import Scenario, built, check, entry, image_of, watched
+from .base import Scenario, Stage, built, check, entry, image_of, watched
 from .chart import ca_file, served, token
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .dialogue import Dialogue
 from .terminal import shell
 
@@ -97,15 +97,17 @@ def operator_pipeline(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("unseal-mounted-ca", GROUP, "the unseal command with TLS", partial(unseal_with_tls, is_ca_mounted=True)),
+    Scenario(
+        "unseal-mounted-ca", Stage.PATHS, "the unseal command with TLS", partial(unseal_with_tls, is_ca_mounted=True)
+    ),
     Scenario(
         "unseal-given-ca",
-        GROUP,
+        Stage.PATHS,
         "the unseal command if the pod has no CA",
         partial(unseal_with_tls, is_ca_mounted=False),
     ),
-    Scenario("pipeline-chart", GROUP, "the README's command for the chart, without a terminal", chart_pipeline),
+    Scenario("pipeline-chart", Stage.PATHS, "the README's command for the chart, without a terminal", chart_pipeline),
     Scenario(
-        "pipeline-operator", GROUP, "the README's command for the operator, without a terminal", operator_pipeline
+        "pipeline-operator", Stage.PATHS, "the README's command for the operator, without a terminal", operator_pipeline
     ),
 ]

@@ -1,6 +1,6 @@
 """Owns images that admission rewrites: by digest, in the template."""
 
-from .base import Scenario, built, entry, image_of, upgrade, watched
+from .base import Scenario, Stage, built, entry, image_of, upgrade, watched
 
 FROM, TO = "2.6.2", "2.7.2"
 _GROUP = {"apiVersion": "admissionregistration.k8s.io/v1"}
@@ -45,4 +45,4 @@ def rewritten(ctx):
 
 
 SCENARIOS = [
-    Scenario("image-rewritten", 4, "admission adds the digest to the template's image", rewritten)]
+    Scenario("image-rewritten", Stage.ROLLING, "admission adds the digest to the template's image", rewritten)]

@@ -6,7 +6,7 @@ import time
 from fixture import node
 from fixture.waiting import until
 
-from .base import Scenario, check
+from .base import Scenario, Stage, check
 from .blue_green import ONE_WAY, told, two, upgrade, watched
 from .events import done, entered, on
 
@@ -110,5 +110,5 @@ def pinned(ctx):
 
 
 SCENARIOS = [
-    Scenario("bg-pinned-client", 10, "a client that stays with the old leader until it is removed", pinned,
+    Scenario("bg-pinned-client", Stage.BENCH, "a client that stays with the old leader until it is removed", pinned,
              alone=True)]

@@ -4,7 +4,7 @@
 from fixture import names
 from fixture.waiting import until
 
-from .base import Scenario, built, check, entry, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, upgrade, watched
 from .events import on
 from .typed import type_in
 
@@ -62,5 +62,5 @@ def refused_and_kept(ctx):
 
 
 SCENARIOS = [
-    Scenario("pod-refused-and-kept", 4, "a quota that takes no pod, a finalizer that lets none go",
+    Scenario("pod-refused-and-kept", Stage.ROLLING, "a quota that takes no pod, a finalizer that lets none go",
              refused_and_kept)]

@@ -1,6 +1,6 @@
 """Owns a BlueGreen cluster of an operator since 0.4, with a read replica: it has no colour, and moves all the same."""
 
-from .base import Scenario, check
+from .base import Scenario, Stage, check
 from .blue_green import PATCH, cut_over, ready, rollback, told, two, watched
 
 
@@ -25,4 +25,4 @@ def _run(colours, version):
 
 
 SCENARIOS = [
-    Scenario("bg-read-replica-back", 10, "a read replica there and back", there_and_back)]
+    Scenario("bg-read-replica-back", Stage.BLUEGREEN, "a read replica there and back", there_and_back)]

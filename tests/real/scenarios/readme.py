@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from .base import Scenario, built, check, entry, watched
+from .base import Scenario, Stage, built, check, entry, watched
 from .terminal import Terminal, shell
 
 README = Path(__file__).resolve().parents[3] / "README.md"
@@ -68,4 +68,4 @@ def _body(ctx):
     return entry("2.6.2", "2.7.2", (), beside)
 
 
-SCENARIOS = [Scenario("readme", 9, "the commands of the README and the main pages, in a terminal", _body)]
+SCENARIOS = [Scenario("readme", Stage.REAL, "the commands of the README and the main pages, in a terminal", _body)]

@@ -13,8 +13,8 @@ from fixture.transit import transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
-from .chart_case import GROUP, Entry, installed
+from .base import Scenario, Stage, check, entry, image_of
+from .chart_case import Entry, installed
 from .drill_case import affected, diagnosed, remedies
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 from .rest import pod_uids
@@ -210,33 +210,34 @@ def json_logs(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario(
         "reinitialize-new-release",
-        GROUP,
+        Stage.CI,
         "disaster recovery into a new OrderedReady release",
         partial(new_release, is_killed=False),
-        ci=True,
     ),
     Scenario(
         "reinitialize-new-release-killed",
-        GROUP,
+        Stage.REPAIR,
         "the same, killed after the initialization",
         partial(new_release, is_killed=True),
     ),
-    Scenario("reinitialize-temporary", GROUP, "a lost node returns with the temporary cluster", temporary_returns),
+    Scenario(
+        "reinitialize-temporary", Stage.REPAIR, "a lost node returns with the temporary cluster", temporary_returns
+    ),
     Scenario(
         "reinitialize-temporary-over-data",
-        GROUP,
+        Stage.REPAIR,
         "the same, for the only server, whose data was set aside",
         partial(temporary_over_data, is_shamir=False),
     ),
     Scenario(
         "reinitialize-temporary-shamir",
-        GROUP,
+        Stage.REPAIR,
         "the same, with a Shamir seal",
         partial(temporary_over_data, is_shamir=True),
     ),
-    Scenario("reinitialize-blocked-return", GROUP, "all nodes return after a cancellation", blocked_return),
-    Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
-    Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),
-    Scenario("reinitialize-other-seal", GROUP, "the snapshot has another type of seal", other_seal),
-    Scenario("reinitialize-json-logs", GROUP, "a restore with JSON logs and no token", json_logs),
+    Scenario("reinitialize-blocked-return", Stage.REPAIR, "all nodes return after a cancellation", blocked_return),
+    Scenario("reinitialize-served", Stage.REPAIR, "a cancellation after the restored server accepted a write", served),
+    Scenario("reinitialize-foreign-init", Stage.REPAIR, "another client initializes the emptied server", foreign_init),
+    Scenario("reinitialize-other-seal", Stage.REPAIR, "the snapshot has another type of seal", other_seal),
+    Scenario("reinitialize-json-logs", Stage.REPAIR, "a restore with JSON logs and no token", json_logs),
 ]

@@ -10,9 +10,9 @@ from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
 
 from . import rights
-from .base import NAMESPACE, Audit, Scenario, built, entry, image_of, upgrade, watched
+from .base import NAMESPACE, Audit, Scenario, Stage, built, entry, image_of, upgrade, watched
 from .chart import access, served
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .trial_case import (
     IRREVERSIBLE,
     NEW,
@@ -72,7 +72,7 @@ def operator(ctx: Context, release: str) -> Entry:
 
 
 SCENARIOS = [
-    Scenario(f"released-{it}-{platform}", GROUP, f"the Role and policy of {it}", partial(body, release=it))
+    Scenario(f"released-{it}-{platform}", Stage.REAL, f"the Role and policy of {it}", partial(body, release=it))
     for it in ("0.3.0", "0.4.0")
     for platform, body in (("chart", chart), ("operator", operator))
 ]

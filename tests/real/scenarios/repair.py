@@ -8,8 +8,8 @@ from fixture import Writer
 from fixture.key_holder import KeyHolder
 from stack.scenarios_run import Context
 
-from .base import ON, PLAIN_ADMIN, Audit, Scenario, built, check, entry
-from .chart_case import GROUP, Entry, installed
+from .base import ON, PLAIN_ADMIN, Audit, Scenario, Stage, built, check, entry
+from .chart_case import Entry, installed
 from .locked import locked, marks
 from .printed_role import printed_role
 from .repair_case import Case
@@ -119,9 +119,13 @@ def under_lock(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("repair-member", GROUP, "a corrupt member is replaced under load", member, ci=True),
-    Scenario("repair-member-killed", GROUP, "the same with a Shamir seal, killed after each write", member_killed),
-    Scenario("repair-quorum", GROUP, "two of three volumes are corrupt", partial(quorum, is_killed=False)),
-    Scenario("repair-quorum-killed", GROUP, "the same, killed after each write", partial(quorum, is_killed=True)),
-    Scenario("repair-locked", 7, "member, restore and quorum under the admission lock", under_lock),
+    Scenario("repair-member", Stage.CI, "a corrupt member is replaced under load", member),
+    Scenario(
+        "repair-member-killed", Stage.REPAIR, "the same with a Shamir seal, killed after each write", member_killed
+    ),
+    Scenario("repair-quorum", Stage.REPAIR, "two of three volumes are corrupt", partial(quorum, is_killed=False)),
+    Scenario(
+        "repair-quorum-killed", Stage.REPAIR, "the same, killed after each write", partial(quorum, is_killed=True)
+    ),
+    Scenario("repair-locked", Stage.REPAIR, "member, restore and quorum under the admission lock", under_lock),
 ]

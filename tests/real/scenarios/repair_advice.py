@@ -8,8 +8,8 @@ import shlex
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, built, check
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, built, check
+from .chart_case import Entry
 from .drill_case import TEXT, VERSION, Incident, healthy, remedies
 from .locked import locked
 from .repair_case import Case, self_joining
@@ -88,7 +88,7 @@ def read_replicas(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restore-erased-token", GROUP, "the event stream of a restore, and how to undo it", erased_token),
-    Scenario("restore-self-init-login", 1, "a restore with the printed login", self_init_login),
-    Scenario("repair-read-replicas", 7, "a quorum recovery with a read replica", read_replicas),
+    Scenario("restore-erased-token", Stage.REPAIR, "the event stream of a restore, and how to undo it", erased_token),
+    Scenario("restore-self-init-login", Stage.REPAIR, "a restore with the printed login", self_init_login),
+    Scenario("repair-read-replicas", Stage.REPAIR, "a quorum recovery with a read replica", read_replicas),
 ]

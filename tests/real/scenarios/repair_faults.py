@@ -7,8 +7,8 @@ from fixture.node_faults import partitioned
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, check, entry
+from .chart_case import Entry
 from .repair_case import ACCEPT, advice, reach, self_joining
 from .rest import pod_uids
 from .unhealthy import reported
@@ -86,8 +86,10 @@ def cancelled_while_sealed(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("repair-cancelled-sealed", GROUP, "cancelled while the survivor is sealed", cancelled_while_sealed),
-    Scenario("repair-partition", GROUP, "baoctl and one server are cut off from a healthy majority", partition),
-    Scenario("repair-second-failure", GROUP, "a second voter fails, and the repair is cancelled", second_failure),
-    Scenario("repair-unlisted-survivor", GROUP, "retry_join omits the only survivor", unlisted_survivor),
+    Scenario("repair-cancelled-sealed", Stage.REPAIR, "cancelled while the survivor is sealed", cancelled_while_sealed),
+    Scenario("repair-partition", Stage.REPAIR, "baoctl and one server are cut off from a healthy majority", partition),
+    Scenario(
+        "repair-second-failure", Stage.REPAIR, "a second voter fails, and the repair is cancelled", second_failure
+    ),
+    Scenario("repair-unlisted-survivor", Stage.REPAIR, "retry_join omits the only survivor", unlisted_survivor),
 ]

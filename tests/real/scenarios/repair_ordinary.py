@@ -9,8 +9,8 @@ from fixture.outages import delete_all_pods
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Scenario, check, entry, image_of
-from .chart_case import GROUP, Entry
+from .base import NAMESPACE, Scenario, Stage, check, entry, image_of
+from .chart_case import Entry
 from .printed_role import ACCOUNT, printed_role
 from .repair_case import HALTED, self_joining
 from .rest import pod_uids
@@ -83,8 +83,10 @@ def named_volumes(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("repair-short-names", GROUP, "the certificate has only *.RELEASE-internal", short_names),
-    Scenario("repair-start-edited", GROUP, "missing pods are started after edits of the template", edited_template),
-    Scenario("restore-claims-deleted", GROUP, "the claims are deleted during a restore", claims_deleted),
-    Scenario("repair-new-volume-role", GROUP, "a new volume with only the printed Roles", named_volumes),
+    Scenario("repair-short-names", Stage.REPAIR, "the certificate has only *.RELEASE-internal", short_names),
+    Scenario(
+        "repair-start-edited", Stage.REPAIR, "missing pods are started after edits of the template", edited_template
+    ),
+    Scenario("restore-claims-deleted", Stage.REPAIR, "the claims are deleted during a restore", claims_deleted),
+    Scenario("repair-new-volume-role", Stage.REPAIR, "a new volume with only the printed Roles", named_volumes),
 ]

@@ -12,8 +12,8 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, built, check, entry
-from .chart_case import GROUP, Entry
+from .base import Baoctl, Scenario, Stage, built, check, entry
+from .chart_case import Entry
 from .repair_case import Case, self_joining
 
 VERSION = "2.6.2"
@@ -120,6 +120,8 @@ def restore(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("repair-quorum-speed", GROUP, "the time of a quorum recovery, and of the bare steps", quorum, alone=True),
-    Scenario("restore-write-gap", 1, "the write gap of a restore, and of a bare upload", restore, alone=True),
+    Scenario(
+        "repair-quorum-speed", Stage.BENCH, "the time of a quorum recovery, and of the bare steps", quorum, alone=True
+    ),
+    Scenario("restore-write-gap", Stage.BENCH, "the write gap of a restore, and of a bare upload", restore, alone=True),
 ]

@@ -11,9 +11,9 @@ from fixture.chart import ChartCluster
 from fixture.chart_values import PROBE_PATH
 from stack.scenarios_run import Context
 
-from .base import Scenario, check, entry, image_of
+from .base import Scenario, Stage, check, entry, image_of
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .events import done
 from .repair_case import advice
 from .rest import pod_uids
@@ -158,7 +158,7 @@ def cordon(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("replacement-one-server", GROUP, "the only server's new pod could not run", one_server),
-    Scenario("replacement-pinned", GROUP, "the node with the volume rejects the new pod", pinned, nodes=3),
-    Scenario("replacement-cordon", GROUP, "the node with the leader's volume is cordoned", cordon, nodes=3),
+    Scenario("replacement-one-server", Stage.REPLACEMENT, "the only server's new pod could not run", one_server),
+    Scenario("replacement-pinned", Stage.REPLACEMENT, "the node with the volume rejects the new pod", pinned, nodes=3),
+    Scenario("replacement-cordon", Stage.REPLACEMENT, "the node with the leader's volume is cordoned", cordon, nodes=3),
 ]

@@ -4,7 +4,7 @@ import re
 import shlex
 
 
-from .base import Baoctl, Scenario, built, check, entry, resume, watched
+from .base import Baoctl, Scenario, Stage, built, check, entry, resume, watched
 from .events import done
 from .readme import README
 from .rest import pod_uids
@@ -38,4 +38,4 @@ def renewed(before, cluster):
 
 
 SCENARIOS = [
-    Scenario("restarted", 5, "every pod replaced on its version, killed in between", operated)]
+    Scenario("restarted", Stage.ROLLING, "every pod replaced on its version, killed in between", operated)]

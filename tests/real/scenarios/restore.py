@@ -11,9 +11,9 @@ from fixture.operated import build_operated
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, built, check, entry, upgrade, watched
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry, upgrade, watched
 from .chart import run_on, token
-from .chart_case import GROUP, Entry, pending
+from .chart_case import Entry, pending
 from .events import on
 from .snapshots import FROM, TO, whole
 
@@ -130,9 +130,13 @@ def saved(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restored", 1, "the printed restore steps, after an irreversible upgrade", restored),
+    Scenario("restored", Stage.UNHEALTHY, "the printed restore steps, after an irreversible upgrade", restored),
     Scenario(
-        "operator-restore", 8, "repairs and those steps beside the operator", beside_operator, needs_operator=True
+        "operator-restore",
+        Stage.OPERATOR,
+        "repairs and those steps beside the operator",
+        beside_operator,
+        needs_operator=True,
     ),
-    Scenario("snapshot-save", GROUP, "snapshot save and verify on a chart cluster", saved),
+    Scenario("snapshot-save", Stage.UNHEALTHY, "snapshot save and verify on a chart cluster", saved),
 ]

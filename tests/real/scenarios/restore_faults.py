@@ -12,8 +12,8 @@ from fixture.node_faults import ResizableVolume
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, built, check, entry, image_of
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, built, check, entry, image_of
+from .chart_case import Entry
 from .repair_case import HALTED, Case, advice, self_joining
 from .rest import pod_uids
 from .restore_in_place import foreign_snapshot
@@ -177,11 +177,15 @@ def missing_key(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restore-missing-key", GROUP, "a forced restore leaves every server sealed", missing_key),
-    Scenario("restore-rotated-key", GROUP, "yesterday's snapshot is restored, and then the backup", rotated_key),
-    Scenario("restore-expired-marker", GROUP, "killed after the upload, and continued a day later", expired_marker),
-    Scenario("restore-template-changed", GROUP, "Helm changes the release during a restore", template_changed),
-    Scenario("restore-limits", GROUP, "a liveness probe or a small volume would break the restore", limits),
-    Scenario("restore-volumes-fill", GROUP, "the standbys run out of space after the checks", volumes_fill),
-    Scenario("restore-older-snapshot", 1, "a snapshot of 2.6 for an operator cluster on 2.7", older_snapshot),
+    Scenario("restore-missing-key", Stage.REPAIR, "a forced restore leaves every server sealed", missing_key),
+    Scenario("restore-rotated-key", Stage.REPAIR, "yesterday's snapshot is restored, and then the backup", rotated_key),
+    Scenario(
+        "restore-expired-marker", Stage.REPAIR, "killed after the upload, and continued a day later", expired_marker
+    ),
+    Scenario("restore-template-changed", Stage.REPAIR, "Helm changes the release during a restore", template_changed),
+    Scenario("restore-limits", Stage.REPAIR, "a liveness probe or a small volume would break the restore", limits),
+    Scenario("restore-volumes-fill", Stage.REPAIR, "the standbys run out of space after the checks", volumes_fill),
+    Scenario(
+        "restore-older-snapshot", Stage.REPAIR, "a snapshot of 2.6 for an operator cluster on 2.7", older_snapshot
+    ),
 ]

@@ -15,9 +15,9 @@ from fixture.waiting import until
 from stack import images
 from stack.scenarios_run import Context
 
-from .base import ON, Scenario, built, check, entry, image_of
+from .base import ON, Scenario, Stage, built, check, entry, image_of
 from .chart import run_on
-from .chart_case import GROUP, Entry, installed
+from .chart_case import Entry, installed
 from .printed_role import printed_role
 from .repair_case import Case
 
@@ -217,14 +217,21 @@ def transfers(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restore-running", GROUP, "a restore into running servers, also killed after each write", running),
-    Scenario("restore-shamir", GROUP, "restores with a Shamir seal", shamir),
-    Scenario("restore-another-cluster", 1, "the snapshot of another cluster with the same key", another_cluster),
-    Scenario("restore-downgrade", GROUP, "from 2.7 back to 2.6 in place", partial(downgrade, is_killed=False)),
+    Scenario("restore-running", Stage.REPAIR, "a restore into running servers, also killed after each write", running),
+    Scenario("restore-shamir", Stage.REPAIR, "restores with a Shamir seal", shamir),
     Scenario(
-        "restore-downgrade-killed", GROUP, "the same, killed after each write", partial(downgrade, is_killed=True)
+        "restore-another-cluster", Stage.REPAIR, "the snapshot of another cluster with the same key", another_cluster
     ),
-    Scenario("restore-cancelled", GROUP, "a restore onto empty volumes fails, and is cancelled", cancelled),
-    Scenario("restore-wrong-file", GROUP, "the right snapshot is restored after a wrong one", wrong_file),
-    Scenario("restore-transfers", GROUP, "the time and memory of transfers of 20 and 200 MB", transfers, alone=True),
+    Scenario("restore-downgrade", Stage.REPAIR, "from 2.7 back to 2.6 in place", partial(downgrade, is_killed=False)),
+    Scenario(
+        "restore-downgrade-killed",
+        Stage.REPAIR,
+        "the same, killed after each write",
+        partial(downgrade, is_killed=True),
+    ),
+    Scenario("restore-cancelled", Stage.REPAIR, "a restore onto empty volumes fails, and is cancelled", cancelled),
+    Scenario("restore-wrong-file", Stage.REPAIR, "the right snapshot is restored after a wrong one", wrong_file),
+    Scenario(
+        "restore-transfers", Stage.BENCH, "the time and memory of transfers of 20 and 200 MB", transfers, alone=True
+    ),
 ]

@@ -21,8 +21,8 @@ from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, built, check
-from .chart_case import GROUP, Entry
+from .base import Scenario, Stage, built, check
+from .chart_case import Entry
 from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, remedies, rerouted
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
 
@@ -231,42 +231,46 @@ def expired(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("receiver-node-off", GROUP, "a restore is cancelled after the node with the snapshot has died", node_off),
+    Scenario(
+        "receiver-node-off", Stage.REPAIR, "a restore is cancelled after the node with the snapshot has died", node_off
+    ),
     Scenario(
         "receiver-shamir",
-        GROUP,
+        Stage.REPAIR,
         "the same, with a Shamir seal, random node IDs and OrderedReady",
         partial(node_off, shamir=True, set_node_id=False, policy="OrderedReady"),
     ),
-    Scenario("receiver-moved", GROUP, "the volume with the snapshot moves to another node", moved),
+    Scenario("receiver-moved", Stage.REPAIR, "the volume with the snapshot moves to another node", moved),
     Scenario(
         "receiver-old-directory",
-        GROUP,
+        Stage.REPAIR,
         "the new claim has the directory with the snapshot",
         partial(late_claim, is_deleted=False),
     ),
     Scenario(
         "receiver-claim-deleted",
-        GROUP,
+        Stage.REPAIR,
         "the same, after the user has deleted the claim",
         partial(late_claim, is_deleted=True),
     ),
-    Scenario("receiver-scaled", GROUP, "an unused claim has the snapshot", scaled),
-    Scenario("receiver-no-spare", GROUP, "no other node can run the server", no_spare_node),
-    Scenario("receiver-unwritable", GROUP, "the files with the snapshot cannot be set aside", unwritable),
-    Scenario("receiver-joined", GROUP, "a server on a new claim has copied the snapshot", joined),
+    Scenario("receiver-scaled", Stage.REPAIR, "an unused claim has the snapshot", scaled),
+    Scenario("receiver-no-spare", Stage.REPAIR, "no other node can run the server", no_spare_node),
+    Scenario("receiver-unwritable", Stage.REPAIR, "the files with the snapshot cannot be set aside", unwritable),
+    Scenario("receiver-joined", Stage.REPAIR, "a server on a new claim has copied the snapshot", joined),
     Scenario(
         "receiver-running",
-        GROUP,
+        Stage.REPAIR,
         "a running leader applies the snapshot, and loses its node",
         partial(running, lost=(0,), replicas=3),
     ),
-    Scenario("receiver-five", GROUP, "the same, for two of five servers", partial(running, lost=(4, 0), replicas=5)),
-    Scenario("receiver-returns", GROUP, "that leader returns", running_returns),
-    Scenario("receiver-expired", GROUP, "it returns after the marker has expired", expired),
+    Scenario(
+        "receiver-five", Stage.REPAIR, "the same, for two of five servers", partial(running, lost=(4, 0), replicas=5)
+    ),
+    Scenario("receiver-returns", Stage.REPAIR, "that leader returns", running_returns),
+    Scenario("receiver-expired", Stage.REPAIR, "it returns after the marker has expired", expired),
     Scenario(
         "receiver-exclusive",
-        GROUP,
+        Stage.REPAIR,
         "it returns on a ReadWriteOncePod claim",
         partial(running_returns, access_mode="ReadWriteOncePod"),
     ),

@@ -1,4 +1,4 @@
-"""Owns group 6: a ServiceAccount that lacks one verb, and one that has exactly the least Role."""
+"""Owns a ServiceAccount that lacks one verb, and one that has exactly the least Role."""
 
 import itertools
 import json
@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from stack.paths import REPOSITORY
 
-from .base import (NAMESPACE, ON, Audit, Baoctl, Before, Scenario, built, check, consent, entry, upgrade,
+from .base import (NAMESPACE, ON, Audit, Baoctl, Before, Scenario, Stage, built, check, consent, entry, upgrade,
                    watched)
 from .events import done
 from .trial_case import IRREVERSIBLE, expect
@@ -151,5 +151,5 @@ def unused(audit, cases):
 
 
 SCENARIOS = [
-    Scenario("permissions", 6, "each verb of the least Role missing, then the whole Role", permissions),
-    Scenario("released-role", 6, "an upgrade with the Role of the first release", released_role)]
+    Scenario("permissions", Stage.REAL, "each verb of the least Role missing, then the whole Role", permissions),
+    Scenario("released-role", Stage.REAL, "an upgrade with the Role of the first release", released_role)]

@@ -1,12 +1,14 @@
-"""Owns the measured rolling upgrades of group 1: both pairs, the leader at each ordinal."""
+"""Owns the measured rolling upgrades: both pairs, the leader at each ordinal."""
 
 from functools import partial
 
 from . import own_time
-from .base import Scenario, built, check, entry, keep, upgrade, watched
+from .base import Scenario, Stage, built, check, entry, keep, upgrade, watched
 from .events import on, started
 
 PAIRS = (("2.6.1", "2.6.2"), ("2.6.2", "2.7.2"))
+# By leader and target. The other combinations only add samples to the benchmark.
+_STAGES = {(1, "2.7.2"): Stage.CI, (1, "2.6.2"): Stage.REAL}
 
 
 def name_of(frm, to, leader):
@@ -83,6 +85,7 @@ def in_order(run, cluster):
 
 
 SCENARIOS = [
-    Scenario(name_of(frm, to, leader), 1, f"{frm} to {to}, ordinal {leader} leads, order auto",
-             partial(measured, frm=frm, to=to, leader=leader), ci=(leader, to) == (1, "2.7.2"), alone=True)
+    Scenario(name_of(frm, to, leader), _STAGES.get((leader, to), Stage.BENCH),
+             f"{frm} to {to}, ordinal {leader} leads, order auto",
+             partial(measured, frm=frm, to=to, leader=leader), alone=True)
     for leader in (1, 0, 2) for frm, to in PAIRS]

@@ -14,9 +14,9 @@ from fixture.cloud import Cloud, checksum
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Scenario, check, entry, image_of
+from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .events import done
 from .kubernetes_auth import login_flags
 from .rest import pod_uids
@@ -246,11 +246,17 @@ def mistyped_tag(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("seal-production", GROUP, "awskms, LDAP and Kubernetes auth, to 2.7", production, needs_plugins=True),
-    Scenario("seal-service-fails", GROUP, "the KMS denies access, and then hangs", service_fails, needs_plugins=True),
-    Scenario("seal-one-server", GROUP, "one server with a denied KMS and LDAP", one_server, needs_plugins=True),
-    Scenario("plugin-raised-version", GROUP, "a stanza gets a new version", raised_version, needs_plugins=True),
-    Scenario("plugin-not-registered", GROUP, "a new leader lacks a binary", not_registered, needs_plugins=True),
-    Scenario("plugin-raised-late", GROUP, "a stanza changes after the step-down", raised_late, needs_plugins=True),
-    Scenario("chart-mistyped-tag", GROUP, "a tag that does not exist is corrected to a lower one", mistyped_tag),
+    Scenario(
+        "seal-production", Stage.SEALS, "awskms, LDAP and Kubernetes auth, to 2.7", production, needs_plugins=True
+    ),
+    Scenario(
+        "seal-service-fails", Stage.SEALS, "the KMS denies access, and then hangs", service_fails, needs_plugins=True
+    ),
+    Scenario("seal-one-server", Stage.SEALS, "one server with a denied KMS and LDAP", one_server, needs_plugins=True),
+    Scenario("plugin-raised-version", Stage.SEALS, "a stanza gets a new version", raised_version, needs_plugins=True),
+    Scenario("plugin-not-registered", Stage.SEALS, "a new leader lacks a binary", not_registered, needs_plugins=True),
+    Scenario(
+        "plugin-raised-late", Stage.SEALS, "a stanza changes after the step-down", raised_late, needs_plugins=True
+    ),
+    Scenario("chart-mistyped-tag", Stage.SEALS, "a tag that does not exist is corrected to a lower one", mistyped_tag),
 ]

@@ -2,7 +2,7 @@
 
 import shutil
 
-from .base import ON, Baoctl, Before, Scenario, built, check, consent, entry, watched
+from .base import ON, Baoctl, Before, Scenario, Stage, built, check, consent, entry, watched
 from .events import done, started
 from .rolling import rolled
 
@@ -69,7 +69,7 @@ def dry_run(ctx):
 
 
 SCENARIOS = [
-    Scenario("read-replica", 1, "an operator since 0.4, with a read replica", read_replica),
-    Scenario("hard-kill", 1, "servers that die at once on SIGTERM", hard_kill),
-    Scenario("step-down-job", 1, "step-down by the operator's executor Job", job),
-    Scenario("dry-run", 1, "dry run, preflight and status write nothing", dry_run)]
+    Scenario("read-replica", Stage.ROLLING, "an operator since 0.4, with a read replica", read_replica),
+    Scenario("hard-kill", Stage.ROLLING, "servers that die at once on SIGTERM", hard_kill),
+    Scenario("step-down-job", Stage.REAL, "step-down by the operator's executor Job", job),
+    Scenario("dry-run", Stage.REAL, "dry run, preflight and status write nothing", dry_run)]

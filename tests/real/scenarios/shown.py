@@ -2,7 +2,7 @@
 
 from fixture import names
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, built, check, entry
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, built, check, entry
 from .process import PLAIN_ADMIN
 from .audit import Audit
 from .rights import account, least
@@ -56,5 +56,7 @@ def without_resource(ctx):
 
 
 SCENARIOS = [
-    Scenario("resource-unreadable", 6, "the resource may not be read: the servers are shown", without_resource),
-    Scenario("ca-missing", 6, "the Secret with the nodes' CA is gone: what can be seen is shown", without_ca)]
+    Scenario("resource-unreadable", Stage.ROLLING,
+             "the resource may not be read: the servers are shown", without_resource),
+    Scenario("ca-missing", Stage.ROLLING,
+             "the Secret with the nodes' CA is gone: what can be seen is shown", without_ca)]

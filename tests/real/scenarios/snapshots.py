@@ -1,4 +1,4 @@
-"""Owns the pre-upgrade snapshot of group 1: demanded, cut short, and whole."""
+"""Owns the pre-upgrade snapshot: demanded, cut short, and whole."""
 
 import base64
 import hashlib
@@ -9,7 +9,7 @@ import tarfile
 import threading
 
 
-from .base import ON, Baoctl, Before, Scenario, at_rest, built, check, entry, upgrade, watched
+from .base import ON, Baoctl, Before, Scenario, Stage, at_rest, built, check, entry, upgrade, watched
 from .events import done, on, started
 
 FROM, TO = "2.6.2", "2.7.2"
@@ -88,4 +88,4 @@ def snapshot(ctx):
     return entry(FROM, TO, [cut, run], beside, bare=bare, snapshot_bytes=record["bytes"], connections_cut=cuts)
 
 
-SCENARIOS = [Scenario("snapshot", 1, "a snapshot demanded, cut short, and then whole", snapshot)]
+SCENARIOS = [Scenario("snapshot", Stage.ROLLING, "a snapshot demanded, cut short, and then whole", snapshot)]

@@ -9,9 +9,9 @@ from typing import Any
 from fixture.chart_values import PROBE_PATH
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, check, entry, image_of
+from .base import Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import served, token
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .repair_case import HALTED, advice
 from .rest import pod_uids
 from .restarted import renewed
@@ -72,7 +72,7 @@ def halts(ctx: Context, cause: str, bad: Mapping[str, Any], corrected: Mapping[s
 SCENARIOS = [
     Scenario(
         "staying-up-liveness",
-        GROUP,
+        Stage.REPLACEMENT,
         "a mistyped liveness path halts the run",
         partial(
             halts,
@@ -83,7 +83,7 @@ SCENARIOS = [
     ),
     Scenario(
         "staying-up-readiness",
-        GROUP,
+        Stage.REPLACEMENT,
         "a mistyped readiness path halts the run",
         partial(
             halts,
@@ -94,7 +94,7 @@ SCENARIOS = [
     ),
     Scenario(
         "staying-up-sidecar",
-        GROUP,
+        Stage.REPLACEMENT,
         "a sidecar that exits at once halts the run",
         partial(halts, cause="shipper", bad=_sidecar("sh", "-c", "exit 1"), corrected=_sidecar("sleep", "3600")),
     ),

@@ -10,7 +10,7 @@ from fixture.shape import EXECUTOR
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, built, check, entry, resume, upgrade, watched
+from .base import Baoctl, Scenario, Stage, built, check, entry, resume, upgrade, watched
 from .chart_case import Entry
 from .events import on, started
 from .printed_role import printed_role
@@ -96,8 +96,12 @@ def with_printed_role(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("step-down-job-role", 1, "the printed Role permits a step-down Job", with_printed_role),
-    Scenario("step-down-job-stuck", 1, "a step-down Job that cannot start halts the run and is deleted", halts),
-    Scenario("step-down-job-fixed", 1, "the printed resume works after the image is corrected", resumes_after_fix),
-    Scenario("step-down-job-killed", 1, "a step-down Job expires after baoctl is killed", expires),
+    Scenario("step-down-job-role", Stage.PATHS, "the printed Role permits a step-down Job", with_printed_role),
+    Scenario(
+        "step-down-job-stuck", Stage.REAL, "a step-down Job that cannot start halts the run and is deleted", halts
+    ),
+    Scenario(
+        "step-down-job-fixed", Stage.REAL, "the printed resume works after the image is corrected", resumes_after_fix
+    ),
+    Scenario("step-down-job-killed", Stage.REAL, "a step-down Job expires after baoctl is killed", expires),
 ]

@@ -14,9 +14,9 @@ from fixture.chart import ChartCluster, build_chart
 from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
 
-from .base import NAME, ON, Baoctl, Scenario, built, check, entry
+from .base import NAME, ON, Baoctl, Scenario, Stage, built, check, entry
 from .chart import ca_file, served
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
+from .chart_case import FROM, TO, Entry, check_secret, pending
 from .chart_login import log_in
 from .rest import pod_uids
 from .restarted import renewed
@@ -119,5 +119,7 @@ def _ingress(ctx: Context, cluster: ChartCluster) -> Iterator[dict[str, str]]:
 
 
 SCENARIOS = [
-    Scenario("stored-token", GROUP, "the token of `bao login` reaches only its own cluster", stays_with_its_cluster)
+    Scenario(
+        "stored-token", Stage.REAL, "the token of `bao login` reaches only its own cluster", stays_with_its_cluster
+    )
 ]

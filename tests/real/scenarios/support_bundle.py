@@ -8,9 +8,9 @@ import tarfile
 from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, built, check, entry
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry
 from .chart import access, token
-from .chart_case import GROUP, TO, Entry, installed
+from .chart_case import TO, Entry, installed
 
 _PLANTED = "planted-credential-0123"
 
@@ -68,6 +68,6 @@ def of_chart_cluster(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("support-bundle", GROUP, "a support bundle of an operator's cluster", of_operator_cluster),
-    Scenario("chart-support-bundle", GROUP, "a support bundle with and without a quorum", of_chart_cluster),
+    Scenario("support-bundle", Stage.ROLLING, "a support bundle of an operator's cluster", of_operator_cluster),
+    Scenario("chart-support-bundle", Stage.CHART, "a support bundle with and without a quorum", of_chart_cluster),
 ]

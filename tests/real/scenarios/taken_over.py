@@ -1,4 +1,4 @@
-"""Owns group 8: the operator's own upgrade, stuck at its last pod, finished by baoctl."""
+"""Owns the operator's own upgrade, stuck at its last pod, finished by baoctl."""
 
 from contextlib import contextmanager
 from threading import Thread
@@ -7,7 +7,7 @@ from fixture import names, stuck
 from fixture.waiting import until
 
 from . import allowed
-from .base import Before, Scenario, at_rest, built, check, consent, entry, resume, watched
+from .base import Before, Scenario, Stage, at_rest, built, check, consent, entry, resume, watched
 from .events import on, started
 from .locked import locked, marks
 
@@ -84,5 +84,5 @@ def _finished(ctx, cluster, before, *flags, released_by="release"):
 
 
 SCENARIOS = [
-    Scenario("take-over", 8, "an upgrade the operator left stuck, finished in one command", take_over, ci=True),
-    Scenario("take-over-cr-only", 8, "the same with writes to the resource alone", take_over_cr_only)]
+    Scenario("take-over", Stage.CI, "an upgrade the operator left stuck, finished in one command", take_over),
+    Scenario("take-over-cr-only", Stage.ROLLING, "the same with writes to the resource alone", take_over_cr_only)]

@@ -10,9 +10,9 @@ from fixture.pod_webhook import like_openshift, mutating_pods
 from fixture.transit import transit_seal
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Scenario, entry, image_of
+from .base import NAMESPACE, Scenario, Stage, entry, image_of
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .rest import pod_uids
 from .restarted import renewed
 from .seals import stanza
@@ -120,8 +120,8 @@ def lost_dependencies(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("trial-blocked", GROUP, "NetworkPolicies block only the trial", blocked, nodes=3),
-    Scenario("trial-firewall", GROUP, "a plugin registry blocks only the trial", firewall, needs_plugins=True),
-    Scenario("trial-openshift", GROUP, "admission treats the trial and the server differently", openshift),
-    Scenario("trial-lost-dependencies", GROUP, "the only server could not start again", lost_dependencies),
+    Scenario("trial-blocked", Stage.TRIAL, "NetworkPolicies block only the trial", blocked, nodes=3),
+    Scenario("trial-firewall", Stage.TRIAL, "a plugin registry blocks only the trial", firewall, needs_plugins=True),
+    Scenario("trial-openshift", Stage.TRIAL, "admission treats the trial and the server differently", openshift),
+    Scenario("trial-lost-dependencies", Stage.TRIAL, "the only server could not start again", lost_dependencies),
 ]

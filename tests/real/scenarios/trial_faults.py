@@ -19,9 +19,9 @@ from fixture.transit import transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, PLAIN_ADMIN, Audit, Baoctl, Scenario, check, entry, image_of
+from .base import NAMESPACE, PLAIN_ADMIN, Audit, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import token
-from .chart_case import GROUP, Entry, check_secret, installed
+from .chart_case import Entry, check_secret, installed
 from .migrate_case import printed
 from .printed_role import printed_role
 from .seals import stanza
@@ -262,11 +262,11 @@ def wrong_transit(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("trial-one-server", GROUP, "a bad tag, audit option and seal key are refused", one_server, ci=True),
-    Scenario("trial-audit-file", GROUP, "a new audit file is not writable", unwritable_audit_file),
-    Scenario("trial-kms", GROUP, "the KMS denies decryption, or blocks the trial", kms, needs_plugins=True),
-    Scenario("trial-migrate", GROUP, "a migration with a revoked seal token", revoked_seal_token),
-    Scenario("trial-other-changes", GROUP, "bad changes are found before Helm applies them", other_changes),
-    Scenario("trial-pod-changes", GROUP, "bad changes of the pod template, and during a trial", pod_changes),
-    Scenario("trial-wrong-transit", GROUP, "a mistyped address and key of a transit seal", wrong_transit),
+    Scenario("trial-one-server", Stage.CI, "a bad tag, audit option and seal key are refused", one_server),
+    Scenario("trial-audit-file", Stage.TRIAL, "a new audit file is not writable", unwritable_audit_file),
+    Scenario("trial-kms", Stage.TRIAL, "the KMS denies decryption, or blocks the trial", kms, needs_plugins=True),
+    Scenario("trial-migrate", Stage.TRIAL, "a migration with a revoked seal token", revoked_seal_token),
+    Scenario("trial-other-changes", Stage.TRIAL, "bad changes are found before Helm applies them", other_changes),
+    Scenario("trial-pod-changes", Stage.TRIAL, "bad changes of the pod template, and during a trial", pod_changes),
+    Scenario("trial-wrong-transit", Stage.TRIAL, "a mistyped address and key of a transit seal", wrong_transit),
 ]

@@ -23,9 +23,9 @@ from stack import tools
 from stack.network import NODE_IP
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, built, check, entry, image_of, upgrade, watched
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, built, check, entry, image_of, upgrade, watched
 from .chart import served
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .drills_postgresql import database
 from .locked import locked
 from .migrate_case import printed
@@ -284,12 +284,12 @@ def speed(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("trial-shamir", GROUP, "Shamir, TLS and Pod Security restricted", shamir),
-    Scenario("trial-transit", GROUP, "a transit seal and a new audit device", transit),
-    Scenario("trial-operator", GROUP, "a trial beside the operator's lock", operator),
-    Scenario("trial-limits", GROUP, "trials that cannot run only warn", limits, needs_plugins=True),
-    Scenario("trial-containers", GROUP, "init containers and sidecars", containers, needs_plugins=True),
-    Scenario("trial-killed", GROUP, "baoctl is killed during a trial", killed),
-    Scenario("trial-database", GROUP, "a trial does not touch the cluster's database", no_side_effects),
-    Scenario("trial-speed", GROUP, "the time and memory of a trial", speed, alone=True),
+    Scenario("trial-shamir", Stage.TRIAL, "Shamir, TLS and Pod Security restricted", shamir),
+    Scenario("trial-transit", Stage.TRIAL, "a transit seal and a new audit device", transit),
+    Scenario("trial-operator", Stage.TRIAL, "a trial beside the operator's lock", operator),
+    Scenario("trial-limits", Stage.TRIAL, "trials that cannot run only warn", limits, needs_plugins=True),
+    Scenario("trial-containers", Stage.TRIAL, "init containers and sidecars", containers, needs_plugins=True),
+    Scenario("trial-killed", Stage.TRIAL, "baoctl is killed during a trial", killed),
+    Scenario("trial-database", Stage.TRIAL, "a trial does not touch the cluster's database", no_side_effects),
+    Scenario("trial-speed", Stage.BENCH, "the time and memory of a trial", speed, alone=True),
 ]

@@ -9,9 +9,9 @@ from fixture.chart import ChartCluster
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, check, entry, image_of
+from .base import Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import run_on, token
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, refused
+from .chart_case import FROM, TO, Entry, check_secret, installed, refused
 
 _DATA = "/openbao/data"
 _AUDIT_LOG = f"{_DATA}/audit.log"
@@ -206,10 +206,10 @@ def seal_key(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("unhealthy-two-clusters", GROUP, "emptied servers form a new cluster", two_clusters),
-    Scenario("unhealthy-corrupt", GROUP, "a standby's data is corrupt", corrupt),
-    Scenario("unhealthy-removed", GROUP, "a standby was removed from Raft", removed),
-    Scenario("unhealthy-stale-address", GROUP, "Raft lists a pod IP that no longer exists", stale_address),
-    Scenario("unhealthy-audit", GROUP, "a standby cannot write its audit log", audit),
-    Scenario("unhealthy-seal-key", GROUP, "a static seal lost its key", seal_key),
+    Scenario("unhealthy-two-clusters", Stage.UNHEALTHY, "emptied servers form a new cluster", two_clusters),
+    Scenario("unhealthy-corrupt", Stage.UNHEALTHY, "a standby's data is corrupt", corrupt),
+    Scenario("unhealthy-removed", Stage.UNHEALTHY, "a standby was removed from Raft", removed),
+    Scenario("unhealthy-stale-address", Stage.UNHEALTHY, "Raft lists a pod IP that no longer exists", stale_address),
+    Scenario("unhealthy-audit", Stage.UNHEALTHY, "a standby cannot write its audit log", audit),
+    Scenario("unhealthy-seal-key", Stage.UNHEALTHY, "a static seal lost its key", seal_key),
 ]

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, built, check, entry, image_of, upgrade, watched
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry, image_of, upgrade, watched
 from .chart import access, token
-from .chart_case import GROUP, Entry, check_secret
+from .chart_case import Entry, check_secret
 from .dialogue import Dialogue
 from .rest import pod_uids
 from .restarted import renewed
@@ -107,7 +107,7 @@ def operator_spec(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("untested-template", GROUP, "the plan lists the changes of the template", template),
-    Scenario("untested-operator-spec", GROUP, "a new version and other changes in one patch", operator_spec),
-    Scenario("trial-asks-again", GROUP, "a terminal asks again if the trial could not run", asks_again),
+    Scenario("untested-template", Stage.TRIAL, "the plan lists the changes of the template", template),
+    Scenario("untested-operator-spec", Stage.TRIAL, "a new version and other changes in one patch", operator_spec),
+    Scenario("trial-asks-again", Stage.TRIAL, "a terminal asks again if the trial could not run", asks_again),
 ]

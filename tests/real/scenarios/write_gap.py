@@ -15,7 +15,7 @@ from functools import partial
 
 from fixture import Writer, gap_within, together
 
-from .base import Scenario, check
+from .base import Scenario, Stage, check
 from .beside import MARGIN
 from .blue_green import ONE_WAY, PATCH, cut_over, promote, rollback, told, two, watched
 
@@ -54,7 +54,7 @@ def _measured(ctx, pair, finish, ends, rounds):
 
 
 SCENARIOS = [
-    Scenario("bg-write-gap", 10, "there and back twice, and bare step-downs between",
+    Scenario("bg-write-gap", Stage.BENCH, "there and back twice, and bare step-downs between",
              partial(_measured, pair=PATCH, finish=rollback, ends="blue", rounds=2), alone=True),
-    Scenario("bg-write-gap-one-way", 10, "over a one-way door, and a bare step-down behind it",
+    Scenario("bg-write-gap-one-way", Stage.BENCH, "over a one-way door, and a bare step-down behind it",
              partial(_measured, pair=ONE_WAY, finish=promote, ends="green", rounds=1), alone=True)]

@@ -6,6 +6,8 @@ import shutil
 import sys
 from pathlib import Path
 
+from scenarios.stage import Stage
+
 from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, servers, tools, workers
 from .board import Board
 from .errors import StackError
@@ -17,21 +19,28 @@ from .progress import say
 def main(arguments):
     options = _parse(arguments)
     try:
+        if options.list_stages:
+            print(*Stage, sep="\n")
+            return 0
         if options.list:
-            return _list(options.conformance)
+            return _list(options.conformance, options.stage)
         if options.embedded_only:
             return _embedded_only(options)
         if options.explore or options.replay:
             _request_episodes(options)
         scenarios = scenarios_run.chosen(
             options.scenarios, options.all, options.conformance, options.bench,
-            chart=options.chart is not None, operator=options.operator is not None)
+            chart=options.chart is not None, operator=options.operator is not None, stage=options.stage)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
         nodes = workers.requested_nodes()
         operator.prepare(options.operator)
         helm.prepare(options.chart)
         servers.prepare(options.servers)
+        if options.stage and len(skipped := scenarios_run.reasons_to_skip(scenarios)) == len(scenarios):
+            for name, reason in skipped.items():
+                print(f"scenario {name}: skipped: {reason}")
+            return 0
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
@@ -54,10 +63,15 @@ def _parse(arguments):
     parser = argparse.ArgumentParser(
         prog="tests/real/run",
         description="Runs baoctl's scenarios on a real Kubernetes with real OpenBao servers, brought up on this "
-        "machine for the purpose and taken down again. Without arguments: the scenarios marked ci.",
+        "machine for the purpose and taken down again. Without arguments: the stage ci.",
     )
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="run these")
-    parser.add_argument("--list", action="store_true", help="list the scenarios")
+    parser.add_argument(
+        "--stage", metavar="NAME", type=_stage,
+        help="run the scenarios of this stage, and skip those that lack the real chart or operator",
+    )
+    parser.add_argument("--list-stages", action="store_true", help="list the stages")
+    parser.add_argument("--list", action="store_true", help="list the scenarios, or those of --stage")
     parser.add_argument("--all", action="store_true", help="run all of them")
     parser.add_argument(
         "--lanes", metavar="N", type=int, default=2,
@@ -66,7 +80,7 @@ def _parse(arguments):
     parser.add_argument(
         "--conformance", action="store_true",
         help="play scenario files on real servers and on the embedded cluster, and compare what baoctl decides; "
-        "without names: those marked ci, with --all: every one",
+        "without names: the stage conformance, with --all: every one",
     )
     parser.add_argument(
         "--embedded-only", action="store_true",
@@ -75,7 +89,7 @@ def _parse(arguments):
     parser.add_argument(
         "--bench", action="store_true",
         help="run one scenario at a time and print timings, API requests and memory; a missed target does not "
-        "fail the run; without names: the scenarios marked bench",
+        "fail the run; without names: the scenarios marked timed, of any stage",
     )
     parser.add_argument(
         "--chart", metavar="DIR",
@@ -110,6 +124,16 @@ def _parse(arguments):
         "demonstration cluster",
     )
     options = parser.parse_args(arguments)
+    if options.stage:
+        if options.scenarios:
+            parser.error("--stage cannot be combined with scenarios")
+        for other in ("all", "conformance", "embedded_only", "explore", "replay", "keep", "exec"):
+            if getattr(options, other):
+                parser.error(f"--stage cannot be combined with --{other.replace('_', '-')}")
+        if options.stage is Stage.EXPLORE:
+            parser.error("the stage explore has no fixed scenarios; pass --explore FIRST..END instead")
+        options.conformance = options.stage.is_conformance
+        options.bench |= options.stage is Stage.BENCH
     if (options.explore or options.replay) and (options.scenarios or options.conformance or options.kubeconfig):
         parser.error("--explore and --replay cannot be combined with scenarios, --conformance or --kubeconfig")
     if options.embedded_only and not options.conformance:
@@ -121,6 +145,13 @@ def _parse(arguments):
     if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
         parser.error("--operator cannot be combined with --kubeconfig, --conformance or --keep")
     return options
+
+
+def _stage(text: str) -> Stage:
+    stages = {str(it): it for it in Stage}
+    if text not in stages:
+        raise argparse.ArgumentTypeError(f"unknown stage {text!r}; the stages are {', '.join(stages)}")
+    return stages[text]
 
 
 def _seeds(text):
@@ -145,9 +176,11 @@ def _embedded_only(options):
     return cases.embedded_only(options.scenarios, options.all, program.path())
 
 
-def _list(conformance):
+def _list(conformance, stage):
     for scenario in scenarios_run.registered(conformance):
-        marks = f"{'ci' if scenario.ci else '':2} {'bench' if scenario.alone else '':5}"
+        if stage and scenario.stage is not stage:
+            continue
+        marks = f"{scenario.stage!s:16} {'timed' if scenario.alone else '':5}"
         note = " (requires --chart)" if scenario.needs_chart else ""
         note += " (requires --operator)" if scenario.needs_operator else ""
         note += f" ({scenario.nodes} nodes)" if scenario.nodes else ""

@@ -6,6 +6,8 @@ from collections import Counter
 from dataclasses import asdict
 from pathlib import Path
 
+from scenarios.stage import Stage
+
 from . import paths, program
 from .board import write_report
 from .errors import NotAvailable, StackError
@@ -48,8 +50,8 @@ def registered(conformance=False):
     return list(all_scenarios())
 
 
-def chosen(names, everything, conformance=False, bench=False, chart=False, operator=False):
-    """The scenarios to run: the named ones, all, those of the benchmark, of the chart or the operator, or of CI."""
+def chosen(names, everything, conformance=False, bench=False, chart=False, operator=False, stage=None):
+    """The scenarios to run: the named ones, all, or those of a stage, the benchmark, the chart or the operator."""
     known = registered(conformance)
     unknown = set(names) - {scenario.name for scenario in known}
     if unknown:
@@ -62,10 +64,24 @@ def chosen(names, everything, conformance=False, bench=False, chart=False, opera
         if not operator and (unavailable := [scenario.name for scenario in named if scenario.needs_operator]):
             raise StackError(f"the real operator is required for {', '.join(unavailable)}; pass --operator DIR")
         return named
+    if stage:
+        return [scenario for scenario in known if scenario.stage is stage]
     if (chart or operator) and not (everything or bench):
         return [scenario for scenario in known
                 if (chart and scenario.name.startswith("chart-")) or (operator and scenario.needs_operator)]
-    return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.ci)]
+    default = Stage.CONFORMANCE if conformance else Stage.CI
+    return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.stage is default)]
+
+
+def reasons_to_skip(scenarios: list) -> dict[str, str]:
+    """Return, by name, the reason for each scenario that lacks the real chart or operator."""
+    reasons = {}
+    for scenario in scenarios:
+        try:
+            scenario.require_software()
+        except NotAvailable as error:
+            reasons[scenario.name] = str(error)
+    return reasons
 
 
 def run(scenarios, stack, workdir, board):

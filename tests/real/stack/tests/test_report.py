@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from scenarios.base import Scenario
+from scenarios.base import Scenario, Stage
 from stack import paths, scenarios_run
 from stack.board import Board
 
@@ -28,7 +28,7 @@ def conclude(entry, bench):
         board = Board(folder)
         board.record(entry)
         with contextlib.redirect_stdout(io.StringIO()) as printed:
-            code = scenarios_run.conclude([Scenario(entry["name"], 1, "", None)], board, bench=bench)
+            code = scenarios_run.conclude([Scenario(entry["name"], Stage.CI, "", None)], board, bench=bench)
         return code, printed.getvalue(), json.loads((Path(folder) / "report.json").read_text())
 
 
@@ -55,4 +55,4 @@ class ReportTest(unittest.TestCase):
 
     def test_a_lost_write_fails_any_scenario(self):
         with self.assertRaisesRegex(AssertionError, "2 acknowledged writes"):
-            Scenario("lossy", 1, "", lambda _: {"lost": 2}).run(None)
+            Scenario("lossy", Stage.CI, "", lambda _: {"lost": 2}).run(None)
