@@ -92,8 +92,13 @@ def away(ctx):
     """Every pod is new, and one is away: this is not done before that one serves."""
     version = "2.6.2"
     cluster, _ = built(ctx, version, leader=1, make=build_chart)
-    cluster.delete_pod(2)
-    refused = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish(expect=3)
+    # The cordon keeps the pod away for as long as baoctl runs.
+    cluster.cordon(True)
+    try:
+        cluster.delete_pod(2)
+        refused = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish(expect=3)
+    finally:
+        cluster.cordon(False)
     check(f"{cluster.name}-2" in str(refused.result["error"]), f"the refusal is {refused.result['error']}")
     cluster.wait()
     run = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish()

@@ -1,26 +1,26 @@
 """Owns the chart's clusters whose image baoctl sets itself."""
 
-import re
 import shlex
 
 from fixture import build_chart, names
 from fixture.api import ApiError
 
 from .base import NAMESPACE, Baoctl, Scenario, Stage, built, check, entry, image_of
-from .chart import access, run_on, served, token
+from .chart import ca_file, run_on, served, token
 from .events import done
-from .readme import README
+from .readme import README, commands
 from .rest import pod_uids
 
+_GUIDE = README.parent / "docs/guides/helm-chart.md"
 _OWNER = "--ignore-check chart.owner"
 
 
 def _typed():
-    """The words that the README has for it, and the version in them."""
-    (line,) = re.findall(r"`(baoctl upgrade rolling [^`]* --set-image --to [^`]*)`", README.read_text())
-    check(f"`{_OWNER}`" in README.read_text(), f"the README does not say {_OWNER}")
+    """The words that the guide has for it, and the version in them."""
+    (line,) = (it for it in commands(_GUIDE) if "--set-image" in it)
+    check(f"`{_OWNER}`" in _GUIDE.read_text(), f"the guide does not say {_OWNER}")
     words = shlex.split(line)[1:]
-    return words, words[-1]
+    return words, words[words.index("--to") + 1]
 
 
 def _is_free(cluster, version):
@@ -43,7 +43,8 @@ def set_by_name(ctx):
     words, to = _typed()
     cluster, _ = built(ctx, frm, to, leader=1, make=build_chart)
     before = pod_uids(cluster)
-    words += ["--accept-one-way", "--allow-no-snapshot", "--yes", *access(ctx, cluster)]
+    words.append("--yes")
+    ca_file(ctx, cluster)
     with served(ctx, cluster, to) as beside:
         refused = Baoctl(ctx, *words, environment=token(cluster)).finish(expect=3)
         check("the Helm release bao" in str(refused.result["error"]), f"the refusal is {refused.result['error']}")

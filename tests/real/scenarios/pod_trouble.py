@@ -32,7 +32,8 @@ def refused_and_kept(ctx):
         cluster.api.create(names.path("resourcequotas", cluster.namespace), {
             "apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": QUOTA},
             "spec": {"hard": {"pods": "1"}}})
-        first = upgrade(ctx, TO)
+        # Preflight would find the quota, and the run must meet it.
+        first = upgrade(ctx, TO, "--ignore-check", "workload.replacement")
         gone = first.until(on("podTerminating")).pod
         why = told(first, "exceeded quota", gone)
         check(why.body["blockers"][0]["kind"] == "podMissing", f"told as {why.body}")
