@@ -46,6 +46,13 @@ def hide_host(workdir):
     _mount("--bind", resolver, target)
 
 
+def share_mounts(folder: Path) -> None:
+    """Create a folder whose later mounts also appear in the workers. Call it before they start."""
+    folder.mkdir(parents=True, exist_ok=True)
+    _mount("--bind", folder, folder)
+    _mount("--make-shared", folder)
+
+
 def _make(folder):
     """Make a folder below /var/lib that the machine lacks, without making it on the machine."""
     if os.path.isdir(folder):

@@ -25,7 +25,8 @@ _MAX_NODES = 7
 _START_SECONDS = 180
 # With cgroup v1, a whole worker would otherwise get the CPU share of one thread of the API server.
 _CPU_SHARES = 6 * 1024
-_NAMESPACES = ("--pid", "--fork", "--kill-child", "--mount-proc", "--propagation=private", "--net", "--ipc", "--uts")
+# A worker receives the mounts below the folder of the volumes, which is the only shared mount.
+_NAMESPACES = ("--pid", "--fork", "--kill-child", "--mount-proc", "--propagation=slave", "--net", "--ipc", "--uts")
 
 
 def requested_nodes() -> int:
