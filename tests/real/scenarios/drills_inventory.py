@@ -9,7 +9,8 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
-from fixture.outages import VOLUMES, dead_node, volume_of
+from fixture.lost_nodes import lost_nodes, node_of
+from fixture.outages import VOLUMES, pin_volume, volume_of
 from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -121,7 +122,9 @@ def reused_directories(ctx: Context) -> Entry:
         healthy(case)
 
         provisioner.delay = 20
-        with dead_node(cluster, 1), dead_node(cluster, 2):
+        for ordinal in (1, 2):
+            pin_volume(cluster, ordinal, node_of(cluster, f"prod-{ordinal}"))
+        with lost_nodes(cluster, "prod-1", "prod-2"):
             diagnosed(case, "no-leader", "node-lost")
             halted = case.start(*_recovery(case), "--yes").finish(HALTED, seconds=240).result
             check("needs no recovery" in str(halted["error"]), f"the recovery ended with {halted['error']}")
@@ -144,8 +147,8 @@ def network_volumes(ctx: Context) -> Entry:
         try:
             _replace_pod(case, 0)
             _write_keys(case, keys)
+            nodes.enter_context(lost_nodes(cluster, "prod-1", "prod-2"))
             for ordinal in (1, 2):
-                nodes.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
                 cluster.delete_pod(ordinal)
         finally:
             cluster.cordon(False)
@@ -212,8 +215,12 @@ def backups_overtaken(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("drill-scaled-down", Stage.DRILLS, "a scale-down from three servers to one, and back", scaled_down),
-    Scenario("drill-reused-directories", Stage.DRILLS, "new claims get the old directories", reused_directories),
-    Scenario("drill-network-volumes", Stage.DRILLS, "two nodes are off, and their volumes can move", network_volumes),
+    Scenario(
+        "drill-reused-directories", Stage.DRILLS, "new claims get the old directories", reused_directories, nodes=5
+    ),
+    Scenario(
+        "drill-network-volumes", Stage.DRILLS, "two nodes are off, and their volumes can move", network_volumes, nodes=5
+    ),
     Scenario("drill-volume-backups", Stage.DRILLS, "volumes from backups of different ages", backups_of_different_ages),
     Scenario("drill-backups-overtaken", Stage.NODES, "new writes hide that one backup was newer", backups_overtaken),
 ]

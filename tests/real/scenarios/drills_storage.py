@@ -10,8 +10,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from fixture.key_holder import KeyHolder
+from fixture.lost_nodes import lost_nodes
 from fixture.node_faults import ResizableVolume
-from fixture.outages import VOLUMES, dead_node, pin_volume, volume_of
+from fixture.outages import VOLUMES, pin_volume, volume_of
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -71,7 +72,7 @@ def _check_needs_node_off(case: Case, command: list[str], *nodes: str) -> None:
     """Check that the printed command names these nodes, and changes nothing with `--yes` alone."""
     check("--node-off" in command, f"{command} does not state that a node is off")
     flag = command.index("--node-off")
-    check(command[flag + 1] == ",".join(nodes), f"{command} does not name {nodes}")
+    check(command[flag + 1] == ",".join(sorted(nodes)), f"{command} does not name {nodes}")
     before, audit = _deletions(case), Audit(case.ctx.stack, PLAIN_ADMIN)
     case.start(*command[1:flag], *command[flag + 2 :], "--yes").finish(expect=3, seconds=60)
     # A deletion has its dry-run option in the body, which the audit log omits. Compare the objects instead.
@@ -96,10 +97,10 @@ def _leave_helper(case: Case, pod: str, node: str) -> None:
 
 def one_dead_node(ctx: Context) -> Entry:
     """The chart's defaults. The leader's node is off, and Kubernetes has not evicted the pod yet."""
-    cluster = installed(ctx, VERSION, shamir=True)
+    cluster = installed(ctx, VERSION, shamir=True, storage_class="node-local")
     case = Case(ctx, cluster)
     case.store(TEXT)
-    with dead_node(cluster, 0) as node, KeyHolder(cluster):
+    with lost_nodes(cluster, "prod-0") as (node,), KeyHolder(cluster):
         with _no_helper_mounts(case, 0), _replacing_volumes(case, 0) as incident:
             status = rerouted(case)
             _check_needs_node_off(case, incident.chosen(status), node)
@@ -109,9 +110,9 @@ def one_dead_node(ctx: Context) -> Entry:
 
 def two_dead_nodes(ctx: Context) -> Entry:
     """Two nodes are off, and their evicted pods stay Terminating."""
-    case, cluster = self_joining(ctx)
+    case, cluster = self_joining(ctx, storage_class="node-local")
     case.store(TEXT)
-    with dead_node(cluster, 1) as first, dead_node(cluster, 2) as second:
+    with lost_nodes(cluster, "prod-1", "prod-2") as (first, second):
         for ordinal in (1, 2):
             cluster.delete_pod(ordinal)
         _leave_helper(case, "prod-1", first)
@@ -194,8 +195,8 @@ def full_volume(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("drill-dead-node", Stage.DRILLS, "the leader's node is off", one_dead_node),
-    Scenario("drill-dead-nodes", Stage.DRILLS, "two nodes are off", two_dead_nodes),
+    Scenario("drill-dead-node", Stage.DRILLS, "the leader's node is off", one_dead_node, nodes=4),
+    Scenario("drill-dead-nodes", Stage.DRILLS, "two nodes are off", two_dead_nodes, nodes=5),
     Scenario("drill-lost-volume", Stage.DRILLS, "a lost volume, and then one that is too small", lost_volume),
     Scenario("drill-exclusive-claims", Stage.DRILLS, "corrupt members on ReadWriteOncePod claims", exclusive_claims),
     Scenario("drill-full-volume", Stage.DRILLS, "one full volume, and then two", full_volume),

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack, nullcontext
+from contextlib import nullcontext
 from functools import partial
 from typing import Any
 
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
-from fixture.outages import dead_node
+from fixture.lost_nodes import lost_nodes
 from fixture.transit import transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -48,16 +48,8 @@ def new_release(ctx: Context, is_killed: bool) -> Entry:
 
 def _cancel_without_node(case: Case, cluster: ChartCluster, ordinals: tuple[int, ...] = (0,)) -> None:
     """Cancel the restore while the nodes of these servers are lost, and then start them on their volumes again."""
-    cluster.cordon(True)
-    with ExitStack() as outage:
-        try:
-            for ordinal in ordinals:
-                outage.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
-        finally:
-            cluster.cordon(False)
+    with lost_nodes(cluster, *(f"prod-{it}" for it in ordinals)):
         case.run("repair cancel", ACCEPT, "--skip-unreachable")
-    for ordinal in ordinals:
-        cluster.api.delete(cluster.shape.path("pods", f"prod-{ordinal}"), {"gracePeriodSeconds": 0})
 
 
 def _key_shares(cluster: ChartCluster) -> int:
@@ -221,21 +213,29 @@ SCENARIOS = [
         partial(new_release, is_killed=True),
     ),
     Scenario(
-        "reinitialize-temporary", Stage.REPAIR, "a lost node returns with the temporary cluster", temporary_returns
+        "reinitialize-temporary",
+        Stage.REPAIR,
+        "a lost node returns with the temporary cluster",
+        temporary_returns,
+        nodes=3,
     ),
     Scenario(
         "reinitialize-temporary-over-data",
         Stage.REPAIR,
         "the same, for the only server, whose data was set aside",
         partial(temporary_over_data, is_shamir=False),
+        nodes=3,
     ),
     Scenario(
         "reinitialize-temporary-shamir",
         Stage.REPAIR,
         "the same, with a Shamir seal",
         partial(temporary_over_data, is_shamir=True),
+        nodes=3,
     ),
-    Scenario("reinitialize-blocked-return", Stage.REPAIR, "all nodes return after a cancellation", blocked_return),
+    Scenario(
+        "reinitialize-blocked-return", Stage.REPAIR, "all nodes return after a cancellation", blocked_return, nodes=3
+    ),
     Scenario("reinitialize-served", Stage.REPAIR, "a cancellation after the restored server accepted a write", served),
     Scenario("reinitialize-foreign-init", Stage.REPAIR, "another client initializes the emptied server", foreign_init),
     Scenario("reinitialize-other-seal", Stage.REPAIR, "the snapshot has another type of seal", other_seal),

@@ -7,7 +7,7 @@ it the leader, and reading the last write from every server.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -15,8 +15,9 @@ from typing import Any
 from fixture import OperatorStandIn
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
+from fixture.lost_nodes import lost_nodes, node_of
 from fixture.node_faults import ResizableVolume
-from fixture.outages import VOLUMES, dead_node, pin_volume, volume_of, without_spare_node
+from fixture.outages import VOLUMES, pin_volume, volume_of
 from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -41,16 +42,6 @@ def _restored_on_first_server(ctx: Context, **values: Any) -> tuple[Case, ChartC
     return case, cluster
 
 
-def _lose_nodes(outage: ExitStack, cluster: ChartCluster, ordinals: tuple[int, ...]) -> None:
-    """Move these servers to dead nodes, from which their volumes can move."""
-    cluster.cordon(True)
-    try:
-        for ordinal in ordinals:
-            outage.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
-    finally:
-        cluster.cordon(False)
-
-
 def _scale(cluster: ChartCluster, replicas: int) -> None:
     cluster.helm_upgrade(replicas=replicas)
     cluster.shape = replace(cluster.shape, replicas=replicas)
@@ -73,15 +64,20 @@ def _has_all_writes(case: Case) -> Entry:
 
 def node_off(ctx: Context, **values: Any) -> Entry:
     """The volume with the snapshot is local to a dead node. The commands of `status` retain it."""
-    case, cluster = _restored_on_first_server(ctx, **values)
+    case, cluster = _restored_on_first_server(ctx, storage_class="node-local", **values)
     volume = volume_of(cluster, 0)
-    with dead_node(cluster, 0), KeyHolder(cluster) if values.get("shamir") else nullcontext():
+    with ExitStack() as outage, ExitStack() as keys:
+        outage.enter_context(lost_nodes(cluster, "prod-0"))
+        if values.get("shamir"):
+            keys.enter_context(KeyHolder(cluster))
         _refuses_to_skip(case)
         status = rerouted(case, tolerated=("blocked", "no-leader", "withheld"))
         Incident(case, settle_seconds=25).resolve(status).check_used("--node-off")
         phase = cluster.api.get(f"{VOLUMES}/{volume}")["status"]["phase"]
         check(phase == "Released", f"the old volume is {phase}")
         _has_all_writes(case)
+        # The fourth server needs the lost node.
+        outage.close()
         _scale(cluster, 4)
         _has_all_writes(case)
         case.token = cluster.token()
@@ -93,8 +89,7 @@ def moved(ctx: Context) -> Entry:
     """The volume can move, so the first printed command keeps it."""
     case, cluster = _restored_on_first_server(ctx)
     volume = volume_of(cluster, 0)
-    with ExitStack() as outage:
-        _lose_nodes(outage, cluster, (0,))
+    with lost_nodes(cluster, "prod-0"):
         incident = Incident(case)
         incident.run(incident.chosen(_refuses_to_skip(case)))
         incident.check_used("taint")
@@ -162,15 +157,19 @@ def scaled(ctx: Context) -> Entry:
 
 def no_spare_node(ctx: Context) -> Entry:
     """No node can run prod-0 of an operator cluster. The others serve meanwhile, and it creates no second cluster."""
-    cluster = built(ctx, VERSION, ())[0]
+    cluster = built(ctx, VERSION, (), storage_class="node-local", anti_affinity=True)[0]
     case = Case(ctx, cluster)
     with OperatorStandIn(cluster):
         _interrupt_restore(case)
-        with dead_node(cluster, 0) as node:
-            with without_spare_node(cluster, 0):
+        (spare,) = set(ctx.stack.workers) - {node_of(cluster, pod) for pod in cluster.shape.pods()}
+        with lost_nodes(cluster, "prod-0") as (node,):
+            ctx.stack.kubectl("cordon", spare)
+            try:
                 halt = case.run("repair cancel", ACCEPT, "--node-off", node, "--step-timeout=60s", expect=HALTED)
                 check("cluster of its own" in halt["error"]["message"], f"another reason: {halt}")
                 check(case.read() == TEXT, "the other servers do not serve the old data")
+            finally:
+                cluster.cordon(False)
             case.follow(halt, "cancel")
         return _has_all_writes(case)
 
@@ -190,7 +189,7 @@ def _applied_by_minority(ctx: Context, lost: tuple[int, ...], **values: Any) -> 
         for volume in volumes:
             volume.leave_free(3)
         run.finish(HALTED, seconds=120)
-        _lose_nodes(stack, cluster, lost)
+        stack.enter_context(lost_nodes(cluster, *(f"prod-{it}" for it in lost)))
         until(lambda: cluster.leader_ordinal() in others, 60, "a server with the old data leads")
         for volume in volumes:
             volume.leave_free(500)
@@ -201,8 +200,9 @@ def _applied_by_minority(ctx: Context, lost: tuple[int, ...], **values: Any) -> 
 def running(ctx: Context, lost: tuple[int, ...], replicas: int) -> Entry:
     """The printed command names every node that may have the snapshot."""
     with _applied_by_minority(ctx, lost, replicas=replicas) as case:
+        nodes = sorted(node_of(case.cluster, f"prod-{it}") for it in lost)
         incident = Incident(case, choice="for good", settle_seconds=25).resolve(_refuses_to_skip(case))
-        incident.check_used("--node-off " + ",".join(f"dead-{it}" for it in sorted(lost)))
+        incident.check_used("--node-off " + ",".join(nodes))
         return _has_all_writes(case)
 
 
@@ -232,15 +232,20 @@ def expired(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario(
-        "receiver-node-off", Stage.REPAIR, "a restore is cancelled after the node with the snapshot has died", node_off
+        "receiver-node-off",
+        Stage.REPAIR,
+        "a restore is cancelled after the node with the snapshot has died",
+        node_off,
+        nodes=4,
     ),
     Scenario(
         "receiver-shamir",
         Stage.REPAIR,
         "the same, with a Shamir seal, random node IDs and OrderedReady",
         partial(node_off, shamir=True, set_node_id=False, policy="OrderedReady"),
+        nodes=4,
     ),
-    Scenario("receiver-moved", Stage.REPAIR, "the volume with the snapshot moves to another node", moved),
+    Scenario("receiver-moved", Stage.REPAIR, "the volume with the snapshot moves to another node", moved, nodes=4),
     Scenario(
         "receiver-old-directory",
         Stage.REPAIR,
@@ -254,7 +259,7 @@ SCENARIOS = [
         partial(late_claim, is_deleted=True),
     ),
     Scenario("receiver-scaled", Stage.REPAIR, "an unused claim has the snapshot", scaled),
-    Scenario("receiver-no-spare", Stage.REPAIR, "no other node can run the server", no_spare_node),
+    Scenario("receiver-no-spare", Stage.REPAIR, "no other node can run the server", no_spare_node, nodes=4),
     Scenario("receiver-unwritable", Stage.REPAIR, "the files with the snapshot cannot be set aside", unwritable),
     Scenario("receiver-joined", Stage.REPAIR, "a server on a new claim has copied the snapshot", joined),
     Scenario(
@@ -262,16 +267,22 @@ SCENARIOS = [
         Stage.REPAIR,
         "a running leader applies the snapshot, and loses its node",
         partial(running, lost=(0,), replicas=3),
+        nodes=4,
     ),
     Scenario(
-        "receiver-five", Stage.REPAIR, "the same, for two of five servers", partial(running, lost=(4, 0), replicas=5)
+        "receiver-five",
+        Stage.REPAIR,
+        "the same, for two of five servers",
+        partial(running, lost=(4, 0), replicas=5),
+        nodes=7,
     ),
-    Scenario("receiver-returns", Stage.REPAIR, "that leader returns", running_returns),
-    Scenario("receiver-expired", Stage.REPAIR, "it returns after the marker has expired", expired),
+    Scenario("receiver-returns", Stage.REPAIR, "that leader returns", running_returns, nodes=4),
+    Scenario("receiver-expired", Stage.REPAIR, "it returns after the marker has expired", expired, nodes=4),
     Scenario(
         "receiver-exclusive",
         Stage.REPAIR,
         "it returns on a ReadWriteOncePod claim",
         partial(running_returns, access_mode="ReadWriteOncePod"),
+        nodes=4,
     ),
 ]
