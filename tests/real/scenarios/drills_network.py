@@ -2,20 +2,15 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
 from fixture import Writer
 from fixture.audit_collector import AuditCollector
 from fixture.lost_nodes import lost_nodes
+from fixture.slow_link import API_SERVER_PORT, slow_link
 from fixture.waiting import until
-from stack.errors import NotAvailable
-from stack.network import NODE_IP
-from stack.relay import Relay
 from stack.scenarios_run import Context
 from stack.workers import Worker
 
@@ -39,8 +34,6 @@ from .service_case import (
     serving,
 )
 from .trial_case import IRREVERSIBLE, NEW, OLD, Tried
-
-_API_SERVER_PORT = 6443
 
 
 def leader_node_lost(ctx: Context, fault: Callable[[Worker], None]) -> Entry:
@@ -94,24 +87,12 @@ def two_nodes_killed(ctx: Context) -> Entry:
     return {**healthy(case), "lost_nodes": figures}
 
 
-@contextlib.contextmanager
-def _relayed(ctx: Context, round_trip_ms: float) -> Iterator[tuple[Relay, Path]]:
-    """Yield a relay to the API server, and an administrator's kubeconfig that uses it."""
-    if not ctx.stack.local:
-        raise NotAvailable("the connections to an external cluster cannot be relayed")
-    with Relay((NODE_IP, _API_SERVER_PORT), round_trip_ms) as relay:
-        config = json.loads(ctx.stack.kubeconfig_for(PLAIN_ADMIN).read_text())
-        config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{relay.port}"
-        kubeconfig = ctx.stack.workdir / "relayed.kubeconfig"
-        kubeconfig.write_text(json.dumps(config))
-        yield relay, kubeconfig
-
-
 def slow_api(ctx: Context) -> Entry:
     """Every API call takes one second longer, and the run still recognizes the effects of its own requests."""
     user = Tried(ctx)
     user.cluster.helm_upgrade(image_of(NEW))
-    with _relayed(ctx, round_trip_ms=1000) as (_, user.kubeconfig), served(ctx, user.cluster, NEW) as beside:
+    link = slow_link(ctx.stack, ctx.stack.kubeconfig_for(PLAIN_ADMIN), round_trip_ms=1000)
+    with link as (_, user.kubeconfig), served(ctx, user.cluster, NEW) as beside:
         run = user.start("upgrade rolling", "--yes", *IRREVERSIBLE).finish(seconds=900)
     check("did not cause it" not in run.stdout + run.stderr, f"the run reports a foreign change: {run.stdout_path}")
     return entry(OLD, NEW, [run], beside)
@@ -121,7 +102,8 @@ def silent_connections(ctx: Context) -> Entry:
     """baoctl's connections fall silent after its first eviction, so its watches miss the replacement."""
     case, cluster = serving(ctx)
     before = pod_uids(cluster)
-    with _relayed(ctx, round_trip_ms=50) as (relay, case.kubeconfig), Writer(cluster, period=0.2) as writer:
+    link = slow_link(ctx.stack, ctx.stack.kubeconfig_for(PLAIN_ADMIN), round_trip_ms=50)
+    with link as (relay, case.kubeconfig), Writer(cluster, period=0.2) as writer:
         # A watch expires after five minutes, so the run times out unless baoctl replaces the dead ones.
         run = restart(case, "--timeout", "4m")
         evicted = run.until(done("release")).pod
@@ -137,7 +119,7 @@ def audit_blocked(ctx: Context) -> Entry:
     """The only server restarts with a new audit device, whose packets a NetworkPolicy drops."""
     case, cluster = serving(ctx, replicas=1, retry_join=())
     policies = f"/apis/networking.k8s.io/v1/namespaces/{cluster.namespace}/networkpolicies"
-    allowed = {"ports": [{"port": _API_SERVER_PORT}, {"port": 53, "protocol": "UDP"}]}
+    allowed = {"ports": [{"port": API_SERVER_PORT}, {"port": 53, "protocol": "UDP"}]}
     spec = {"podSelector": {"matchLabels": {"component": "server"}}, "policyTypes": ["Egress"], "egress": [allowed]}
     cluster.api.create(policies, {"metadata": {"name": "servers"}, "spec": spec})
     with AuditCollector() as collector:
