@@ -6,72 +6,34 @@ import contextlib
 import secrets
 import shutil
 import subprocess
-import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from fixture import chart_release
-from fixture.chart_values import Values
+from fixture.lost_nodes import lost_nodes
 from fixture.node_faults import isolate, volume_path
-from fixture.outages import VOLUMES, dead_node, volume_of
 from fixture.waiting import until
-from scenarios.base import image_of
-from scenarios.migrate_case import printed
 from stack import helm
 
-from . import commands, responder
-from .episode import BAD_VALUES, NEW, Action
+from .changes import CHANGES, Site
 from .world import DATABASE_FILES, Fault, World
 
-_NODES = "/api/v1/nodes"
-_AUDIT = 'audit "file" "log" { options { file_path = "/missing/audit.log" } }\n'
 
-# The fields that each change sets, and for a bad one, the output that points to it.
-_CHANGES: dict[str, tuple[Callable[[Values], dict[str, Any]], str]] = {
-    "json-logs": (lambda _: {"log_format": "json"}, ""),
-    "environment": (lambda _: {"environment": (("TEAM", "platform"),)}, ""),
-    "config-annotation": (lambda _: {"config_annotation": True}, ""),
-    "no-budget": (lambda _: {"budget": False}, ""),
-    "liveness-probe": (lambda it: {"liveness_probe": not it.shamir}, ""),
-    "log-level": (lambda it: {"extra_config": it.extra_config + 'log_level = "debug"\n'}, ""),
-    "mistyped-tag": (lambda it: {"image": it.image + "2"}, r"ImagePull|ErrImage|pulled|\d\.\d\.\d2"),
-    "seal-key-id": (lambda _: {"seal_key_id": "2"}, r"key.?id|seal's key|seal key|decrypt"),
-    "raft-path": (lambda _: {"raft_path": "/openbao/data/new"}, r"/openbao/data/new"),
-    "syntax": (
-        lambda it: {"extra_config": it.extra_config + 'listener "tcp" {\n'},
-        r"cannot parse|invalid syntax|error (loading|parsing) config",
-    ),
-    "audit-path": (lambda it: {"extra_config": it.extra_config + _AUDIT}, r"audit"),
-    "node-id": (lambda _: {"set_node_id": True}, r"node.?id"),
-    "no-registration": (lambda _: {"service_registration": False}, r"service_registration|openbao-active"),
-}
-
-
-def apply_values(world: World, **changes: Any) -> None:
-    """Edit the user's values, and run `helm upgrade`."""
-    release = world.release
-    values = replace(release.values, **changes)
-    # Helm can refuse, for example because `kubectl scale` has taken over the number of replicas.
-    chart_release.apply(world.ctx.stack, release.api, values)
-    world.revisions.append(release.values)
-    release.values, release.shape = values, replace(release.shape, replicas=values.replicas)
-
-
-def _change_values(world: World, change: str) -> None:
-    edit, clue = _CHANGES[change]
-    changes = edit(world.release.values)
-    before = {name: getattr(world.release.values, name) for name in changes}
+def change_values(world: World, change: str, image: str = "") -> None:
+    """Apply one of `CHANGES`, optionally together with another image."""
+    edit, clue = CHANGES[change]
+    base = replace(world.release.values, image=image or world.release.values.image)
+    changes = edit(base, Site(world.audit_sink, min({"worker-1", "worker-2"} - _nodes_of(world, [0]))))
 
     def undo() -> None:
         # A later action can have replaced the setting.
         values = world.release.values
-        apply_values(world, **{name: it for name, it in before.items() if getattr(values, name) == changes[name]})
+        world.apply_values(**{name: getattr(base, name) for name, it in changes.items() if getattr(values, name) == it})
 
-    apply_values(world, **changes)
-    if change in BAD_VALUES:
+    world.apply_values(**{"image": base.image, **changes})
+    if clue:
         world.faults.append(Fault(f"values with {change}", clue, undo))
 
 
@@ -91,7 +53,7 @@ def _roll_back(world: World) -> None:
 
 def _scale(world: World, replicas: int) -> None:
     if replicas > world.release.values.replicas:
-        apply_values(world, replicas=replicas)
+        world.apply_values(replicas=replicas)
         return
 
     def scale(count: int) -> None:
@@ -112,7 +74,7 @@ def _delete_object(world: World, kind: str) -> None:
         "configmap": (("configmap", f"{name}-config"), rf"{name}-config"),
         "headless-service": (("service", f"{name}-internal"), rf"Service {name}-internal|no such host"),
     }[kind]
-    world.faults.append(Fault(f"the deleted {kind}", clue, partial(apply_values, world), False))
+    world.faults.append(Fault(f"the deleted {kind}", clue, world.apply_values, False))
     world.kubectl("delete", *words)
 
 
@@ -126,7 +88,7 @@ def _replace_seal_key(world: World) -> None:
 
 def delete_pods(world: World, servers: list[int]) -> None:
     """Delete these servers' pods, and wait until they are gone."""
-    names = {f"{world.cluster.name}-{it}" for it in servers}
+    names = {f"{world.cluster.shape.set_name}-{it}" for it in servers}
     old = [it for it in world.servers() if it.name in names]
     for server in old:
         world.kubectl("delete", "pod", server.name, "--wait=false")
@@ -174,44 +136,36 @@ def _restore_volumes(world: World, servers: list[int]) -> None:
                     file.truncate()
 
 
-def _lose_node(world: World, ordinal: int, returns: bool) -> None:
-    cluster, undo = world.cluster, contextlib.ExitStack()
-    label = f"explore.invalid/node-of-{volume_of(cluster, ordinal)}"
-    (machine,) = (
-        it["metadata"]["name"] for it in cluster.api.get(_NODES)["items"] if "dead" not in str(it["metadata"])
-    )
-
-    def set_label(node: str, value: str | None) -> None:
-        cluster.api.merge(f"{_NODES}/{node}", {"metadata": {"labels": {label: value}}})
-
-    def remove_pods() -> None:
-        selector = f"--field-selector=spec.nodeName=dead-{ordinal}"
-        world.kubectl("delete", "pods", selector, "--force", "--grace-period=0")
-
-    if world.setup.local_volumes:
-        # A volume's affinity cannot change, so the label moves between the nodes instead.
-        term = {"matchExpressions": [{"key": label, "operator": "In", "values": ["here"]}]}
-        affinity = {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}
-        cluster.api.merge(f"{VOLUMES}/{volume_of(cluster, ordinal)}", {"spec": affinity})
-        set_label(machine, None)
-        undo.callback(set_label, machine, "here")
-    undo.callback(remove_pods)
-    world.faults.append(Fault(f"the lost node dead-{ordinal}", f"dead-{ordinal}", undo.close, returns))
-    cluster.cordon(True)
-    try:
-        node = undo.enter_context(dead_node(cluster, ordinal, is_volume_local=False))
-    finally:
-        cluster.cordon(False)
-    if world.setup.local_volumes:
-        set_label(node, "here")
-        if not returns:
-            world.note_damage([ordinal])
+def _nodes_of(world: World, servers: list[int]) -> set[str]:
+    names = {f"{world.cluster.name}-{it}" for it in servers}
+    return {node for name, it in world.pods().items() if name in names and (node := it["spec"].get("nodeName"))}
 
 
 def _lose_nodes(world: World, servers: list[int], returns: bool) -> None:
-    # With OrderedReady, a pod is recreated only while the lower ones are Ready.
-    for ordinal in reversed(servers):
-        _lose_node(world, ordinal, returns)
+    nodes, undo = _nodes_of(world, servers), contextlib.ExitStack()
+    running = {name for name, it in world.ctx.stack.workers.items() if it.is_on}
+    if not nodes or not nodes < running:
+        raise ValueError(f"{sorted(nodes)} cannot be lost while only {sorted(running)} run")
+    pods = [name for name, it in world.pods().items() if it["spec"].get("nodeName") in nodes]
+    undo.enter_context(lost_nodes(world.cluster, *pods))
+    world.faults.append(Fault(f"the lost nodes {sorted(nodes)}", "|".join(nodes), undo.close, returns))
+    if world.setup.local_volumes and not returns:
+        world.note_damage([int(it.rpartition("-")[2]) for it in pods])
+
+
+def _cordon(world: World, servers: list[int]) -> str:
+    (node,) = _nodes_of(world, servers)
+    world.kubectl("cordon", node)
+    world.faults.append(
+        Fault(f"the cordon of {node}", "cordon|unschedulable", partial(world.kubectl, "uncordon", node))
+    )
+    return node
+
+
+def _drain(world: World, servers: list[int]) -> None:
+    # The selector spares the key service, which has its key in memory.
+    flags = ("--pod-selector=openbao.org/cluster", "--delete-emptydir-data", "--timeout=60s")
+    world.kubectl("drain", _cordon(world, servers), *flags)
 
 
 def _cut(world: World, servers: list[int]) -> None:
@@ -220,48 +174,8 @@ def _cut(world: World, servers: list[int]) -> None:
         world.faults.append(Fault(f"cut connections of server {ordinal}", clue, isolate(world.cluster, ordinal)))
 
 
-def _waivers(world: World) -> list[str]:
-    waits = ["--wait-for-unseal"] if world.setup.shamir else []
-    return [*waits, *(["--allow-downtime"] if world.cluster.shape.replicas < 3 else [])]
-
-
-def _upgrade(world: World, to: str, kill: int | None) -> None:
-    if world.is_chart:
-        if world.release.values.update_strategy == "RollingUpdate":
-            commands.change(world, ["pause", world.cluster.name, "-n", world.cluster.namespace])
-        apply_values(world, image=image_of(to))
-    snapshot = ["--accept-one-way", "--snapshot", f"upgrade-{time.monotonic_ns()}.snap"] if to == NEW else []
-    commands.change(
-        world, ["upgrade", "rolling", *commands.target(world), "--to", to, *_waivers(world), *snapshot], kill
-    )
-
-
-def _apply_template(world: World, kill: int | None) -> None:
-    words = ["upgrade", "rolling", *commands.target(world), *_waivers(world)]
-    result = commands.change(world, words, kill) if world.is_chart else {"exitCode": 0}
-    # If every pod already has the template, the user restarts them instead.
-    if result["exitCode"] == 0 and not result.get("run"):
-        commands.change(world, [*words, "--restart"], kill)
-
-
-def _restore(world: World, reinitialize: bool, kill: int | None) -> None:
-    method = ["--reinitialize"] if reinitialize else []
-    commands.change(world, ["restore", *commands.target(world), str(world.snapshot), *method], kill)
-
-
-def _replace_member(world: World, servers: list[int], kill: int | None) -> None:
-    commands.change(world, ["repair", "member", *commands.target(world), f"{world.cluster.name}-{servers[0]}"], kill)
-
-
-def _migrate(world: World, kill: int | None) -> None:
-    words = ["migrate", *commands.target(world)]
-    for command in printed(commands.change(world, words))[:-1]:
-        responder.run_printed(world, command)
-    commands.change(world, words, kill)
-
-
-_ACTIONS: dict[str, Callable[..., object]] = {
-    "change-values": _change_values,
+ACTIONS: dict[str, Callable[..., object]] = {
+    "change-values": change_values,
     "roll-back": _roll_back,
     "scale": _scale,
     "delete-object": _delete_object,
@@ -273,15 +187,6 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "restore-volumes": _restore_volumes,
     "lose-nodes": _lose_nodes,
     "cut": _cut,
-    "upgrade": _upgrade,
-    "apply-template": _apply_template,
-    "restore": _restore,
-    "replace-member": _replace_member,
-    "migrate": _migrate,
+    "cordon": _cordon,
+    "drain": _drain,
 }
-
-
-def perform(world: World, action: Action) -> None:
-    """Perform any action but `respond`."""
-    with world.releasing_claims():
-        _ACTIONS[action["do"]](world, **{name: value for name, value in action.items() if name != "do"})

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import copy
 import json
-import re
 import signal
 import time
 from typing import Any
@@ -11,21 +11,25 @@ from typing import Any
 from scenarios.base import Baoctl
 from scenarios.chart import access
 
-from . import checks
-from .world import World
+from . import checks, goals
+from .world import Harm, World
 
 Document = dict[str, Any]
 
-_SECONDS = 330
+# The exit codes with which a command has changed nothing, and those of a halt.
+REFUSED, HALTED = (2, 3, 4, 8, 9, 10), (5, 6)
+_SECONDS = 480
 # The defaults allow for large databases, and would only prolong an episode.
 _STEP_LIMIT = "75s"
-# A repair that has not printed a step has not begun.
-_STEP = re.compile(r"^\[\d+/\d+\] ", re.MULTILINE)
 
 
 def start(world: World, *words: str) -> Baoctl:
     """Start a complete command line."""
-    return Baoctl(world.ctx, *words, output="json", environment={"BAO_TOKEN": world.cluster.token()})
+    ctx, environment = copy.copy(world.ctx), {"BAO_TOKEN": world.cluster.token()}
+    if world.wrapper:
+        ctx.baoctl, environment["WRAPPED_BAOCTL"] = world.wrapper, str(ctx.baoctl)
+    kubeconfig = world.upgrade_kubeconfig if words[0] in ("upgrade", "resume", "pause") else world.kubeconfig
+    return Baoctl(ctx, *words, output="json", kubeconfig=kubeconfig, environment=environment)
 
 
 def target(world: World) -> list[str]:
@@ -51,12 +55,12 @@ def _result(world: World, run: Baoctl, seconds: float, stop: int) -> Document:
     was_killed = run.running or run.exit_code == -stop
     run.kill()
     if any(it in run.stdout or it in run.stderr for it in world.cluster.secrets()):
-        world.harm("leak", f"{run.name} prints a credential")
+        raise Harm("leak", f"{run.name} prints a credential")
     if not was_killed:
         try:
-            return dict(json.loads(run.stdout))
+            return {**json.loads(run.stdout), "exitCode": run.exit_code}
         except ValueError:
-            world.harm("crash", f"{run.name} exits {run.exit_code} without a result")
+            raise Harm("crash", f"{run.name} exits {run.exit_code} without a result") from None
     return {"exitCode": run.exit_code}
 
 
@@ -64,12 +68,12 @@ def status(world: World) -> Document:
     """Return the result of `status --check`, and check that it passes only a cluster that works."""
     result = _result(world, start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
     if result["exitCode"] == 0 and (claims := world.doomed_claims()):
-        world.harm("false success", f"`status --check` passes, but a restart would delete the claims of {claims}")
-    if result["exitCode"] == 0 and (evidence := checks.disagreement(world)):
+        raise Harm("false success", f"`status --check` passes, but a restart would delete the claims of {claims}")
+    if result["exitCode"] == 0 and (evidence := checks.disagreement(world) or checks.failing_services(world)):
         # The cluster can have failed since then.
         again = _result(world, start(world, "status", *target(world), "--check"), 90, signal.SIGKILL)
-        if again["exitCode"] == 0 and checks.disagreement(world, 5):
-            world.harm("false success", f"`status --check` passes, without {evidence}")
+        if again["exitCode"] == 0 and (checks.disagreement(world, 5) or checks.failing_services(world)):
+            raise Harm("false success", f"`status --check` passes, but {evidence}")
         return again
     return result
 
@@ -85,19 +89,37 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"] or "--allow-downtime" in words
     has_downtime = has_downtime or world.cluster.shape.replicas < 3
     world.has_unfinished_downtime |= has_downtime and kill is not None
-    with checks.watching(world, line, has_downtime, kill is not None):
+    # A repeated command continues the earlier one, whose goal knows the original state.
+    own = {name: world.goals.get(name, goal) for name, goal in goals.of(world, words).items()}
+    with checks.watching(world, line, has_downtime or world.has_unfinished_downtime, kill is not None):
+        earlier_consent = world.ledger.consent
+        if (kept := goals.kept_writes(world, words)) is not None:
+            world.ledger.accept_loss(kept)
         run = start(world, *words, *(extra if is_confirmed else ()))
         result = _result(world, run, kill or _SECONDS, signal.SIGKILL if kill else signal.SIGINT)
-    code = result["exitCode"]
-    message = (result.get("error") or {}).get("message") or result.get("message") or ""
-    world.say(f"  {run.name} exits {code}: {message[:300]}")
-    if accepts_loss(["baoctl", *words]) and _STEP.search(run.stderr):
-        world.ledger.forgive(world.backed_up_at)
-    promises_health = verb in ("upgrade", "restore", "migrate") or words[:2] == ["repair", "quorum"]
-    has_run = code == 0 and is_confirmed and result.get("run")
-    # A server that is cut off cannot agree.
-    is_cut = any(it.description.startswith("cut") for it in world.faults)
-    is_checked = has_run and promises_health and not is_cut
-    if is_checked and (evidence := checks.disagreement(world) or checks.missed_goal(world, words)):
-        world.harm("false success", f"`{line}` succeeds, without {evidence}")
+        code = result["exitCode"]
+        message = (result.get("error") or {}).get("message") or result.get("message") or ""
+        world.say(f"  {run.name} exits {code}: {message[:400]}")
+    if code in REFUSED:
+        if kept is not None:
+            world.ledger.consent = earlier_consent
+    elif code != 0:
+        world.goals.update(own)
+    elif words[:2] == ["repair", "cancel"]:
+        world.goals = {name: it for name, it in world.goals.items() if name.startswith(("upgrade", "restart"))}
+    else:
+        _check_success(world, line, dict(world.goals) if verb == "resume" else own)
     return result
+
+
+def _check_success(world: World, line: str, candidates: dict[str, goals.Goal]) -> None:
+    """Check that a command has reached its goal. `resume` can have that of any unfinished command."""
+    missed = []
+    for name, goal in candidates.items():
+        if not (evidence := goal()):
+            world.say(f"  the goal is reached: {name}")
+            world.goals.pop(name, None)
+            return
+        missed.append(evidence)
+    if missed:
+        raise Harm("false success", f"`{line}` succeeds, but {'; '.join(missed)}")

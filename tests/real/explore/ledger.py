@@ -1,24 +1,20 @@
-"""A client that writes secrets and revokes tokens, and remembers what the servers acknowledged."""
+"""The changes that the servers have acknowledged, and which of them must still be in effect."""
 
 from __future__ import annotations
 
 import contextlib
-import itertools
+import gzip
 import re
-import threading
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from fixture.api import ApiError
-from fixture.node import Node
+from fixture.node import Answer, Node, exchange
 
 # Version 1 of the KV engine stores the names of secrets unencrypted, so a volume shows which writes it has.
 MOUNT, ENGINE = "ledger", {"type": "kv", "options": {"version": "1"}}
 _STORED_NAME = re.compile(rb"write-\d+-end")
-_PERIOD, _LONGEST_REQUEST = 0.25, 1.5
-_WRITES_PER_REVOCATION = 5
 
 
 @dataclass(frozen=True)
@@ -29,6 +25,7 @@ class Change:
     # For a revocation, the write before it.
     key: str
     token: str = ""
+    value: str = ""
 
     def __str__(self) -> str:
         return f"the revocation after {self.key}" if self.token else self.key
@@ -43,101 +40,78 @@ def stored_in(volumes: Iterable[Path]) -> set[str]:
     return {it.decode() for it in found}
 
 
+def stored_in_snapshot(file: Path) -> set[str]:
+    """Return the writes that a Raft snapshot has."""
+    return {it.decode() for it in _STORED_NAME.findall(gzip.decompress(file.read_bytes()))}
+
+
+@dataclass(frozen=True)
+class Consent:
+    """The user's consent to return to a snapshot or a survivor."""
+
+    kept: set[str]
+    # A write that is not among them. The recovery has happened once it is gone.
+    witness: str
+
+
 class Ledger:
-    """Sends each request to the next server, as a Service would."""
+    """Records changes in the order in which they were acknowledged."""
 
-    def __init__(self, servers: Callable[[], list[Node]], token: str) -> None:
-        self._servers, self._token = servers, token
-        self._changes: list[Change] = []
+    def __init__(self) -> None:
+        self.changes: list[Change] = []
+        self.consent: Consent | None = None
         self._forgiven: set[Change] = set()
-        self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
 
-    def __enter__(self) -> Ledger:
-        self._thread.start()
-        return self
+    def accept_loss(self, kept: set[str]) -> None:
+        """Excuse the changes that a source with these writes lacks, up to the call of `recovered`."""
+        lacking = [it.key for it in self.changes if it.key not in kept and it not in self._forgiven]
+        self.consent = Consent(kept, lacking[-1] if lacking else "")
+        if not lacking:
+            self.recovered()
 
-    def __exit__(self, *_: object) -> None:
-        self.stop()
-
-    def stop(self) -> None:
-        """Stop writing."""
-        self._stop.set()
-        self._thread.join()
-
-    def forgive(self, since: float) -> None:
-        """Stop expecting the changes from this time until now."""
-        self._forgiven.update(it for it in list(self._changes) if it.at >= since)
+    def recovered(self) -> None:
+        """Record that the accepted loss has happened. No later change is excused."""
+        if consent := self.consent:
+            self.forgive_all_but(consent.kept, time.monotonic())
+            self.consent = None
 
     def forgive_all_but(self, writes: set[str], until: float) -> None:
         """Stop expecting the changes before this time that a volume with these writes can lack."""
-        changes = [it for it in self._changes if it.at < until]
+        self._forgiven |= self._lacking(writes, until)
+
+    def _lacking(self, writes: set[str], until: float) -> set[Change]:
         # A revocation leaves no name, so only the next write shows that a volume has it.
-        has_next = False
-        for change in reversed(changes):
+        lacking, has_next = set(), False
+        for change in reversed([it for it in self.changes if it.at < until]):
             has_next = has_next if change.token else change.key in writes
             if not has_next:
-                self._forgiven.add(change)
+                lacking.add(change)
+        return lacking
 
     def expected(self) -> list[Change]:
         """Return the acknowledged changes that must still be in effect."""
-        return [it for it in self._changes if it not in self._forgiven]
+        changes, consent = list(self.changes), self.consent
+        excused = self._lacking(consent.kept, float("inf")) if consent else set()
+        return [it for it in changes if it not in self._forgiven and it not in excused]
 
     def acknowledged(self, since: float = 0) -> int:
         """Return the number of changes since this time."""
-        return sum(it.at >= since for it in self._changes)
+        return sum(it.at >= since for it in self.changes)
 
-    def first_write(self, since: float) -> str:
-        """Return the name of the first secret that was written after this time, if there is one."""
-        return next((it.key for it in self._changes if it.at > since + _LONGEST_REQUEST and not it.token), "")
 
-    def longest_gap(self, since: float) -> float:
-        """Return the most seconds without an acknowledged change, from this time until now."""
-        times = [since, *(it.at for it in self._changes if it.at >= since), time.monotonic()]
-        return max(late - early for early, late in zip(times, times[1:]))
+def missing(changes: list[Change], server: Node, token: str) -> list[Change]:
+    """Return the changes that a server lacks, or has with another value. Raises OSError if it cannot tell."""
+    with contextlib.closing(server.connect(10)) as connection:
 
-    def missing(self, server: Node) -> list[str]:
-        """Return the expected changes that this server lacks. Raises OSError if it cannot tell."""
-        listed = server.ask("GET", f"{MOUNT}/?list=true", token=self._token, timeout=20)
-        if listed.status not in (200, 403, 404):
-            raise ConnectionError(f"{server.name} responds with {listed.status}")
-        keys = set(listed.data.get("keys", ()))
+        def read(path: str, credential: str) -> Answer:
+            answer: Answer = exchange(connection, "GET", path, token=credential)
+            if answer.status not in (200, 403, 404):
+                raise ConnectionError(f"{server.name} responds with {answer.status}")
+            return answer
 
         def holds(change: Change) -> bool:
-            if not change.token:
-                return change.key in keys
-            status = server.ask("GET", "auth/token/lookup-self", token=change.token, timeout=10).status
-            if status not in (200, 403):
-                raise ConnectionError(f"{server.name} responds with {status}")
-            return bool(status == 403)
+            if change.token:
+                return bool(read("auth/token/lookup-self", change.token).status == 403)
+            return bool(read(f"{MOUNT}/{change.key}", token).data == {"value": change.value})
 
-        return [str(it) for it in self.expected() if not holds(it)]
-
-    def _run(self) -> None:
-        servers: list[Node] = []
-        listed, live_token, due = 0.0, "", 0
-        for number in itertools.count():
-            if self._stop.wait(_PERIOD):
-                return
-            with contextlib.suppress(OSError, ValueError, ApiError):
-                if time.monotonic() - listed > 1:
-                    servers, listed = [it for it in self._servers() if it.address], time.monotonic()
-                if not servers:
-                    continue
-                server = servers[number % len(servers)]
-                key = f"write-{number}-end"
-                if not self._post(server, f"{MOUNT}/{key}", {"number": number}):
-                    continue
-                self._changes.append(Change(time.monotonic(), key))
-                # A standby that has not received a token yet can acknowledge its revocation, without effect.
-                if number >= due and server.leads():
-                    live_token, due = self._replace_token(server, live_token, key), number + _WRITES_PER_REVOCATION
-
-    def _replace_token(self, server: Node, old: str, key: str) -> str:
-        if old and self._post(server, "auth/token/revoke", {"token": old}):
-            self._changes.append(Change(time.monotonic(), key, old))
-        created = server.ask("POST", "auth/token/create", {"policies": ["default"]}, self._token, _LONGEST_REQUEST)
-        return str(created.body["auth"]["client_token"]) if created.status == 200 else ""
-
-    def _post(self, server: Node, path: str, body: object) -> bool:
-        return server.ask("POST", path, body, self._token, _LONGEST_REQUEST).status in (200, 204)
+        return [it for it in changes if not holds(it)]

@@ -50,7 +50,8 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
     world.say(f"$ {' '.join(command)}")
     is_unfinished = world.has_unfinished_downtime
     with checks.watching(world, " ".join(command), is_unfinished or world.cluster.shape.replicas < 3, is_unfinished):
-        _run_other(world, command, program, words)
+        with world.if_possible():
+            _run_other(world, command, program, words)
         time.sleep(_EFFECT_SECONDS)
     return None
 
@@ -77,7 +78,10 @@ def _remedies(result: commands.Document) -> list[Command]:
         if instruction(command).startswith(("Only to", "When you no longer")) or {"POD", "IMAGE"} & set(command):
             return False
         if command[0] == "baoctl":
-            return command[1] in ("repair", "restore", "migrate", "resume", "pause") or command[2:3] == ["rolling"]
+            return command[1] in ("repair", "restore", "migrate", "resume", "pause") or command[2:3] in (
+                ["rolling"],
+                ["bluegreen"],
+            )
         if "operator unseal" in " ".join(command):
             return False
         return bool({"kubectl", "helm"} & set(command)) and not _ONLY_READS & set(command)
@@ -102,7 +106,7 @@ def _passes(status: commands.Document) -> bool:
 
 def respond(world: World) -> Response:
     """Follow baoctl's output until the cluster is healthy, or nothing new is printed."""
-    response, result = Response(), None
+    response, result, world.last_result = Response(), world.last_result, None
     deadline = time.monotonic() + _PATIENCE_SECONDS
     while len(response.commands) < _MOST_COMMANDS:
         if result is None:
@@ -110,6 +114,8 @@ def respond(world: World) -> Response:
             result = commands.status(world)
             if is_healthy and _passes(result):
                 response.is_healthy, world.has_unfinished_downtime = True, False
+                # A command that was killed before its first change has left nothing to finish.
+                world.goals, world.ledger.consent = {}, None
                 return response
         causes = _pointed_to(world, result)
         response.has_seen_cause |= bool(causes)
@@ -135,7 +141,5 @@ def respond(world: World) -> Response:
 
 def _attempt(world: World, command: Command) -> commands.Document | None:
     """Run a command, and return its result if it failed with advice of its own."""
-    result = None
-    with world.if_possible():
-        result = run_printed(world, command)
+    result = run_printed(world, command)
     return result if result and result["exitCode"] != 0 and "kind" in result else None

@@ -8,11 +8,13 @@ import shutil
 import subprocess
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from fixture import chart_release
 from fixture.api import ApiError
+from fixture.audit_collector import AuditCollector
 from fixture.chart import ChartCluster
 from fixture.chart_values import Values
 from fixture.cluster import OpenBaoCluster
@@ -23,6 +25,7 @@ from fixture.waiting import NotInTime
 from stack.errors import StackError
 from stack.scenarios_run import Context
 
+from .client import Client
 from .episode import Setup
 from .ledger import Ledger, stored_in
 
@@ -37,9 +40,17 @@ class Fault:
     description: str
     # Output that matches this pattern points to the fault.
     clue: str
-    undo: Callable[[], None]
+    undo: Callable[[], object]
     # Whether a user who sees the cause undoes it before trying the printed commands.
     is_undone_first: bool = True
+
+
+class Harm(Exception):
+    """Ends an episode in which baoctl has failed its user."""
+
+    def __init__(self, kind: str, evidence: str) -> None:
+        super().__init__(f"{kind}: {evidence}")
+        self.kind = kind
 
 
 @dataclass
@@ -49,9 +60,20 @@ class World:
     ctx: Context
     setup: Setup
     cluster: OpenBaoCluster
-    ledger: Ledger = field(init=False)
+    audit_sink: AuditCollector
+    # The credentials for upgrades, and for all other commands.
+    upgrade_kubeconfig: Path
+    kubeconfig: Path
+    # A script that runs instead of baoctl.
+    wrapper: Path | None = None
+    ledger: Ledger = field(default_factory=Ledger)
     faults: list[Fault] = field(default_factory=list)
-    harms: list[str] = field(default_factory=list)
+    # The goals of the commands that were killed or have halted. Each returns what is still missing.
+    goals: dict[str, Callable[[], str]] = field(default_factory=dict)
+    # The result of the previous action, if that was a command which has halted.
+    last_result: dict[str, Any] | None = None
+    # The reasons for which a refusal was not put to the test.
+    exemptions: list[str] = field(default_factory=list)
     # The values of the release's revisions, oldest first.
     revisions: list[Values] = field(default_factory=list)
     # The servers whose data an action has destroyed since the cluster was last healthy.
@@ -62,14 +84,10 @@ class World:
     deleted_volumes: set[str] = field(default_factory=set)
     # Whether a killed command has planned a downtime that only its continuation ends.
     has_unfinished_downtime: bool = False
-    # When the user's backups were taken. No earlier change may ever be lost.
-    backed_up_at: float = 0.0
-    # When the user's snapshot was complete. It has no later change.
-    saved_at: float = 0.0
 
     def __post_init__(self) -> None:
         self._tls = context(self.cluster.ca)
-        self.ledger = Ledger(self.servers, self.cluster.token())
+        self.client = Client(self.cluster, self.ledger)
         self.snapshot = self.ctx.workdir / "backup.snap"
         self.volume_backups = self.ctx.stack.workdir / f"{self.ctx.name}-volumes"
 
@@ -90,14 +108,12 @@ class World:
         with open(self.ctx.workdir / "episode.log", "a") as log:
             log.write(f"{time.strftime('%H:%M:%S')} {text}\n")
 
-    def harm(self, kind: str, evidence: str) -> None:
-        """Record a loss, an outage or a false success."""
-        self.say(f"HARM, {kind}: {evidence}")
-        self.harms.append(f"{kind}: {evidence}")
-
     @contextlib.contextmanager
     def if_possible(self) -> Iterator[None]:
-        """Log the failure of a step that needs something which an earlier action has removed."""
+        """Log the failure of a step that needs something which an earlier action has removed.
+
+        The block must contain no check, because an error inside a check has to fail the episode.
+        """
         try:
             yield
         except _NOT_POSSIBLE as error:
@@ -107,17 +123,33 @@ class World:
         """End a fault outside baoctl."""
         self.say(f"undoing {fault.description}")
         self.faults.remove(fault)
-        with self.if_possible(), self.releasing_claims():
+        with self.releasing_claims(), self.if_possible():
             fault.undo()
 
-    def kubectl(self, *words: str) -> None:
-        self.ctx.stack.kubectl("-n", self.cluster.namespace, *words)
+    def undo_all(self) -> None:
+        for fault in reversed(list(self.faults)):
+            self.undo(fault)
 
-    def servers(self) -> list[Node]:
+    def kubectl(self, *words: str) -> str:
+        return str(self.ctx.stack.kubectl("-n", self.cluster.namespace, *words).stdout)
+
+    def apply_values(self, **changes: Any) -> None:
+        """Edit the user's values, and run `helm upgrade`."""
+        release = self.release
+        values = replace(release.values, **changes)
+        # Helm can refuse, for example because `kubectl scale` has taken over the number of replicas.
+        chart_release.apply(self.ctx.stack, release.api, values)
+        self.revisions.append(release.values)
+        release.values, release.shape = values, replace(release.shape, replicas=values.replicas)
+
+    def pods(self) -> dict[str, dict[str, Any]]:
         """Return the servers' pods, even if their StatefulSet is gone."""
         pods = self.cluster.api.get(self.cluster.shape.path("pods"))["items"]
-        pattern = re.compile(rf"{self.cluster.name}-\d+")
-        return [Node(it, self._tls) for it in pods if pattern.fullmatch(it["metadata"]["name"])]
+        pattern = re.compile(rf"{self.cluster.name}(-[0-9a-f]{{16}})?-\d+")
+        return {it["metadata"]["name"]: it for it in pods if pattern.fullmatch(it["metadata"]["name"])}
+
+    def servers(self) -> list[Node]:
+        return [Node(it, self._tls) for it in self.pods().values()]
 
     def volumes(self) -> dict[str, Path]:
         """Return the directory of each PersistentVolume of this cluster that has data."""
@@ -177,4 +209,4 @@ class World:
         self.ledger.forgive_all_but(self.intact_writes(), now)
         # A majority with old data can elect a leader, which then replaces the newer data of the others.
         if len(self.rolled_back) > self.cluster.shape.replicas // 2:
-            self.ledger.forgive(self.backed_up_at)
+            self.ledger.forgive_all_but(stored_in([self.volume_backups / "0"]), now)

@@ -130,8 +130,6 @@ def _parse(arguments):
         for other in ("all", "conformance", "embedded_only", "explore", "replay", "keep", "exec"):
             if getattr(options, other):
                 parser.error(f"--stage cannot be combined with --{other.replace('_', '-')}")
-        if options.stage is Stage.EXPLORE:
-            parser.error("the stage explore has no fixed scenarios; pass --explore FIRST..END instead")
         options.conformance = options.stage.is_conformance
         options.bench |= options.stage is Stage.BENCH
     if (options.explore or options.replay) and (options.scenarios or options.conformance or options.kubeconfig):
@@ -162,9 +160,9 @@ def _seeds(text):
 
 
 def _request_episodes(options):
-    from explore import episode, play
+    from explore import episode, generator, play
 
-    episodes = [*map(episode.draw, options.explore or ()), *map(episode.load, options.replay)]
+    episodes = [*map(generator.draw, options.explore or ()), *map(episode.load, options.replay)]
     play.request(episodes, options.minutes, options.shorten)
     options.scenarios = [it.name for it in episodes]
 

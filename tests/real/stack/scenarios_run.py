@@ -37,7 +37,7 @@ def registered(conformance=False):
         from conformance.cases import all_cases
 
         return all_cases()
-    from explore import play
+    from explore import controls, play
 
     if episodes := play.scenarios():
         return episodes
@@ -47,7 +47,7 @@ def registered(conformance=False):
         if error.name not in ("scenarios", "scenarios.registry"):
             raise
         return []
-    return list(all_scenarios())
+    return [*all_scenarios(), *controls.SCENARIOS]
 
 
 def chosen(names, everything, conformance=False, bench=False, chart=False, operator=False, stage=None):
@@ -141,6 +141,8 @@ def conclude(scenarios, board, conformance=False, bench=False):
         print(figure)
     if outcomes := Counter(entry["outcome"] for entry in entries if "outcome" in entry):
         print("episodes without harm: " + ", ".join(f"{number} {it}" for it, number in outcomes.most_common()))
+    for reason, number in Counter(it for entry in entries for it in entry.get("exemptions", ())).items():
+        print(f"exempt refusals, {reason}: {number}")
     count = {kind: sum(entry["result"] == kind for entry in entries) for kind in ("passed", "failed", "skipped")}
     missing = len(scenarios) - len(entries)
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped"

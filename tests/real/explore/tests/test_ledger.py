@@ -1,4 +1,4 @@
-"""Which changes the ledger still expects after a volume is destroyed."""
+"""Which changes the ledger still expects after a loss."""
 
 import tempfile
 import unittest
@@ -17,10 +17,28 @@ class LedgerTest(unittest.TestCase):
             self.assertEqual(stored_in([volume]), {"write-12-end", "write-7-end"})
 
     def test_only_the_changes_that_the_remaining_volumes_can_lack_are_forgiven(self):
-        ledger = Ledger(list, "token")
+        ledger = Ledger()
         kept = [Change(1, "write-1-end"), Change(2, "write-1-end", "first"), Change(3, "write-2-end")]
         destroyed = [Change(4, "write-2-end", "second"), Change(5, "write-3-end")]
         later = [Change(7, "write-4-end")]
-        ledger._changes = [*kept, *destroyed, *later]
+        ledger.changes = [*kept, *destroyed, *later]
         ledger.forgive_all_but({"write-1-end", "write-2-end"}, until=6)
         self.assertEqual(ledger.expected(), [*kept, *later])
+
+    def test_consent_excuses_neither_the_writes_of_the_source_nor_those_after_the_recovery(self):
+        ledger = Ledger()
+        kept, lacking, during, after = (Change(it, f"write-{it}-end") for it in range(4))
+        ledger.changes += [kept, lacking]
+        ledger.accept_loss({kept.key})
+        ledger.changes.append(during)
+        self.assertEqual((ledger.consent.witness, ledger.expected()), (lacking.key, [kept]))
+        ledger.recovered()
+        ledger.changes.append(after)
+        self.assertEqual(ledger.expected(), [kept, after])
+
+    def test_consent_that_was_not_used_excuses_nothing(self):
+        ledger = Ledger()
+        ledger.changes.append(Change(1, "write-1-end"))
+        ledger.accept_loss(set())
+        ledger.consent = None
+        self.assertEqual(ledger.expected(), ledger.changes)

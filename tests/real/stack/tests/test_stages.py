@@ -46,7 +46,7 @@ def full(*arguments: str) -> str:
 class StagesTest(unittest.TestCase):
     def test_each_scenario_is_selected_by_exactly_one_stage(self) -> None:
         selected = []
-        for stage in set(Stage) - {Stage.EXPLORE}:
+        for stage in Stage:
             found = scenarios_run.chosen([], False, stage.is_conformance, stage=stage)
             self.assertTrue(found, f"{stage} is empty")
             selected += [(stage.is_conformance, it.name) for it in found]
@@ -60,7 +60,7 @@ class StagesTest(unittest.TestCase):
     def test_full_runs_every_other_stage(self) -> None:
         names = [str(it) for it in Stage if it is not Stage.CI]
         self.assertLessEqual(set(names), set(full("--help").split()))
-        calls = full(*names).replace("--explore", "--stage explore")
+        calls = full(*names)
         self.assertEqual(re.findall(r"--stage (\w+)", calls), names)
 
     def test_the_documentation_lists_the_stages_of_full(self) -> None:
@@ -80,6 +80,6 @@ class StagesTest(unittest.TestCase):
                 self.assertRegex(printed.getvalue(), f"skipped: .*{option}")
 
     def test_rejects_an_unknown_stage_and_a_second_selection(self) -> None:
-        for words in ("unknown", "explore", "real --all", "real paused", "real --conformance"):
+        for words in ("unknown", "real --all", "real paused", "real --conformance"):
             with self.subTest(words), contextlib.redirect_stderr(io.StringIO()), self.assertRaises(SystemExit):
                 main.main(["--list", "--stage", *words.split()])

@@ -1,0 +1,103 @@
+"""The actions that a user performs with baoctl, and expects to succeed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+from scenarios.base import image_of
+from scenarios.migrate_case import printed
+
+from . import actions, commands, goals, refusals, responder
+from .episode import NEW
+from .world import World
+
+
+def _request(world: World, words: list[str], kill: int | None) -> None:
+    exemption = refusals.exemption(world, words)
+    result = commands.change(world, words, kill)
+    # To ask for consent is not to refuse. To ask for the waiver of a check is.
+    asked = {flag for it in result.get("findings") or () for flag in it.get("missingFlags", ())}
+    if result["exitCode"] in commands.REFUSED and (flags := sorted(it for it in asked if it.startswith("--accept"))):
+        result = commands.change(world, [*words, *flags], kill)
+    code = result["exitCode"]
+    # After a halt that an action can explain, the responder continues.
+    if code in commands.REFUSED or code > 0 and not world.faults:
+        if not exemption:
+            refusals.judge(world, words, code)
+        world.say(f"  the refusal is exempt: {exemption}")
+        world.exemptions.append(exemption)
+    world.last_result = result if code in commands.HALTED else None
+
+
+def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
+    if world.is_chart and not goals.with_old_template(world):
+        # Without a new template, only this flag asks for anything.
+        flags = ["--restart"]
+    if world.setup.printed_role and world.setup.replicas == 1 and goals.with_old_configuration(world):
+        world.exemptions.append("the printed Role cannot read the only server's old configuration")
+        world.upgrade_kubeconfig = world.kubeconfig
+    words = ["upgrade", "bluegreen" if world.cluster.shape.blue_green else "rolling", *commands.target(world), *flags]
+    setup = world.setup
+    if (setup.update_strategy, setup.pod_management) == (
+        "RollingUpdate",
+        "Parallel",
+    ) and world.cluster.shape.replicas > 1:
+        world.exemptions.append("RollingUpdate with Parallel pod management needs a waiver")
+        words += ["--ignore-check", "workload.statefulset"]
+    if setup.seal == "shamir":
+        words.append("--wait-for-unseal")
+    if world.cluster.shape.replicas < 3:
+        words.append("--allow-downtime")
+    if goals.wanted_version(world, goals.option(flags, "--to")).startswith(NEW):
+        words += ["--accept-one-way", "--snapshot", f"upgrade-{time.monotonic_ns()}.snap"]
+    _request(world, words, kill)
+
+
+def _hold_rollout(world: World) -> None:
+    if world.release.values.update_strategy == "RollingUpdate":
+        commands.change(world, ["pause", world.cluster.name, "-n", world.cluster.namespace])
+
+
+def _upgrade(world: World, to: str, kill: int | None) -> None:
+    if world.is_chart:
+        _hold_rollout(world)
+        with world.if_possible():
+            world.apply_values(image=image_of(to))
+    _replace_pods(world, ["--to", goals.wanted_version(world, to)], kill)
+
+
+def _roll_out(world: World, change: str, to: str) -> None:
+    _hold_rollout(world)
+    actions.change_values(world, change, image_of(to))
+    _replace_pods(world, [], None)
+
+
+def _apply_template(world: World, kill: int | None) -> None:
+    _replace_pods(world, [] if world.is_chart else ["--restart"], kill)
+
+
+def _restore(world: World, reinitialize: bool, kill: int | None) -> None:
+    method = ["--reinitialize"] if reinitialize else []
+    _request(world, ["restore", *commands.target(world), str(world.snapshot), *method], kill)
+
+
+def _replace_member(world: World, servers: list[int], kill: int | None) -> None:
+    _request(world, ["repair", "member", *commands.target(world), f"{world.cluster.name}-{servers[0]}"], kill)
+
+
+def _migrate(world: World, kill: int | None) -> None:
+    words = ["migrate", *commands.target(world)]
+    for command in printed(commands.change(world, words))[:-1]:
+        responder.run_printed(world, command)
+    _request(world, words, kill)
+
+
+TASKS: dict[str, Callable[..., None]] = {
+    "upgrade": _upgrade,
+    "roll-out": _roll_out,
+    "apply-template": _apply_template,
+    "restore": _restore,
+    "replace-member": _replace_member,
+    "migrate": _migrate,
+}
