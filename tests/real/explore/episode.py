@@ -117,6 +117,8 @@ def parse(name: str, text: str) -> Episode:
         if value not in _CHOICES.get(key, (value,)):
             raise ValueError(f"{key} is {value!r}, which is none of these: {', '.join(map(str, _CHOICES[key]))}")
     setup = Setup(**document["setup"])
+    if mistyped := [it.name for it in fields(Setup) if type(getattr(setup, it.name)) is not type(it.default)]:
+        raise ValueError(f"settings of the wrong type: {', '.join(mistyped)}")
     if setup.nodes == 1 and (setup.network_policy or any(it["do"] == "lose-nodes" for it in document["actions"])):
         raise ValueError("network_policy and lose-nodes require three nodes")
     return Episode(name, setup, tuple(document["actions"]), outcome)

@@ -42,6 +42,7 @@ class EpisodeTest(unittest.TestCase):
             ('{"setup": {}, "actions": [{"do": "scale"}]}', "arguments: replicas"),
             ('{"setup": {"seal": "hsm"}, "actions": []}', "none of these: static"),
             ('{"setup": {"network_policy": true}, "actions": []}', "three nodes"),
+            ('{"setup": {"tls": "false"}, "actions": []}', "wrong type: tls"),
         ):
             with self.assertRaisesRegex(ValueError, reason):
                 episode.parse("replay", text)
