@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{cluster_ids, members, start_steps_done};
+use super::{members, start_steps_done};
 use crate::model::{
     blocker::Blocker,
     names::PodName,
@@ -72,7 +72,7 @@ pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
 
 /// The running servers of the claimant's cluster that its Raft configuration no longer lists.
 fn former_members(observed: &Observation) -> Vec<PodName> {
-    let id = |pod: &PodName| cluster_ids::of(observed.node(pod)?);
+    let id = |pod: &PodName| observed.node(pod)?.health.known()?.cluster_id.as_deref();
     let own = sole_claimant(observed).and_then(|it| id(&it.pod.name));
     let pods = observed
         .voters
