@@ -135,7 +135,7 @@ def shamir(ctx: Context) -> Entry:
             dialogue.answer("Token for", user.root)
             dialogue.answer("unseal each new pod?", "y")
             dialogue.answer("Snapshot file:", "")
-            dialogue.read_to("trial: starting pod")
+            dialogue.read_to("trial: a throwaway")
             dialogue.apply_values(cluster)
             plan = dialogue.answer(_CONFIRMATION, TO).split("preflight:")[-1]
             output = user.finish(dialogue)
