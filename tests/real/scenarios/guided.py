@@ -137,7 +137,7 @@ def shamir(ctx: Context) -> Entry:
             dialogue.answer("Snapshot file:", "")
             dialogue.read_to("trial: a throwaway")
             dialogue.apply_values(cluster)
-            plan = dialogue.answer(_CONFIRMATION, TO).split("preflight:")[-1]
+            plan = dialogue.answer(_CONFIRMATION, TO).split("Your values are applied.")[1]
             output = user.finish(dialogue)
         rows = len(plan.splitlines())
         check(rows <= _PLAN_ROWS, f"the plan has {rows} rows")
