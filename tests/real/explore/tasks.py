@@ -8,7 +8,7 @@ from collections.abc import Callable
 from scenarios.base import image_of
 from scenarios.migrate_case import printed
 
-from . import actions, commands, goals, refusals, responder
+from . import actions, checks, commands, goals, refusals, responder
 from .episode import NEW
 from .world import World
 
@@ -83,7 +83,12 @@ def _restore(world: World, reinitialize: bool, kill: int | None) -> None:
 
 
 def _replace_member(world: World, servers: list[int], kill: int | None) -> None:
-    _request(world, ["repair", "member", *commands.target(world), f"{world.cluster.name}-{servers[0]}"], kill)
+    pod = f"{world.cluster.name}-{servers[0]}"
+    if checks.is_healthy(world, 5) and world.cluster.leader() == pod:
+        world.exemptions.append("the leader must step down before it is replaced")
+        world.cluster.step_down()
+        world.cluster.settle()
+    _request(world, ["repair", "member", *commands.target(world), pod], kill)
 
 
 def _migrate(world: World, kill: int | None) -> None:
