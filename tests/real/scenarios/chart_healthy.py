@@ -6,7 +6,7 @@ import shlex
 
 from stack.scenarios_run import Context
 
-from .base import NAME, Scenario, Stage, check, entry, image_of
+from .base import NAME, ON, Scenario, Stage, check, entry, image_of
 from .chart import ca_file, run_on
 from .chart_case import FROM, TO, Entry, installed, pending, refused, upgrades
 from .chart_disturbed import roll, stopped
@@ -22,14 +22,16 @@ def config_only(ctx: Context) -> Entry:
     cluster.helm_upgrade(extra_config='log_level = "debug"\n')
     first = roll(ctx, cluster).finish(seconds=60)
     check(pod_uids(cluster) == pods, "a pod was replaced without --restart")
-    check("--restart" in (first.result["message"] or ""), f"--restart is not suggested: {first.result['message']}")
+    (step,) = first.result["nextSteps"]
+    command = step["command"]["args"]
+    check(command == ["upgrade", "rolling", *ON, _PLAIN, "--restart"], f"the next step is {command}")
 
-    result = upgrades(ctx, cluster, _PLAIN, "--restart", earlier=[first])
+    result = upgrades(ctx, cluster, *command[-2:], earlier=[first])
     for server in cluster.nodes():
         level = server.ask("GET", "sys/config/state/sanitized", token=cluster.token()).data["log_level"]
         check(level == "debug", f"{server.name} runs with log level {level!r}")
     last = roll(ctx, cluster).finish(seconds=60)
-    check("--restart" not in (last.result["message"] or ""), f"--restart is still suggested: {last.result['message']}")
+    check("--restart" not in str(last.result), f"--restart is still suggested: {last.result}")
     return result
 
 

@@ -93,10 +93,10 @@ def own_cluster(ctx):
         finally:
             cluster.cordon(False)
         until(lambda: _founded(colours), 60, f"{green.pods()[0]} leads a cluster of its own")
-        run.finish(expect=5)
+        run.finish(expect=6)
         halted(colours, run, before, "ForeignNode", "NotMember")
         # Asked for by name, it is no other.
-        again = promote(ctx).finish(expect=5)
+        again = promote(ctx).finish(expect=6)
         halted(colours, again, before, "ForeignNode", "NotMember")
         last = abort(ctx).finish()
         check(colours.serving(colours.blue) == before, f"{before} became {colours.serving(colours.blue)}")
