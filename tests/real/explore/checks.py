@@ -6,6 +6,7 @@ import contextlib
 import secrets
 import time
 from collections.abc import Callable, Collection, Iterator
+from dataclasses import dataclass
 from functools import partial
 
 from fixture.node import Node, Refused
@@ -150,14 +151,21 @@ def keeping_volumes(world: World, culprit: str) -> Iterator[None]:
         raise Harm("loss", f"{culprit} destroyed the volumes {sorted(destroyed)}")
 
 
+@dataclass
+class Watch:
+    """Whether a command may leave the cluster down until the user continues it."""
+
+    may_stay_down: bool
+
+
 @contextlib.contextmanager
-def watching(world: World, command: str, has_downtime: bool, is_unfinished: bool) -> Iterator[None]:
+def watching(world: World, command: str, has_downtime: bool, is_unfinished: bool) -> Iterator[Watch]:
     """Check that a command destroys no volume, and interrupts a serving cluster only as planned."""
     was_serving, began = is_serving(world, 5), time.monotonic()
     was_healthy = sum(it.ready for it in unsealed(world)) == world.cluster.shape.replicas
     with keeping_volumes(world, f"`{command}`"):
-        yield
-    if not was_serving or has_downtime and is_unfinished:
+        yield (watch := Watch(has_downtime and is_unfinished))
+    if not was_serving or watch.may_stay_down:
         return
     service = world.client.services[0]
     if not is_serving(world, _INTERRUPTION_SECONDS):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import json
+import re
 import signal
 import time
 from typing import Any
@@ -91,7 +92,7 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     world.has_unfinished_downtime |= has_downtime and kill is not None
     # A repeated command continues the earlier one, whose goal knows the original state.
     own = {name: world.goals.get(name, goal) for name, goal in goals.of(world, words).items()}
-    with checks.watching(world, line, has_downtime or world.has_unfinished_downtime, kill is not None):
+    with checks.watching(world, line, has_downtime or world.has_unfinished_downtime, kill is not None) as watch:
         earlier_consent = world.ledger.consent
         if (kept := goals.kept_writes(world, words)) is not None:
             world.ledger.accept_loss(kept)
@@ -100,6 +101,9 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
         code = result["exitCode"]
         message = (result.get("error") or {}).get("message") or result.get("message") or ""
         world.say(f"  {run.name} exits {code}: {message[:400]}")
+        if code in HALTED and has_downtime and _warned_of_failing_container(world, run.stderr):
+            world.exemptions.append("a new container fails without a spare server, after a warning that names it")
+            watch.may_stay_down = True
     if code in REFUSED:
         if kept is not None:
             world.ledger.consent = earlier_consent
@@ -110,6 +114,12 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     else:
         _check_success(world, line, dict(world.goals) if verb == "resume" else own)
     return result
+
+
+def _warned_of_failing_container(world: World, output: str) -> bool:
+    # A trial must not run arbitrary containers, so a warning before the plan is all that baoctl can give.
+    warning = " ".join(re.findall(r"config\.untested .*", output.partition("plan for")[0]))
+    return any(it.description.startswith("values with failing-") and re.search(it.clue, warning) for it in world.faults)
 
 
 def _check_success(world: World, line: str, candidates: dict[str, goals.Goal]) -> None:
