@@ -10,12 +10,16 @@ from .episode import ARGUMENTS, DEAD_END, NEW, OBJECTS, OLD, PATCH, TOO_MANY_COM
 
 _HELM_ONLY = {"change-values", "roll-back", "scale", "delete-object"}
 _WEIGHTS = {"change-values": 2, "delete-pods": 2, "upgrade": 4, "lose-nodes": 6, "drain": 4, "corrupt": 2, "erase": 2}
+# The actions that a batch could otherwise lack, by the seed's remainder of 15.
+_REQUIRED = {1: "lose-nodes", 3: "migrate", 8: "restore", 11: "lose-nodes"}
 
 
 def draw(seed: int) -> Episode:
     """Return the episode of a seed. Of any 15 consecutive seeds, nine are planned changes, and five have one server."""
     rng, is_single = random.Random(seed), seed % 3 == 0
     setup, actions = (_planned_change if seed % 5 in (0, 2, 4) else _incident)(rng, is_single)
+    while (required := _REQUIRED.get(seed % 15)) and all(it["do"] != required for it in actions):
+        setup, actions = _incident(rng, is_single)
     has_three_faults = sum(it["do"] != "respond" for it in actions) >= 3
     return Episode(f"explore-{seed}", setup, tuple(actions), DEAD_END if has_three_faults else TOO_MANY_COMMANDS)
 
@@ -48,7 +52,8 @@ def _incident(rng: random.Random, is_single: bool) -> tuple[Setup, list[Action]]
             actions.append({"do": "respond"})
         (kind,) = rng.choices(kinds, [_WEIGHTS.get(it, 1) for it in kinds])
         actions.append(_action(rng, setup, kind))
-    return setup, actions
+    fits = 1 < setup.replicas <= setup.nodes and all(it["do"] != "scale" for it in actions)
+    return replace(setup, anti_affinity=fits and rng.random() < 0.6), actions
 
 
 def _setup(rng: random.Random, platform: str, is_single: bool) -> Setup:

@@ -27,7 +27,10 @@ def of(world: World, words: list[str]) -> dict[str, Goal]:
     if words[0] == "upgrade":
         old = [it.uid for it in world.servers()] if "--restart" in words else []
         version = option(words, "--to")
-        return {f"restart {version}" if old else f"upgrade {version}": partial(rolled_out, world, version, old)}
+        snapshot = option(words, "--snapshot") if old or _other_versions(world, version) else ""
+        earlier = set(world.ledger.changes)
+        name = f"restart {version}" if old else f"upgrade {version}"
+        return {name: lambda: rolled_out(world, version, old) or _saved(world, snapshot, earlier)}
     if words[0] == "restore":
         kept = kept_writes(world, words) or set()
         later = [it for it in world.ledger.changes if not it.token and it.key not in kept]
@@ -93,15 +96,32 @@ def outdated(world: World) -> list[str]:
     return with_old_template(world) or with_old_configuration(world)
 
 
-def rolled_out(world: World, requested: str, old_uids: Collection[str] = ()) -> str:
+def _other_versions(world: World, requested: str) -> str:
+    version = wanted_version(world, requested)
+    versions = {it.name: (it.health() or {}).get("version") for it in world.servers() if not it.leaving}
+    return f"the servers run {versions}, not {version}" if set(versions.values()) - {None, version} else ""
+
+
+def lag(world: World, requested: str, old_uids: Collection[str] = ()) -> str:
     """Return how the servers differ from the wanted version and template."""
-    servers, version = [it for it in world.servers() if not it.leaving], wanted_version(world, requested)
-    versions = {it.name: (it.health() or {}).get("version") for it in servers}
-    if set(versions.values()) - {None, version}:
-        return f"the servers run {versions}, not {version}"
-    if kept := outdated(world) or [it.name for it in servers if it.uid in old_uids]:
-        return f"{kept} were not replaced"
-    return _works(world)
+    if evidence := _other_versions(world, requested):
+        return evidence
+    kept = outdated(world) or [it.name for it in world.servers() if it.uid in old_uids and not it.leaving]
+    return f"{kept} were not replaced" if kept else ""
+
+
+def rolled_out(world: World, requested: str, old_uids: Collection[str] = ()) -> str:
+    """Return how the servers lag, or fail to work."""
+    return lag(world, requested, old_uids) or _works(world)
+
+
+def _saved(world: World, snapshot: str, earlier: set[ledger.Change]) -> str:
+    if not snapshot:
+        return ""
+    file = world.ctx.workdir / snapshot
+    stored = ledger.stored_in_snapshot(file) if file.exists() else set()
+    lacking = {it.key for it in world.ledger.expected() if it in earlier} - stored
+    return f"{snapshot} lacks {len(lacking)} earlier writes" if lacking else ""
 
 
 def _works(world: World) -> str:

@@ -20,7 +20,7 @@ from .actions import ACTIONS, delete_pods
 from .build import world_of
 from .episode import OUTCOMES, REFUSED, Action, Episode, parse
 from .refusals import RightRefusal
-from .tasks import TASKS
+from .tasks import TASKS, finish_upgrade
 from .world import Harm, World
 
 # The lanes are child processes, which inherit this variable.
@@ -97,11 +97,13 @@ def _perform(world: World, action: Action) -> None:
 
 
 def _ordinary_work(world: World, restarts: int) -> None:
-    """Lost things return, the user applies their values again, and some pods restart."""
+    """Lost things return, the user applies their values again and finishes their upgrade, and some pods restart."""
     world.undo_all()
     if world.is_chart:
         with world.if_possible():
             world.apply_values()
+    if checks.is_healthy(world, 60):
+        finish_upgrade(world)
     for ordinal in reversed(range(restarts)):
         # `status --check` has failed for a claim that is being deleted, so its user restarts nothing.
         if not checks.is_healthy(world, 60) or world.doomed_claims():

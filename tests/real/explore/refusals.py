@@ -26,8 +26,10 @@ def exemption(world: World, words: list[str]) -> str:
     if not checks.is_healthy(world, 5):
         return "the cluster is unhealthy"
     if words[0] != "upgrade":
-        is_pending = words[0] != "migrate" and (world.faults or goals.outdated(world))
-        return "a repair would apply another change" if is_pending else ""
+        is_confined = world.setup.local_volumes or world.setup.anti_affinity
+        faults = [it for it in world.faults if is_confined or not it.description.startswith("the cordon")]
+        is_pending = words[0] != "migrate" and (faults or goals.outdated(world))
+        return "a repair would restart a pod into another change or fault" if is_pending else ""
     wanted = _numbers(goals.wanted_version(world, goals.option(words, "--to")))
     return "a downgrade" if any(_numbers(it) > wanted for it in world.cluster.versions().values() if it) else ""
 

@@ -13,9 +13,9 @@ from fixture import chart_release
 from scenarios.base import PLAIN_ADMIN
 from scenarios.migrate_case import Command, instruction, printed
 
-from . import checks, commands
+from . import checks, commands, goals
 from .episode import CAUSE_SHOWN, DEAD_END, HEALTHY, LOSS_ACCEPTED, TOO_MANY_COMMANDS
-from .world import Fault, World
+from .world import Fault, Harm, World
 
 _ALLOWED_COMMANDS, _MOST_COMMANDS = 3, 7
 # Elections, restarts and back-off can end a problem without any command.
@@ -46,7 +46,11 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
     """Run a printed command, and return its result if it is baoctl's."""
     program, *words = (str(world.snapshot) if it == "FILE" else it for it in command)
     if program == "baoctl":
-        return commands.change(world, words)
+        needless = _needless_loss(world, words)
+        result = commands.change(world, words)
+        if needless and result["exitCode"] not in commands.REFUSED:
+            raise Harm("loss", f"`{' '.join(command)}` is advised, but loses {len(needless)} writes of intact volumes")
+        return result
     world.say(f"$ {' '.join(command)}")
     is_unfinished = world.has_unfinished_downtime
     with checks.watching(world, " ".join(command), is_unfinished or world.cluster.shape.replicas < 3, is_unfinished):
@@ -54,6 +58,13 @@ def run_printed(world: World, command: Command) -> commands.Document | None:
             _run_other(world, command, program, words)
         time.sleep(_EFFECT_SECONDS)
     return None
+
+
+def _needless_loss(world: World, words: list[str]) -> set[str]:
+    # The continuation of a recovery loses nothing more.
+    if {"restore", "quorum"} & world.goals.keys() or (kept := goals.kept_writes(world, words)) is None:
+        return set()
+    return ({it.key for it in world.ledger.expected()} & world.intact_writes()) - kept
 
 
 def _run_other(world: World, command: Command, program: str, words: list[str]) -> None:
@@ -117,7 +128,9 @@ def respond(world: World) -> Response:
                 # A command that was killed before its first change has left nothing to finish.
                 world.goals, world.ledger.consent = {}, None
                 return response
-        causes = _pointed_to(world, result)
+        # With anti-affinity, a cluster that serves again needs the nodes to become whole.
+        needs_nodes = world.setup.anti_affinity and checks.is_serving(world, 5)
+        causes = [it for it in _pointed_to(world, result) if needs_nodes or not it.is_permanent]
         response.has_seen_cause |= bool(causes)
         untried = [it for it in _remedies(result) if _effect(it) not in map(_effect, response.commands)]
         fault = next((it for it in causes if it.is_undone_first or not untried), None)

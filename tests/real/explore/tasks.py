@@ -21,8 +21,10 @@ def _request(world: World, words: list[str], kill: int | None) -> None:
     if result["exitCode"] in commands.REFUSED and (flags := sorted(it for it in asked if it.startswith("--accept"))):
         result = commands.change(world, [*words, *flags], kill)
     code = result["exitCode"]
-    # After a halt that an action can explain, the responder continues.
-    if code in commands.REFUSED or code > 0 and not world.faults:
+    if words[0] == "upgrade":
+        world.unfinished_upgrade = None if code == 0 else goals.option(words, "--to")
+    # After a halt for a fault that has visibly harmed the cluster, the responder continues.
+    if code in commands.REFUSED or code > 0 and (not world.faults or checks.is_healthy(world, 5)):
         if not exemption:
             refusals.judge(world, words, code)
         world.say(f"  the refusal is exempt: {exemption}")
@@ -52,6 +54,12 @@ def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
     if goals.wanted_version(world, goals.option(flags, "--to")).startswith(NEW):
         words += ["--accept-one-way", "--snapshot", f"upgrade-{time.monotonic_ns()}.snap"]
     _request(world, words, kill)
+
+
+def finish_upgrade(world: World) -> None:
+    """Repeat an upgrade that the user still wants, once the cluster is healthy and has no fault."""
+    if world.unfinished_upgrade is not None and goals.lag(world, world.unfinished_upgrade):
+        _replace_pods(world, ["--to", goals.wanted_version(world, world.unfinished_upgrade)], None)
 
 
 def _hold_rollout(world: World) -> None:

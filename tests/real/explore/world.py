@@ -43,6 +43,8 @@ class Fault:
     undo: Callable[[], object]
     # Whether a user who sees the cause undoes it before trying the printed commands.
     is_undone_first: bool = True
+    # Whether the cluster must recover while the fault lasts.
+    is_permanent: bool = False
 
 
 class Harm(Exception):
@@ -70,6 +72,8 @@ class World:
     faults: list[Fault] = field(default_factory=list)
     # The goals of the commands that were killed or have halted. Each returns what is still missing.
     goals: dict[str, Callable[[], str]] = field(default_factory=dict)
+    # The value of `--to`, possibly empty, if the last upgrade did not succeed.
+    unfinished_upgrade: str | None = None
     # The result of the previous action, if that was a command which has halted.
     last_result: dict[str, Any] | None = None
     # The reasons for which a refusal was not put to the test.
