@@ -37,11 +37,13 @@ _MISSED = 2
 
 def killed(ctx, points, leader, snapshot=False):
     """One upgrade that takes all the kills, and must end as an undisturbed one."""
-    cluster, _ = built(ctx, FROM, TO, leader=leader)
+    cluster, _ = built(ctx, FROM, TO)
     flags = ()
     if snapshot:
         filled(cluster)
         flags = ("--snapshot", ctx.workdir / "killed.snap")
+    # Filling the cluster can cause an election on a busy machine.
+    cluster.place_leader(leader)
     with watched(ctx, cluster, TO) as beside:
         runs, died_at, missed = deaths(ctx, points, lambda runs, point: again(
             ctx, cluster, runs, partial(upgrade, ctx, TO), *flags, kill_at=point))
