@@ -29,7 +29,7 @@ use crate::{
         observation::Observation,
         plan::PlanStep,
         seal_service::SealTest,
-        trial::{self, Assignment, Design, Outcome, PassedTrial, Skeleton, Witness},
+        trial::{self, Assignment, Design, Displacement, Outcome, PassedTrial, Skeleton, Witness},
         waiver::Waiver,
         workload::Pod,
     },
@@ -189,6 +189,17 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         self.unless_outdated(outcome).await
     }
 
+    /// If the scheduler cannot be asked, the warning of `workload.replacement` stands.
+    async fn displacement(&self, outcome: &Outcome) -> Option<Displacement> {
+        let would_stop_cluster = !self.assignment.has_spare
+            && matches!(outcome, Outcome::Passed(_) | Outcome::NotRun(_));
+        let pod = self.pod.as_ref().filter(|_| would_stop_cluster)?;
+        let limit = of_requests(self.kubernetes.request_timeout);
+        let found = within(&self.kubernetes.clock, limit, Box::pin(pod.displacement())).await;
+        Box::pin(self.kubernetes.kube.end_trial()).await;
+        found.ok()?
+    }
+
     async fn unless_outdated(&self, outcome: Outcome) -> Outcome {
         let (clock, limit) = (
             &self.kubernetes.clock,
@@ -273,6 +284,12 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 access,
             })
             .await;
+        if let Some(displacement) = self.displacement(&outcome).await {
+            return Tried {
+                findings: vec![report::displaced(&displacement)],
+                falls_short: false,
+            };
+        }
         if matches!(outcome, Outcome::Passed(_)) && coverage::proves_seal(&self.design) {
             session.nodes.note_working_seal();
         }

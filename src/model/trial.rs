@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt};
 use super::{
     change::{Aspect, Change},
     destination::Destination,
-    names::ClusterRef,
+    names::{ClusterRef, PodName},
     version::Version,
 };
 
@@ -211,6 +211,16 @@ pub(crate) struct Symptom {
     pub(crate) what: String,
     /// The messages of the server or of Kubernetes.
     pub(crate) evidence: Vec<String>,
+}
+
+/// The scheduler keeps a server's new pod from the node for which its volume was created.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Displacement {
+    pub(crate) pod: PodName,
+    pub(crate) node: String,
+    pub(crate) claim: String,
+    /// The scheduler's message.
+    pub(crate) why: String,
 }
 
 /// What a successful trial has shown.

@@ -9,7 +9,9 @@ use crate::model::{
     finding::Finding,
     names::ClusterRef,
     next_step::NextStep,
-    trial::{Assignment, Coverage, Data, Design, Mounts, Outcome, Reason, Stage, Symptom},
+    trial::{
+        Assignment, Coverage, Data, Design, Displacement, Mounts, Outcome, Reason, Stage, Symptom,
+    },
 };
 
 const ID: &str = check_id::TRIAL_SERVER;
@@ -116,6 +118,26 @@ pub(crate) fn findings(
         );
     }
     findings
+}
+
+/// Refuses to stop a server that must move, without a spare one and with a volume that may not follow.
+pub(crate) fn displaced(
+    Displacement {
+        pod,
+        node,
+        claim,
+        why,
+    }: &Displacement,
+) -> Finding {
+    let message = format!(
+        "the replacement of {pod} cannot return to node {node}, for which the volume of claim \
+         {claim} was created, and you may not read whether that volume can move; the scheduler \
+         reports: {why}"
+    );
+    Finding::fail(ID, message).remedy(
+        "Correct the pod template, or end the node's maintenance. If the volume can move, use a \
+         ClusterRole that can get and list nodes and persistentvolumes, or pass --no-trial",
+    )
 }
 
 /// Refuses audit devices that the new version would create only after the point of no return.

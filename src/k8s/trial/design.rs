@@ -179,6 +179,7 @@ impl<C: Clock + 'static> Kube<C> {
             change,
             control,
             runs_control: Cell::new(false),
+            ran_beside_server: Cell::new(false),
             vantage,
             like: name,
             new_devices: candidate.new_devices.cloned(),

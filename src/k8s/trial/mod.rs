@@ -4,6 +4,7 @@ mod design;
 mod launcher;
 mod manifest;
 mod network;
+mod own_node;
 mod shell;
 mod volumes;
 
@@ -63,6 +64,8 @@ pub(crate) struct KubeTrial<'a, C> {
     change: Variant,
     control: Option<(Control, Variant)>,
     runs_control: Cell<bool>,
+    /// Whether the scheduler has put the pod with the change on the node of the running server.
+    ran_beside_server: Cell<bool>,
     vantage: network::Vantage,
     /// The ConfigMaps and Secrets as they were when the trial was designed.
     sources: BTreeMap<Source, Digest>,
@@ -167,6 +170,40 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             .await
     }
 
+    async fn create_from(
+        &self,
+        [without_requests, with_requests]: &[Value; 2],
+    ) -> Result<(), PortError> {
+        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
+        self.session.take();
+        if let Some(other) = kube.trial_pod().await? {
+            self.make_room(&other).await?;
+            return Err(PortError::Conflict { what });
+        }
+        let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
+        let create = async |body: &Value, mode| {
+            wire::create::<Pod>(&kube.own, &what, &path, body, mode).await
+        };
+        let (body, admitted) = match create(without_requests, WriteMode::DryRun).await {
+            Err(error) if !error.is_transient() => (
+                with_requests,
+                create(with_requests, WriteMode::DryRun).await?,
+            ),
+            result => (without_requests, result?),
+        };
+        if let Some(addition) = admitted
+            .spec
+            .and_then(|it| manifest::forbidden_addition(body, &it))
+        {
+            return Err(PortError::Invalid(format!(
+                "admission would add {addition}"
+            )));
+        }
+        let created = create(body, WriteMode::Real).await?;
+        kube.trial_uid.replace(created.uid());
+        Ok(())
+    }
+
     /// Removes the pod of an earlier trial, unless another process may still use it.
     async fn make_room(&self, other: &Pod) -> Result<(), PortError> {
         if !other.labels().contains_key(LABEL) {
@@ -243,35 +280,7 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
     }
 
     async fn create(&self) -> Result<(), PortError> {
-        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
-        self.session.take();
-        if let Some(other) = kube.trial_pod().await? {
-            self.make_room(&other).await?;
-            return Err(PortError::Conflict { what });
-        }
-        let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
-        let create = async |body: &Value, mode| {
-            wire::create::<Pod>(&kube.own, &what, &path, body, mode).await
-        };
-        let [without_requests, with_requests] = &self.variant().manifests;
-        let (body, admitted) = match create(without_requests, WriteMode::DryRun).await {
-            Err(error) if !error.is_transient() => (
-                with_requests,
-                create(with_requests, WriteMode::DryRun).await?,
-            ),
-            result => (without_requests, result?),
-        };
-        if let Some(addition) = admitted
-            .spec
-            .and_then(|it| manifest::forbidden_addition(body, &it))
-        {
-            return Err(PortError::Invalid(format!(
-                "admission would add {addition}"
-            )));
-        }
-        let created = create(body, WriteMode::Real).await?;
-        kube.trial_uid.replace(created.uid());
-        Ok(())
+        self.create_from(&self.variant().manifests).await
     }
 
     async fn observe(&self) -> Result<Option<workload::Pod>, PortError> {
@@ -280,6 +289,9 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
         let Some(mut pod) = ours.and_then(|it| pods::parse_as(&it, 0)) else {
             return Ok(None);
         };
+        if pod.node == self.design.node && !self.runs_control.get() {
+            self.ran_beside_server.set(true);
+        }
         if !pod.ready {
             pod.warnings = self.kube.warnings_about(&pod.pod.uid).await;
         }

@@ -15,6 +15,7 @@ from .base import Scenario, Stage, check, entry, image_of
 from .chart import served
 from .chart_case import Entry, check_secret
 from .events import done
+from .printed_role import printed_role
 from .repair_case import advice
 from .rest import pod_uids
 from .restarted import renewed
@@ -134,6 +135,28 @@ def pinned(ctx: Context) -> Entry:
     return entry(OLD, OLD, replicas=1, exit_code=0)
 
 
+def pinned_with_role(ctx: Context) -> Entry:
+    """The printed Role cannot read nodes, so only the scheduler knows that the only server could not return."""
+    user = Tried(ctx, to=OLD, replicas=1, storage_class="node-local")
+    cluster, before = user.cluster, pod_uids(user.cluster)
+    node = _node_of(cluster, "prod-0")
+    other = next(it for it in ctx.stack.workers if it != node)
+    refusal = ("trial.server", f"cannot return to node {node}", DOWNTIME)
+    with printed_role(ctx, "--for", "rolling") as user.kubeconfig:
+        with untouched(cluster):
+            cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": other})
+            user.refused(*refusal)
+            cluster.helm_upgrade(node_selector={"kubernetes.io/os": "linux"})
+            with _node_spec(ctx, node, unschedulable=True):
+                user.refused(*refusal)
+        # This taint sends the trial to another node, but the server can return.
+        with _node_spec(ctx, node, taints=[{"key": _TAINT, "effect": "PreferNoSchedule"}]):
+            user.upgrade(DOWNTIME)
+    renewed(before, cluster)
+    check_secret(cluster)
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
 def cordon(ctx: Context) -> Entry:
     """The leader's node holds its volume, and is cordoned before a run and again during one."""
     user = Tried(ctx, storage_class="node-local")
@@ -160,5 +183,6 @@ def cordon(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario("replacement-one-server", Stage.REPLACEMENT, "the only server's new pod could not run", one_server),
     Scenario("replacement-pinned", Stage.REPLACEMENT, "the node with the volume rejects the new pod", pinned, nodes=3),
+    Scenario("replacement-role", Stage.REPLACEMENT, "the same, with the printed Role", pinned_with_role, nodes=3),
     Scenario("replacement-cordon", Stage.REPLACEMENT, "the node with the leader's volume is cordoned", cordon, nodes=3),
 ]
