@@ -148,7 +148,8 @@ def _lose_nodes(world: World, servers: list[int], returns: bool) -> None:
         raise ValueError(f"{sorted(nodes)} cannot be lost while only {sorted(running)} run")
     pods = [name for name, it in world.pods().items() if it["spec"].get("nodeName") in nodes]
     undo.enter_context(lost_nodes(world.cluster, *pods))
-    world.faults.append(Fault(f"the lost nodes {sorted(nodes)}", "|".join(nodes), undo.close, returns, not returns))
+    clue = "|".join((*nodes, "untolerated taint"))
+    world.faults.append(Fault(f"the lost nodes {sorted(nodes)}", clue, undo.close, returns, not returns))
     if world.setup.local_volumes and not returns:
         world.note_damage([int(it.rpartition("-")[2]) for it in pods])
 

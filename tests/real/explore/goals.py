@@ -145,7 +145,8 @@ def _migrated(world: World) -> str:
 
 
 def _started(world: World) -> str:
-    absent = set(world.cluster.shape.pods()) - world.pods().keys()
+    # A pod without a claim has no data to contribute, and is left to the StatefulSet.
+    absent = {it for n, it in enumerate(world.cluster.shape.pods()) if n in world.claims()} - world.pods().keys()
     return f"{sorted(absent)} do not exist" if absent else ""
 
 

@@ -102,8 +102,9 @@ def _ordinary_work(world: World, restarts: int) -> None:
     if world.is_chart:
         with world.if_possible():
             world.apply_values()
-    if checks.is_healthy(world, 60):
-        finish_upgrade(world)
+    if not checks.is_healthy(world, 60):
+        return
+    finish_upgrade(world)
     for ordinal in reversed(range(restarts)):
         # `status --check` has failed for a claim that is being deleted, so its user restarts nothing.
         if not checks.is_healthy(world, 60) or world.doomed_claims():

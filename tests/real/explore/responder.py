@@ -128,8 +128,8 @@ def respond(world: World) -> Response:
                 # A command that was killed before its first change has left nothing to finish.
                 world.goals, world.ledger.consent = {}, None
                 return response
-        # With anti-affinity, a cluster that serves again needs the nodes to become whole.
-        needs_nodes = world.setup.anti_affinity and checks.is_serving(world, 5)
+        # With anti-affinity, a cluster needs other nodes to become whole, or to move its volumes.
+        needs_nodes = world.setup.anti_affinity and (not world.setup.local_volumes or checks.is_serving(world, 5))
         causes = [it for it in _pointed_to(world, result) if needs_nodes or not it.is_permanent]
         response.has_seen_cause |= bool(causes)
         untried = [it for it in _remedies(result) if _effect(it) not in map(_effect, response.commands)]
@@ -149,6 +149,8 @@ def respond(world: World) -> Response:
             continue
         deadline = time.monotonic() + _PATIENCE_SECONDS
     response.is_healthy = checks.is_healthy(world, 15) and _passes(commands.status(world))
+    # Knowing a cause that cannot be undone does not help.
+    response.has_seen_cause &= response.is_healthy or not any(it.is_permanent for it in world.faults)
     return response
 
 
