@@ -159,9 +159,9 @@ def no_spare_node(ctx: Context) -> Entry:
     """No node can run prod-0 of an operator cluster. The others serve meanwhile, and it creates no second cluster."""
     cluster = built(ctx, VERSION, (), storage_class="node-local", anti_affinity=True)[0]
     case = Case(ctx, cluster)
+    (spare,) = set(ctx.stack.workers) - {node_of(cluster, pod) for pod in cluster.shape.pods()}
     with OperatorStandIn(cluster):
         _interrupt_restore(case)
-        (spare,) = set(ctx.stack.workers) - {node_of(cluster, pod) for pod in cluster.shape.pods()}
         with lost_nodes(cluster, "prod-0") as (node,):
             ctx.stack.kubectl("cordon", spare)
             try:
