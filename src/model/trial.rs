@@ -213,14 +213,23 @@ pub(crate) struct Symptom {
     pub(crate) evidence: Vec<String>,
 }
 
-/// The scheduler keeps a server's new pod from the node for which its volume was created.
+/// The scheduler finds no node for a server's new pod and its volumes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Displacement {
     pub(crate) pod: PodName,
-    pub(crate) node: String,
-    pub(crate) claim: String,
     /// The scheduler's message.
     pub(crate) why: String,
+}
+
+/// Whether the scheduler's message names a node that may accept the pod once the server has stopped.
+pub(crate) fn is_only_occupied(message: &str) -> bool {
+    let reasons = [
+        "Too many",
+        "Insufficient",
+        "ReadWriteOncePod",
+        "max volume count",
+    ];
+    reasons.iter().any(|it| message.contains(it))
 }
 
 /// What a successful trial has shown.

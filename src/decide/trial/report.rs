@@ -120,23 +120,14 @@ pub(crate) fn findings(
     findings
 }
 
-/// Refuses to stop a server that must move, without a spare one and with a volume that may not follow.
-pub(crate) fn displaced(
-    Displacement {
-        pod,
-        node,
-        claim,
-        why,
-    }: &Displacement,
-) -> Finding {
+/// Refuses to stop a server that no node accepts, if none is spare.
+pub(crate) fn displaced(Displacement { pod, why }: &Displacement) -> Finding {
     let message = format!(
-        "the replacement of {pod} cannot return to node {node}, for which the volume of claim \
-         {claim} was created, and you may not read whether that volume can move; the scheduler \
-         reports: {why}"
+        "no node accepts the replacement of {pod} with its volumes; the scheduler reports: {why}"
     );
     Finding::fail(ID, message).remedy(
-        "Correct the pod template, or end the node's maintenance. If the volume can move, use a \
-         ClusterRole that can get and list nodes and persistentvolumes, or pass --no-trial",
+        "Correct the pod template, or end the node's maintenance. If an autoscaler will add a \
+         node for these volumes, pass --no-trial",
     )
 }
 

@@ -10,7 +10,7 @@ use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
         change::Aspect,
-        trial::{Control, Design, Outcome, Route, Stage, Symptom, Witness},
+        trial::{Control, Design, Outcome, Route, Stage, Symptom, Witness, is_only_occupied},
         workload::{ContainerState, Pod},
     },
 };
@@ -225,9 +225,7 @@ pub(crate) fn of_pod(
             "a Secret or ConfigMap that it mounts is missing"
         }
         Class::Unschedulable
-            if design.alters(&Aspect::Placement)
-                && !message.contains("Too many")
-                && !message.contains("Insufficient") =>
+            if design.alters(&Aspect::Placement) && !is_only_occupied(&message) =>
         {
             "no node matches its pod"
         }

@@ -377,6 +377,19 @@ pub(super) fn forbidden_addition(requested: &Value, admitted: &PodSpec) -> Optio
         let mut containers = requested["spec"][field].as_array().into_iter().flatten();
         containers.any(|it| it["name"] == name)
     };
+    let is_requested_claim = |volume: &Volume| {
+        let mut all = requested["spec"]["volumes"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        let claim = volume.persistent_volume_claim.as_ref();
+        claim.is_some_and(|claim| {
+            all.any(|it| {
+                it["name"] == volume.name
+                    && it["persistentVolumeClaim"]["claimName"] == claim.claim_name
+            })
+        })
+    };
     let init = admitted.init_containers.iter().flatten();
     let mut added = (admitted
         .containers
@@ -389,7 +402,7 @@ pub(super) fn forbidden_addition(requested: &Value, admitted: &PodSpec) -> Optio
         .map(|it| format!("container {}", clean(&it.name)));
     container.or_else(|| {
         volumes
-            .find(|it| !is_harmless(it))
+            .find(|it| !is_harmless(it) && !is_requested_claim(it))
             .map(|it| format!("volume {}", clean(&it.name)))
     })
 }

@@ -4,7 +4,7 @@ mod design;
 mod launcher;
 mod manifest;
 mod network;
-mod own_node;
+mod scheduler;
 mod shell;
 mod volumes;
 

@@ -56,6 +56,18 @@ def _node_spec(ctx: Context, node: str, **fields: object) -> Iterator[None]:
         ctx.stack.api("PATCH", f"/api/v1/nodes/{node}", {"spec": dict.fromkeys(fields)})
 
 
+@contextlib.contextmanager
+def _in_zone_of(ctx: Context, node: str, neighbor: str) -> Iterator[None]:
+    """Put a node into the zone of another one during the block."""
+    key = "topology.kubernetes.io/zone"
+    own, other = (ctx.stack.api("GET", f"/api/v1/nodes/{it}")["metadata"]["labels"][key] for it in (node, neighbor))
+    ctx.stack.kubectl("label", "--overwrite", "node", node, f"{key}={other}")
+    try:
+        yield
+    finally:
+        ctx.stack.kubectl("label", "--overwrite", "node", node, f"{key}={own}")
+
+
 def _refused_until_uncordoned(user: Tried, node: str, *flags: str) -> None:
     """Check that a cordon refuses the upgrade, and that the printed command ends the cordon."""
     stack = user.ctx.stack
@@ -136,12 +148,12 @@ def pinned(ctx: Context) -> Entry:
 
 
 def pinned_with_role(ctx: Context) -> Entry:
-    """The printed Role cannot read nodes, so only the scheduler knows that the only server could not return."""
-    user = Tried(ctx, to=OLD, replicas=1, storage_class="node-local")
+    """The printed Role cannot read nodes, so only the scheduler knows whether the only server can return."""
+    user = Tried(ctx, to=OLD, replicas=1, storage_class="zonal")
     cluster, before = user.cluster, pod_uids(user.cluster)
     node = _node_of(cluster, "prod-0")
     other = next(it for it in ctx.stack.workers if it != node)
-    refusal = ("trial.server", f"cannot return to node {node}", DOWNTIME)
+    refusal = ("trial.server", "no node accepts the replacement of prod-0", DOWNTIME)
     with printed_role(ctx, "--for", "rolling") as user.kubeconfig:
         with untouched(cluster):
             cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": other})
@@ -149,9 +161,14 @@ def pinned_with_role(ctx: Context) -> Entry:
             cluster.helm_upgrade(node_selector={"kubernetes.io/os": "linux"})
             with _node_spec(ctx, node, unschedulable=True):
                 user.refused(*refusal)
-        # This taint sends the trial to another node, but the server can return.
-        with _node_spec(ctx, node, taints=[{"key": _TAINT, "effect": "PreferNoSchedule"}]):
+        with _node_spec(ctx, node, unschedulable=True), _in_zone_of(ctx, other, node):
             user.upgrade(DOWNTIME)
+        check(_node_of(cluster, "prod-0") == other, "the server did not move within its zone")
+        # The uncordon plays the autoscaler, which adds a node only once the server is Pending.
+        with _node_spec(ctx, node, unschedulable=True), _node_spec(ctx, other, unschedulable=True):
+            run = user.start("upgrade rolling", "--yes", "--restart", "--no-trial", DOWNTIME)
+            run.until(done("release"))
+        run.finish()
     renewed(before, cluster)
     check_secret(cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)
