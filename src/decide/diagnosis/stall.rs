@@ -78,7 +78,7 @@ pub(crate) fn of_repair(
     waited: Duration,
 ) -> Vec<NextStep> {
     use ProblemId::{
-        AuditFailing, CertificateExpired, RequestsHang, SealKeyMissing, ServiceMissing,
+        AuditFailing, CannotLead, CertificateExpired, RequestsHang, SealKeyMissing, ServiceMissing,
         StartFailing, UnsealFailing,
     };
     let never_starts = |pod| {
@@ -89,6 +89,8 @@ pub(crate) fn of_repair(
     };
     let problems = assessment.problems.iter().filter(|it| match it.id {
         _ if waited < INTERVAL * 2 => false,
+        // Beside a leader, it can be an old server of an unfinished upgrade.
+        CannotLead => assessment.health.leader.is_none(),
         StartFailing => it.pods.iter().any(never_starts),
         id => matches!(
             id,

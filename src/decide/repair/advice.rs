@@ -442,7 +442,7 @@ pub(crate) fn after_success(
         Goal::Quorum { survivor, .. } => {
             format!("{cluster} has a quorum again, with the data of {survivor}")
         }
-        Goal::Start => format!("the missing pods of {cluster} were created"),
+        Goal::Start => format!("the missing pods of {cluster} that have claims were created"),
         Goal::Migrate => format!("{cluster} uses Raft storage"),
         Goal::Use { store } => {
             format!("{cluster} runs on the {store}. All other storage on its volume is locked")

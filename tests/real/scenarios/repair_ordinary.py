@@ -57,6 +57,27 @@ def edited_template(ctx: Context) -> Entry:
     return entry(VERSION, VERSION, case.runs)
 
 
+def pending_audit_device(ctx: Context) -> Entry:
+    """The survivor restarts with a broken audit device. The halt names it, and its command finishes the recovery."""
+    case, cluster = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    survivor, working = case.lose_quorum(2), cluster.values.extra_config
+
+    def configure(text: str) -> None:
+        cluster.helm_upgrade(extra_config=text)
+        # A change of the pod makes the kubelet update its files at once.
+        ctx.stack.kubectl("annotate", "--overwrite", "-n", NAMESPACE, "pod/prod-2", f"length={len(text)}")
+        until(lambda: ("/missing" in case.shell(2, "cat /openbao/config/*")) == (text != working), 120, "the update")
+
+    configure(working + 'audit "file" "log" { options { file_path = "/missing/audit.log" } }\n')
+    halt = case.run("repair quorum", *survivor, "--step-timeout", "60s", expect=HALTED)
+    check("audit device" in json.dumps(halt["error"]), f"the halt does not name the cause: {halt['error']}")
+    configure(working)
+    case.follow(halt, "quorum")
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
 def claims_deleted(ctx: Context) -> Entry:
     """The claims are deleted after the upload of a restore, and before its restart."""
     case, cluster = self_joining(ctx, VERSION)
@@ -87,6 +108,7 @@ SCENARIOS = [
     Scenario(
         "repair-start-edited", Stage.REPAIR, "missing pods are started after edits of the template", edited_template
     ),
+    Scenario("repair-pending-audit", Stage.REPAIR, "the survivor gets a broken audit device", pending_audit_device),
     Scenario("restore-claims-deleted", Stage.REPAIR, "the claims are deleted during a restore", claims_deleted),
     Scenario("repair-new-volume-role", Stage.REPAIR, "a new volume with only the printed Roles", named_volumes),
 ]

@@ -6,6 +6,7 @@ use super::{Act, Decision, Pass, files};
 use crate::{
     decide::{repair::checks, run_choice::Refusal},
     model::{
+        assessment::ProblemId,
         names::PodName,
         repair::{FileOperation, Restart, Step},
     },
@@ -66,6 +67,13 @@ impl Pass<'_> {
                 .may_lead(name)
                 .unwrap_or_else(|| self.request(Act::Terminate(name.clone()), waiting)),
             _ if view.leader().is_some_and(|it| it.pod.name == *name) => Decision::Done,
+            // The user may have corrected its configuration, so each new attempt restarts it once.
+            _ if view.condition(name) == Some(ProblemId::CannotLead)
+                && !self.memory.last.as_ref().is_some_and(|it| it.has_succeeded) =>
+            {
+                self.may_lead(name)
+                    .unwrap_or_else(|| Decision::Act(Act::Terminate(name.clone())))
+            }
             _ => Decision::Wait(waiting),
         }
     }
