@@ -115,6 +115,10 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.tokens.failure.borrow().clone()
     }
 
+    pub(crate) fn forget_login_failure(&self) {
+        self.tokens.failure.take();
+    }
+
     /// Takes the token that `revoke` was not allowed to revoke, if any, so that another client can
     /// reuse it.
     pub(crate) fn take_unrevoked_token(&self) -> Option<UnrevokedToken> {

@@ -133,6 +133,8 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         record: &RunRecord,
         survey: &mut Survey,
     ) -> Vec<Finding> {
+        // Without a leader there is no new login, and the missing account would still be blamed.
+        self.session.nodes.forget_login_failure();
         let mut retry = Retry::new(&self.session.kubernetes.clock, PATIENCE);
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
