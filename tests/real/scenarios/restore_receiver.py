@@ -22,7 +22,7 @@ from fixture.provisioner import NamedDirectories
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import Scenario, Stage, built, check
+from .base import Scenario, Stage, built, check, image_of
 from .chart_case import Entry
 from .drill_case import TEXT, VERSION, Incident, diagnosed, healthy, remedies, rerouted
 from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
@@ -155,6 +155,28 @@ def scaled(ctx: Context) -> Entry:
     return _has_all_writes(case)
 
 
+@contextmanager
+def _repelled(ctx: Context, pod: str, spare: str) -> Iterator[None]:
+    """Keep one pod from every node. Despite a cordon, it could take the node of a server whose pod is missing."""
+    term = {
+        "labelSelector": {"matchLabels": {"statefulset.kubernetes.io/pod-name": pod}},
+        "namespaceSelector": {},
+        "topologyKey": "kubernetes.io/os",
+    }
+    spec = {
+        "nodeName": spare,
+        "terminationGracePeriodSeconds": 0,
+        "containers": [{"name": "idle", "image": image_of(VERSION), "command": ["sleep", "3600"]}],
+        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}},
+    }
+    pods = "/api/v1/namespaces/default/pods"
+    ctx.stack.api("POST", pods, {"metadata": {"name": "repellent"}, "spec": spec})
+    try:
+        yield
+    finally:
+        ctx.stack.api("DELETE", f"{pods}/repellent")
+
+
 def no_spare_node(ctx: Context) -> Entry:
     """No node can run prod-0 of an operator cluster. The others serve meanwhile, and it creates no second cluster."""
     cluster = built(ctx, VERSION, (), storage_class="node-local", anti_affinity=True)[0]
@@ -163,13 +185,10 @@ def no_spare_node(ctx: Context) -> Entry:
     with OperatorStandIn(cluster):
         _interrupt_restore(case)
         with lost_nodes(cluster, "prod-0") as (node,):
-            ctx.stack.kubectl("cordon", spare)
-            try:
+            with _repelled(ctx, "prod-0", spare):
                 halt = case.run("repair cancel", ACCEPT, "--node-off", node, "--step-timeout=60s", expect=HALTED)
                 check("cluster of its own" in halt["error"]["message"], f"another reason: {halt}")
                 check(case.read() == TEXT, "the other servers do not serve the old data")
-            finally:
-                cluster.cordon(False)
             case.follow(halt, "cancel")
         return _has_all_writes(case)
 
