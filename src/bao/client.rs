@@ -153,7 +153,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    pub(super) async fn seal(&self, pod: &Pod) -> Result<SealBody, PortError> {
+    pub(super) async fn read_seal_status(&self, pod: &Pod) -> Result<SealBody, PortError> {
         let call = Call::read("sys/seal-status");
         let body: SealBody = whole(&self.caller.send(pod, call, None).await?)?;
         self.seal_type.replace(Some(clean(&body.kind)));
@@ -163,7 +163,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Adds the unseal progress and the storage type. A failure is ignored, because no safety check
     /// depends on them.
     async fn add_seal_status(&self, pod: &Pod, health: &mut Health) {
-        if let Ok(seal) = self.seal(pod).await {
+        if let Ok(seal) = self.read_seal_status(pod).await {
             health.keys = seal.keys().filter(|_| health.sealed);
             health.storage = SealStatus::from(seal).storage;
         }
@@ -319,7 +319,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 
     async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
-        self.seal(pod).await.map(Into::into)
+        self.read_seal_status(pod).await.map(Into::into)
     }
 
     async fn backends(&self, leader: &Pod) -> Result<Backends, PortError> {

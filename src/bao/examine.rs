@@ -21,7 +21,7 @@ impl<T: Transport, J: Jwt, C: Clock> ExamineNodes for BaoClient<T, J, C> {
     }
 
     async fn seal_report(&self, pod: &Pod) -> Result<SealReport, PortError> {
-        let body = self.seal(pod).await?;
+        let body = self.read_seal_status(pod).await?;
         Ok(SealReport {
             shares: body.n,
             is_migrating: body.migration,

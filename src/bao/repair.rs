@@ -85,7 +85,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
             keys: Option<Vec<String>>,
             root_token: String,
         }
-        let is_shamir = self.seal(pod).await?.keys().is_some();
+        let is_shamir = self.read_seal_status(pod).await?.keys().is_some();
         let shares = if is_shamir {
             json!({ "secret_shares": Repair::TEMPORARY_SHARES, "secret_threshold": Repair::TEMPORARY_THRESHOLD })
         } else {

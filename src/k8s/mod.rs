@@ -46,6 +46,6 @@ pub use operator::schema::Schema;
 pub(crate) use replacement::Rollout;
 #[cfg(test)]
 pub(crate) use run_record::rewritten;
-pub(crate) use server_config::{Manifests, Proposed, parse_config};
+pub(crate) use server_config::{Manifests, RenderedObjects, parse_config};
 pub(crate) use support::{Collection, Redactor};
 pub(crate) use trial::{Candidate, KubeTrial};

@@ -509,9 +509,9 @@
 
 - file: src/decide/repair/plan/absent.rs
   rule: |
-    for pod in dangerous(set, view) {
+    for pod in absent_voters_to_fence(set, view) {
   wrong: |
-    for pod in dangerous(set, view) {
+    for pod in absent_voters_to_fence(set, view) {
         if bugs::has(Bug::LeavesAbsentVoters) {
             continue;
         }

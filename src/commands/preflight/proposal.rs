@@ -19,7 +19,7 @@ use crate::{
     engine::examine::{Examine as _, Occasion},
     error::Error,
     input::{self, Limit},
-    k8s::{Manifests, Proposed},
+    k8s::{Manifests, RenderedObjects},
     model::{
         check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
         observation::Observation, record::RunRecord, survey::Survey, version::Version,
@@ -31,7 +31,7 @@ use crate::{
 pub(crate) struct Proposal {
     workload: Workload,
     /// `None` if only the image changes.
-    objects: Option<Rc<Proposed>>,
+    objects: Option<Rc<RenderedObjects>>,
 }
 
 fn unusable(why: &str) -> Error {
@@ -158,7 +158,7 @@ impl Proposal {
         })
     }
 
-    pub(super) fn objects(&self) -> Option<&Proposed> {
+    pub(super) fn objects(&self) -> Option<&RenderedObjects> {
         self.objects.as_deref()
     }
 

@@ -49,7 +49,7 @@ pub(super) struct Compared {
 }
 
 /// How one server compares with the leader.
-enum Outcome {
+enum MountOutcome {
     Same(Coverage),
     Broken(Broken),
     /// The namespace of this mount is sealed only on the new server.
@@ -115,25 +115,26 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let is_waived = mounts::is_waived(&self.run);
         let is_patch = self.run.from.line() == self.run.target.version.line();
         let warning = match outcome {
-            Ok(Outcome::Same(Coverage::Requests)) => return None,
-            Ok(Outcome::Same(Coverage::Log)) if is_patch => return None,
-            Ok(Outcome::Same(Coverage::Log)) => remark::MOUNTS_BY_LOG.to_owned(),
-            Ok(Outcome::Same(Coverage::Incomplete)) => "some mounts were not checked: they could \
-                                                        not be requested from a new server, and \
-                                                        its log does not show them"
-                .to_owned(),
-            Ok(Outcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
-            Ok(Outcome::Broken(broken)) => {
+            Ok(MountOutcome::Same(Coverage::Requests)) => return None,
+            Ok(MountOutcome::Same(Coverage::Log)) if is_patch => return None,
+            Ok(MountOutcome::Same(Coverage::Log)) => remark::MOUNTS_BY_LOG.to_owned(),
+            Ok(MountOutcome::Same(Coverage::Incomplete)) => {
+                "some mounts were not checked: they could not be requested from a new server, and \
+                 its log does not show them"
+                    .to_owned()
+            }
+            Ok(MountOutcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
+            Ok(MountOutcome::Broken(broken)) => {
                 return Some(
                     self.halt_for_mounts(run_state, broken.halt(name, &leader.pod.name), pod)
                         .await,
                 );
             }
-            Ok(Outcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
+            Ok(MountOutcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
                 let why = format!("the namespace of {path} is still sealed there");
                 return Some(Decision::unseen(&what, &why));
             }
-            Ok(Outcome::Sealed(path)) => {
+            Ok(MountOutcome::Sealed(path)) => {
                 format!(
                     "the namespace of {path} is sealed on {name}; its key holders may have to \
                      unseal it after the upgrade"
@@ -167,7 +168,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         compared: &mut Compared,
         leader: &Pod,
         pod: &Pod,
-    ) -> Result<Outcome, PortError> {
+    ) -> Result<MountOutcome, PortError> {
         let Some(probe) = probe else {
             return self.compare_logs(None, false, leader, pod).await;
         };
@@ -203,16 +204,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         if !broken.is_empty() {
-            return Ok(Outcome::Broken(Broken::ByRequest(broken)));
+            return Ok(MountOutcome::Broken(Broken::ByRequest(broken)));
         }
         let rest = if is_partial {
             self.compare_logs(Some(probe), is_list_complete, leader, pod)
                 .await?
         } else {
-            Outcome::Same(Coverage::Requests)
+            MountOutcome::Same(Coverage::Requests)
         };
         Ok(match (rest, sealed) {
-            (Outcome::Same(_), Some(path)) => Outcome::Sealed(path),
+            (MountOutcome::Same(_), Some(path)) => MountOutcome::Sealed(path),
             (rest, _) => rest,
         })
     }
@@ -224,7 +225,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         is_list_complete: bool,
         leader: &Pod,
         pod: &Pod,
-    ) -> Result<Outcome, PortError> {
+    ) -> Result<MountOutcome, PortError> {
         let log = self.ports.kube.log_lines(pod, "").await;
         let mut failed = mounts::failed_mounts(&log);
         if !failed.is_empty() {
@@ -249,9 +250,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         Ok(match (broken.is_empty(), mounts::shows_setup(&log)) {
-            (false, _) => Outcome::Broken(Broken::ByLog(broken)),
-            (true, true) => Outcome::Same(Coverage::Log),
-            (true, false) => Outcome::Same(Coverage::Incomplete),
+            (false, _) => MountOutcome::Broken(Broken::ByLog(broken)),
+            (true, true) => MountOutcome::Same(Coverage::Log),
+            (true, false) => MountOutcome::Same(Coverage::Incomplete),
         })
     }
 }

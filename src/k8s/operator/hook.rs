@@ -5,7 +5,7 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::{
-    jobs::{self, Outcome, outcome},
+    jobs::{self, JobOutcome, outcome},
     locked_objects::LockedObject,
 };
 use crate::{
@@ -80,9 +80,9 @@ fn parse(job: &Job, name: String) -> Result<HookJob, PortError> {
         .ok_or_else(|| PortError::Other(format!("job {name} has no uid")))?;
     let status = job.status.as_ref();
     let state = match outcome(status) {
-        Outcome::Running => HookState::Running,
-        Outcome::Succeeded => HookState::Succeeded,
-        Outcome::Failed => HookState::Failed { why: why(job) },
+        JobOutcome::Running => HookState::Running,
+        JobOutcome::Succeeded => HookState::Succeeded,
+        JobOutcome::Failed => HookState::Failed { why: why(job) },
     };
     Ok(HookJob {
         name,

@@ -31,15 +31,15 @@ const QUOTED: usize = 4;
 
 /// The outcome of a Job, by the operator's own rules (`docs/facts/operator.md` P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Outcome {
+pub(crate) enum JobOutcome {
     Running,
     Succeeded,
     Failed,
 }
 
-pub(crate) fn outcome(status: Option<&JobStatus>) -> Outcome {
+pub(crate) fn outcome(status: Option<&JobStatus>) -> JobOutcome {
     let Some(status) = status else {
-        return Outcome::Running;
+        return JobOutcome::Running;
     };
     let is_true = |kind: &str| {
         status
@@ -50,11 +50,11 @@ pub(crate) fn outcome(status: Option<&JobStatus>) -> Outcome {
     };
     let count = |count: Option<i32>| count.unwrap_or_default();
     if is_true("Complete") || count(status.succeeded) > 0 {
-        Outcome::Succeeded
+        JobOutcome::Succeeded
     } else if is_true("Failed") || (count(status.failed) > 0 && count(status.active) == 0) {
-        Outcome::Failed
+        JobOutcome::Failed
     } else {
-        Outcome::Running
+        JobOutcome::Running
     }
 }
 
@@ -82,7 +82,7 @@ impl<C: Clock + 'static> Kube<C> {
         };
         let mut unfinished: Vec<String> = jobs
             .iter()
-            .filter(|job| outcome(job.status.as_ref()) == Outcome::Running)
+            .filter(|job| outcome(job.status.as_ref()) == JobOutcome::Running)
             // Ignore the hook Jobs that baoctl created.
             .filter(|job| !job.annotations().contains_key(HookJob::RUN))
             .filter(|job| cron_job.is_none_or(|name| is_created_by(job, name)))
@@ -105,7 +105,7 @@ impl<C: Clock + 'static> Kube<C> {
         let path = path(&self.reference.namespace, &name);
         match wire::get::<Job>(&self.own, &what, &path).await? {
             // A Job for the same step-down is already running, so wait for it.
-            Some(job) if outcome(job.status.as_ref()) == Outcome::Running => {}
+            Some(job) if outcome(job.status.as_ref()) == JobOutcome::Running => {}
             // Finished Jobs are kept for an hour. Do not mistake an old result for a new one.
             Some(job) => {
                 self.remove_job(&what, &path, &job).await?;
@@ -126,16 +126,16 @@ impl<C: Clock + 'static> Kube<C> {
             };
             let waited = self.clock.monotonic().saturating_sub(began);
             let failure = match outcome(job.status.as_ref()) {
-                Outcome::Running if waited < job_spec::TIMEOUT => {
+                JobOutcome::Running if waited < job_spec::TIMEOUT => {
                     self.clock.sleep(POLL_INTERVAL).await;
                     continue;
                 }
-                Outcome::Running => Some(format!(
+                JobOutcome::Running => Some(format!(
                     "{what} did not finish in {} s",
                     job_spec::TIMEOUT.as_secs()
                 )),
-                Outcome::Failed => Some(format!("{what} failed")),
-                Outcome::Succeeded => None,
+                JobOutcome::Failed => Some(format!("{what} failed")),
+                JobOutcome::Succeeded => None,
             };
             let result = match failure {
                 Some(failure) => Err(Box::pin(self.job_error(failure, &job)).await),
@@ -233,24 +233,24 @@ mod tests {
 
     #[test]
     fn the_job_outcome_is_derived_from_its_counts_and_conditions() {
-        assert_eq!(outcome(None), Outcome::Running);
+        assert_eq!(outcome(None), JobOutcome::Running);
         assert_eq!(
             outcome(Some(&status(json!({ "active": 1 })))),
-            Outcome::Running
+            JobOutcome::Running
         );
         assert_eq!(
             outcome(Some(&status(json!({ "succeeded": 1 })))),
-            Outcome::Succeeded
+            JobOutcome::Succeeded
         );
         assert_eq!(
             outcome(Some(&status(json!({ "failed": 1, "active": 1 })))),
-            Outcome::Running
+            JobOutcome::Running
         );
         assert_eq!(
             outcome(Some(&status(json!({ "failed": 1 })))),
-            Outcome::Failed
+            JobOutcome::Failed
         );
         let failed = json!({ "conditions": [{ "type": "Failed", "status": "True" }] });
-        assert_eq!(outcome(Some(&status(failed))), Outcome::Failed);
+        assert_eq!(outcome(Some(&status(failed))), JobOutcome::Failed);
     }
 }

@@ -27,7 +27,7 @@ use super::{
     adapter::Kube,
     client::wire,
     names::{CONTAINER, is_name},
-    server_config::Proposed,
+    server_config::RenderedObjects,
 };
 use crate::{
     model::{
@@ -47,7 +47,7 @@ pub(crate) struct Rollout<'a> {
     pub(crate) workload: &'a Workload,
     /// Replaces the image of the template.
     pub(crate) image: Option<&'a str>,
-    pub(crate) proposed: Option<&'a Proposed>,
+    pub(crate) proposed: Option<&'a RenderedObjects>,
 }
 
 /// A running pod, and the StatefulSet with its template and with the next one.

@@ -72,7 +72,7 @@ impl Size {
 }
 
 /// The objects that would replace those of one cluster.
-pub(crate) struct Proposed {
+pub(crate) struct RenderedObjects {
     pub(in crate::k8s) set: StatefulSet,
     pub(in crate::k8s) sources: BTreeMap<Source, BTreeMap<String, String>>,
     pub(crate) workload: Workload,
@@ -114,7 +114,7 @@ impl Manifests {
     }
 
     /// Selects the StatefulSet of a cluster, and the ConfigMaps and Secrets of its namespace.
-    pub(crate) fn select(&self, cluster: &ClusterRef) -> Result<Rc<Proposed>, String> {
+    pub(crate) fn select(&self, cluster: &ClusterRef) -> Result<Rc<RenderedObjects>, String> {
         let namespace_of = |it: &Value| {
             clean(
                 it["metadata"]["namespace"]
@@ -165,7 +165,7 @@ impl Manifests {
                 Err(_) => {}
             }
         }
-        Ok(Rc::new(Proposed {
+        Ok(Rc::new(RenderedObjects {
             set,
             sources,
             workload,
@@ -173,7 +173,7 @@ impl Manifests {
     }
 }
 
-impl Proposed {
+impl RenderedObjects {
     pub(crate) fn has_init_container(&self) -> bool {
         let pod = self
             .set
@@ -293,7 +293,7 @@ mod tests {
                        defaultMode: 0440}}]\n      containers: [{name: openbao, image: \
                        'bao:2.7.2', env: null, resources: {limits: {cpu: 0.5}}}]\n";
 
-    fn select(text: &str) -> Result<Rc<Proposed>, String> {
+    fn select(text: &str) -> Result<Rc<RenderedObjects>, String> {
         let mut manifests = Manifests::default();
         manifests.add(text)?;
         manifests.check()?;

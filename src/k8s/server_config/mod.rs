@@ -40,7 +40,7 @@ pub(super) use self::{
     trial::{ConfigInput, RealConfig, chart_inputs},
 };
 pub(crate) use self::{
-    manifests::{Manifests, Proposed},
+    manifests::{Manifests, RenderedObjects},
     syntax::parse as parse_config,
 };
 use super::{adapter::Kube, names::CONTAINER};
@@ -74,7 +74,7 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         workload: &Workload,
         inspection: Inspection,
-        proposed: Option<&Proposed>,
+        proposed: Option<&RenderedObjects>,
     ) -> Result<Vec<Server>, PortError> {
         let set = self.statefulset(&workload.name, Pool::Voters, Freshness::Watched);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
@@ -232,7 +232,7 @@ fn is_mounted_read_only(path: &str, server: &Container, spec: &PodSpec) -> bool 
 }
 
 /// Replaces the live ConfigMaps and Secrets with the proposed ones.
-fn with_proposed(mut sources: Sources, proposed: Option<&Proposed>) -> Sources {
+fn with_proposed(mut sources: Sources, proposed: Option<&RenderedObjects>) -> Sources {
     for (source, data) in proposed.into_iter().flat_map(|it| it.sources.clone()) {
         let contents = Contents {
             data,

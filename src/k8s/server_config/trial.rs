@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{Container, Volume};
 use serde_json::Value;
 
 use super::{
-    Generated, Proposed,
+    Generated, RenderedObjects,
     decode::{decode, for_each_block},
     details,
     environment::Environment,
@@ -40,7 +40,7 @@ pub(in crate::k8s) struct ConfigInput {
 pub(in crate::k8s) fn chart_inputs(
     server: &Container,
     volumes: &[Volume],
-    proposed: Option<&Proposed>,
+    proposed: Option<&RenderedObjects>,
 ) -> Vec<ConfigInput> {
     let env = Environment::of(server, ("", None), |_| None);
     let input = |path: String| {

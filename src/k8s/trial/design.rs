@@ -23,7 +23,7 @@ use crate::{
     k8s::{
         adapter::Kube,
         replacement::{Comparison, Rollout},
-        server_config::{self, ConfigInput, Generated, Proposed, Source},
+        server_config::{self, ConfigInput, Generated, RenderedObjects, Source},
         workload::statefulsets,
     },
     model::{
@@ -258,7 +258,7 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         name: &PodName,
         (server, volumes): (&Container, &[Volume]),
-        proposed: Option<&Proposed>,
+        proposed: Option<&RenderedObjects>,
     ) -> Result<Vec<ConfigInput>, PortError> {
         let generated = self.layout().config;
         if let Generated::Chart = generated {
@@ -286,7 +286,7 @@ impl<C: Clock + 'static> Kube<C> {
     async fn unapplied(
         &self,
         manifest: &Value,
-        proposed: Option<&Proposed>,
+        proposed: Option<&RenderedObjects>,
         inputs: &[ConfigInput],
     ) -> Option<Outcome> {
         let mut used = BTreeSet::new();

@@ -21,7 +21,7 @@ pub(super) struct Fence {
 
 /// The absent servers that could take part in an election. A removed server still lists itself beside
 /// the current voters, so such servers matter only if they outnumber those.
-fn dangerous(set: &Workload, view: &View) -> BTreeSet<PodName> {
+fn absent_voters_to_fence(set: &Workload, view: &View) -> BTreeSet<PodName> {
     let all = absent_servers::with_volumes(set, &view.inventory);
     let voters = absent_servers::voters(set, &view.inventory, view.list());
     let current = view.list().map_or(0, |it| it.voters().count());
@@ -68,7 +68,7 @@ impl Draft<'_> {
         }
         let model = checks::volume(model, view)?;
         let mut pods = Vec::new();
-        for pod in dangerous(set, view) {
+        for pod in absent_voters_to_fence(set, view) {
             let volume = model.of_sibling(&pod);
             let mut claims = view.claims_of(&pod).into_iter().flatten();
             if claims.any(|it| it.name == volume.claim && it.volume.is_some()) {
