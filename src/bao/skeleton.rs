@@ -66,16 +66,22 @@ pub(crate) fn reduce(
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Filters a snapshot while it is downloaded, so that nothing else of it is stored.
-    pub(crate) async fn download_skeleton(&self, leader: &Pod) -> Result<Skeleton, PortError> {
+    pub(crate) async fn download_skeleton(
+        &self,
+        leader: &Pod,
+        progress: &dyn Fn(u64),
+    ) -> Result<Skeleton, PortError> {
         let invalid =
             |error| PortError::Other(format!("the snapshot failed verification: {error}"));
         let mut chunks = self.open_snapshot(leader).await?;
         let mut verifier = Verifier::filtering();
-        let clock = self.tokens.clock();
+        let (clock, mut bytes) = (self.tokens.clock(), 0);
         while let Some(chunk) =
             within(clock, CHUNK, async { chunks.next().await.transpose() }).await?
         {
             verifier.push(&chunk).map_err(invalid)?;
+            bytes += chunk.len() as u64;
+            progress(bytes);
         }
         finish(verifier)
             .map_err(invalid)?

@@ -1,7 +1,7 @@
 //! `baoctl snapshot save` and `baoctl snapshot verify`.
 
 use std::{
-    fs::File,
+    fs::{File, Metadata},
     io::{self, Read},
     os::fd::AsFd as _,
     path::Path,
@@ -181,7 +181,7 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
         let why = format!("{name} cannot use its {seal} seal: {line}");
         return Err(failed(ExitCode::Unexpected, why));
     }
-    let bar = Transfer::new(screen.is_live(), None);
+    let bar = Transfer::new(screen, "received", None);
     let progress = |bytes| bar.reached(bytes);
     let transfer = Box::pin(session.nodes.snapshot(leader, file, index, &progress));
     let saved = match select(transfer, Box::pin(next_upgrader(session))).await {
@@ -251,7 +251,7 @@ pub(super) fn verify(
         skeleton = Some(reduced);
         Ok((verified, contents))
     };
-    let Snapshot { record, contents } = verified(opened, file, inspect)?.1;
+    let Snapshot { record, contents } = verified(screen, opened, file, inspect)?.1;
     let mut result = result("verified", record);
     if let Some((message, version)) = result.message.as_mut().zip(contents.version.as_ref()) {
         *message = format!("{message}, written by OpenBao {version}");
@@ -270,11 +270,12 @@ pub(super) fn verify(
 
 /// Opens and verifies a snapshot. The returned handle refers to the verified file even if the path
 /// is later replaced.
-pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
-    verified(File::open(file), file, |it| bao::inspect(it))
+pub(super) fn open(screen: Screen, file: &Path) -> Result<(File, Snapshot), Error> {
+    verified(screen, File::open(file), file, |it| bao::inspect(it))
 }
 
 fn verified(
+    screen: Screen,
     opened: io::Result<File>,
     file: &Path,
     inspect: impl FnOnce(&mut dyn Read) -> Result<(Verified, Contents), ArchiveError>,
@@ -291,8 +292,14 @@ fn verified(
         .take(snapshot_format::START)
         .read_to_end(&mut start);
     read.map_err(unreadable)?;
-    let (verified, contents) =
-        inspect(&mut start.as_slice().chain(&opened)).map_err(|error| match error {
+    let size = opened
+        .metadata()
+        .ok()
+        .filter(Metadata::is_file)
+        .map(|it| it.len());
+    let progress = Transfer::new(screen, "verified", size);
+    let (verified, contents) = inspect(&mut progress.counting(start.as_slice().chain(&opened)))
+        .map_err(|error| match error {
             ArchiveError::File(error) => unreadable(error),
             error => snapshot_format::explained(&start, &opened, file).unwrap_or_else(|| {
                 Error::new(

@@ -42,6 +42,7 @@ use crate::{
     },
     ui::{
         Screen,
+        bar::Transfer,
         prompt::{self, Consent},
     },
 };
@@ -253,7 +254,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         observed: &Observation,
         access: LeaderAccess,
     ) -> Tried {
-        let tried = self.findings(session, observed, access).await;
+        let tried = self.findings(screen, session, observed, access).await;
         for finding in tried
             .findings
             .iter()
@@ -267,6 +268,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
     /// Runs the trial with the cluster's own keys and mounts. The first finding is the trial's.
     async fn findings<T: Transport>(
         &self,
+        screen: Screen,
         session: &Session<T, C>,
         observed: &Observation,
         access: LeaderAccess,
@@ -279,6 +281,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             leader.is_ok() && access != LeaderAccess::None && session.nodes.has_token();
         let outcome = self
             .outcome(&RunningCluster {
+                screen,
                 session,
                 leader,
                 access,
@@ -379,6 +382,7 @@ pub(super) enum LeaderAccess {
 }
 
 struct RunningCluster<'a, T, C> {
+    screen: Screen,
     session: &'a Session<T, C>,
     leader: Result<&'a Pod, String>,
     access: LeaderAccess,
@@ -390,7 +394,9 @@ impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> 
         if self.access == LeaderAccess::None {
             return Err("a snapshot could block the upgrade that is running".to_owned());
         }
-        let download = self.session.nodes.download_skeleton(leader);
+        let bar = Transfer::new(self.screen, "read for the trial", None);
+        let progress = |bytes| bar.reached(bytes);
+        let download = self.session.nodes.download_skeleton(leader, &progress);
         let skeleton = within(&self.session.kubernetes.clock, DOWNLOAD, download).await;
         skeleton.map_err(|error| format!("no snapshot was taken: {error}"))
     }

@@ -15,6 +15,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::{
     Renderer,
     audience::Audience,
+    bar,
     document::Document,
     event_filter::EventFilter,
     live::LiveView,
@@ -45,6 +46,8 @@ pub struct Plain<W> {
     audience: Audience,
     /// The warnings that were printed.
     warnings: BTreeSet<String>,
+    /// When the current download began, or last got a line.
+    download: Option<Timestamp>,
 }
 
 /// An ordinary wait that is shorter than this is not printed.
@@ -65,6 +68,7 @@ impl<W: Write> Plain<W> {
             worth: (!wordy).then(EventFilter::default),
             audience: Audience::Anyone,
             warnings: BTreeSet::new(),
+            download: None,
         }
     }
 
@@ -114,6 +118,20 @@ impl<W: Write> Plain<W> {
         at.strftime(form).to_string()
     }
 
+    fn download(&mut self, out: &mut dyn Write, at: Timestamp, bytes: u64) -> io::Result<()> {
+        let last = self.download.get_or_insert(at);
+        if at.duration_since(*last).unsigned_abs() < bar::TRANSFER_LINE {
+            return Ok(());
+        }
+        *last = at;
+        let text = bar::transferred(bytes, None, "received");
+        writeln!(
+            out,
+            "{}",
+            self.look.line(&self.stamp(at), Tone::Faint, &text)
+        )
+    }
+
     /// Renders the lines for an event, which may be none.
     fn lines(&mut self, event: &Event) -> io::Result<Vec<u8>> {
         let mut lines = Vec::new();
@@ -123,7 +141,8 @@ impl<W: Write> Plain<W> {
             // means that a new process has started, so any wait belonged to the previous process.
             EventKind::ActionStarted { .. }
             | EventKind::PreflightDone { .. }
-            | EventKind::PodDone { .. } => self.wait = None,
+            | EventKind::PodDone { .. } => (self.wait, self.download) = (None, None),
+            EventKind::SnapshotProgress { bytes } => self.download(&mut lines, event.at, *bytes)?,
             EventKind::WaitGoesOn { .. }
             | EventKind::Waiting { .. }
             | EventKind::Heartbeat { .. } => {
@@ -276,6 +295,21 @@ mod tests {
             plain.event(&Event { seq, at, event }).expect("written");
         }
         String::from_utf8(out).expect("UTF-8")
+    }
+
+    #[test]
+    fn only_a_long_download_gets_lines() {
+        let download = |events: u64| {
+            shown(
+                (1..=events)
+                    .map(|it| EventKind::SnapshotProgress { bytes: it << 20 })
+                    .collect(),
+            )
+        };
+        assert_eq!(download(5), "");
+        let long = download(12);
+        assert_eq!(long.lines().count(), 2, "{long}");
+        assert!(long.ends_with("snapshot: 11.0 MiB received\n"), "{long}");
     }
 
     fn lagging(applied: u64) -> Blocker {

@@ -118,8 +118,9 @@ impl Progress {
         let event = match event.clone() {
             Event::Transfer { bytes, total } => {
                 self.status.take();
+                let done = total.map_or("received", |_| "sent");
                 let bar =
-                    transfer.map_or_else(|| Transfer::new(self.screen.is_live(), total), |it| it.0);
+                    transfer.map_or_else(|| Transfer::new(self.screen, done, total), |it| it.0);
                 bar.reached(bytes);
                 self.transfer.replace(Some((bar, bytes)));
                 return Ok(());

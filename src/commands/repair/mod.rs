@@ -66,7 +66,7 @@ impl<'a> Input<'a> {
         options: Options,
         arguments: &'a RepairArgs,
     ) -> Result<Self, Error> {
-        let (goal, opened) = goal_of(requested)?;
+        let (goal, opened) = goal_of(super::output::screen::of(&cli.output), requested)?;
         Ok(Self {
             cli,
             goal,
@@ -89,7 +89,7 @@ pub(super) struct Process<'a> {
 }
 
 /// The result of a command. Its suggested commands include the user's connection flags.
-pub(super) struct Outcome {
+pub(super) struct RepairOutcome {
     pub(super) document: Document,
     pub(super) report: Report,
     shows_plan: bool,
@@ -127,7 +127,7 @@ pub(super) async fn run(
 /// A command whose result is yet to be shown.
 pub(super) struct Finished {
     progress: Progress,
-    outcome: Outcome,
+    outcome: RepairOutcome,
 }
 
 impl Finished {
@@ -149,7 +149,7 @@ impl Finished {
     }
 
     pub(super) fn present(self) -> Result<ExitCode, Error> {
-        let Outcome {
+        let RepairOutcome {
             document,
             report,
             shows_plan,
@@ -186,7 +186,7 @@ pub(super) async fn perform(
     };
     drop(work);
     let outcome = match outcome {
-        Err(error) if progress.has_streamed() => Outcome {
+        Err(error) if progress.has_streamed() => RepairOutcome {
             document: Document::UpgradeResult(Box::new(failed(&error))),
             report: Report::default(),
             shows_plan: false,
@@ -201,7 +201,7 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
     input: Input<'_>,
     session: &Session<T, C>,
     process: Process<'_>,
-) -> Result<Outcome, Error> {
+) -> Result<RepairOutcome, Error> {
     let Input {
         cli,
         goal,
@@ -280,7 +280,7 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         .filter(|_| result.error.is_none());
     result.seconds = kubernetes.clock.monotonic().as_secs();
     let document = flags.document(Document::UpgradeResult(Box::new(result)));
-    Ok(Outcome {
+    Ok(RepairOutcome {
         document,
         report,
         shows_plan,
@@ -289,7 +289,10 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
 
 /// Returns the goal (`None` if the user has yet to choose the surviving servers) and, for a
 /// restore, the opened and verified snapshot.
-fn goal_of(requested: RequestedRepair<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
+fn goal_of(
+    screen: Screen,
+    requested: RequestedRepair<'_>,
+) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
     let (path, method, seal) = match requested {
         RequestedRepair::Goal(goal) => return Ok((Some(goal), None)),
         RequestedRepair::Survivors => return Ok((None, None)),
@@ -302,7 +305,7 @@ fn goal_of(requested: RequestedRepair<'_>) -> Result<(Option<Goal>, Option<OpenS
             format!("{} is not a regular file", path.display()),
         ));
     }
-    let opened = snapshot::open(path)?;
+    let opened = snapshot::open(screen, path)?;
     let sha256 = opened.1.record.sha256.clone();
     Ok((
         Some(Goal::Restore {

@@ -1,6 +1,6 @@
 //! Performs one action by sending the corresponding requests to Kubernetes or OpenBao.
 
-use std::{path::Path, pin::pin, time::Duration};
+use std::{cell::Cell, path::Path, pin::pin, time::Duration};
 
 use futures::future::select;
 
@@ -205,9 +205,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             .node(&node.name)
             .and_then(NodeView::applied_index)
             .ok_or_else(|| PortError::Other(format!("{node} did not report its applied index")))?;
+        // A large snapshot has hundreds of thousands of chunks, and every event is recorded.
+        let last_second = Cell::new(None);
         let progress = |bytes: u64| {
-            self.events
-                .offer(clock.wall(), EventKind::SnapshotProgress { bytes });
+            let second = Some(clock.monotonic().as_secs());
+            if last_second.replace(second) != second {
+                self.events
+                    .offer(clock.wall(), EventKind::SnapshotProgress { bytes });
+            }
         };
         let download = nodes.snapshot(pod, Path::new(file), at_least, &progress);
         let given_up = async {
