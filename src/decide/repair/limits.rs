@@ -21,6 +21,10 @@ const LEAST_FREE_KIB: u64 = 64 << 10;
 const APPLY_SECONDS: u64 = 6;
 const APPLIED_PER_SECOND: u64 = 8 << 20;
 
+pub(super) const fn apply_time(bytes: u64) -> Duration {
+    Duration::from_secs(APPLY_SECONDS + bytes / APPLIED_PER_SECOND)
+}
+
 const fn uses_running_servers(request: &Request) -> bool {
     matches!(
         request.goal,
@@ -103,7 +107,7 @@ pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<St
     };
     let (limit, needed) = (
         limit.as_secs(),
-        APPLY_SECONDS + snapshot.contents.bytes / APPLIED_PER_SECOND,
+        apply_time(snapshot.contents.bytes).as_secs(),
     );
     if needed <= limit {
         return Ok(None);

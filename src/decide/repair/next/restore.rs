@@ -1,10 +1,12 @@
 //! The steps of a restore into running servers.
 
+use std::time::Duration;
+
 use super::{Act, Decision, Grace, Pass, SETTLE, store};
 use crate::{
     decide::{
         facts::cluster_ids,
-        repair::{joined, pins, plan},
+        repair::{joined, limits, pins, plan},
         run_choice::Refusal,
     },
     model::{
@@ -36,6 +38,11 @@ impl Pass<'_> {
             }),
             Err(why) => Decision::Wait(why),
         }
+    }
+
+    /// How long a server may take to apply the snapshot that it has accepted.
+    fn apply_limit(self) -> Duration {
+        SETTLE.max(limits::apply_time(self.memory.contents.bytes))
     }
 
     pub(super) fn is_forced(self) -> bool {
@@ -126,7 +133,7 @@ impl Pass<'_> {
             _ if self.has_applied(leader) => store(self.repair.applied().advanced()),
             (Some(true), None) if is_current => Decision::Act(Act::Upload),
             (Some(true), None) => Decision::Act(Act::CreateMarker),
-            (Some(true), Some(age)) if age > SETTLE => {
+            (Some(true), Some(age)) if age > self.apply_limit() => {
                 let receiver = marker.pod.as_ref().unwrap_or(leader);
                 let why = format!(
                     "{receiver} accepted the snapshot, but the cluster still has the old data"
@@ -146,7 +153,9 @@ impl Pass<'_> {
         let Some(leader) = self.view.leader() else {
             let receiver = self.repair.marker.as_ref().and_then(|it| it.pod.as_ref());
             return match (receiver, self.memory.since(&Act::Upload)) {
-                (Some(pod), Some(age)) if age < SETTLE || self.view.is_unreached(pod) => {
+                (Some(pod), Some(age))
+                    if age < self.apply_limit() || self.view.is_unreached(pod) =>
+                {
                     Decision::Wait(format!(
                         "{pod} is applying the snapshot, and responds again once a majority has \
                          stored it. Check the free space of the others if this lasts"
