@@ -9,6 +9,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # The version that test.yaml installs.
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
@@ -20,6 +24,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - name: Install Rust
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile default
       - name: Build
         run: .ci/release.py "$RUNNER_TEMP/files" --macos
       - name: Rehearse
@@ -45,6 +51,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - name: Install Rust
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile default
       - name: Download the macOS archive
         env:
           GH_TOKEN: ${{ github.token }}
