@@ -247,7 +247,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         charts.retain(|name| *name != reference.name);
         if !charts.is_empty() {
             let message = format!("cluster {reference} was not found");
-            return Error::new(ExitCode::Usage, message).hint(format!(
+            return Error::new(ExitCode::Unreachable, message).hint(format!(
                 "A Helm chart cluster is named after its StatefulSet, not its release. Namespace \
                  {namespace} has: {}",
                 charts.join(", ")
