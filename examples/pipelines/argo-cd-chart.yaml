@@ -74,7 +74,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.4.0
+          image: registry.example.com/baoctl:0.5.0
           command: [baoctl]
           workingDir: /snapshots
           # The pod template specifies the target version. If every pod is up to date,

@@ -65,7 +65,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.4.0
+          image: registry.example.com/baoctl:0.5.0
           command: [baoctl]
           workingDir: /snapshots
           # Flux reruns a Job only if the Job changes, so the Job also names the

@@ -9,6 +9,7 @@ use crate::model::exit_code::ExitCode;
 
 /// The flags that `-h` lists, in every command that has them. `--help` lists all flags.
 pub(super) const COMMON_FLAGS: &[&str] = &[
+    "accept-data-loss",
     "accept-one-way",
     "all-contexts",
     "all-namespaces",
@@ -39,6 +40,8 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "log-lines",
     "lost",
     "namespace",
+    "new-volume",
+    "node-off",
     "only",
     "openbao-policy",
     "output",
@@ -53,6 +56,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "seeds",
     "selector",
     "set-image",
+    "skip-unreachable",
     "snapshot",
     "snapshot-claim",
     "snapshot-dir",
@@ -72,6 +76,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "wait-for-unseal",
     "watch",
     "wave",
+    "write-values",
     "yes",
 ];
 
@@ -279,8 +284,22 @@ Examples:
 
 /// Appends the table of exit codes to the examples.
 pub(super) fn with_exit_codes(examples: &str) -> String {
+    with_codes(examples, ExitCode::ALL)
+}
+
+/// The same, for a command without `--timeout`.
+pub(super) fn with_untimed_exit_codes(examples: &str) -> String {
+    with_codes(
+        examples,
+        ExitCode::ALL
+            .into_iter()
+            .filter(|it| *it != ExitCode::TimedOut),
+    )
+}
+
+fn with_codes(examples: &str, codes: impl IntoIterator<Item = ExitCode>) -> String {
     let mut text = format!("{examples}\n\nExit codes (the same in every output format):");
-    for code in ExitCode::ALL {
+    for code in codes {
         // Writing to a String cannot fail.
         let _ = write!(text, "\n  {:>3}  {}", code.number(), code.meaning());
     }

@@ -275,7 +275,7 @@ pub enum Command {
     #[command(
         display_order = 3,
         after_help = help::PREFLIGHT_EXAMPLES,
-        after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES),
+        after_long_help = help::with_untimed_exit_codes(help::PREFLIGHT_EXAMPLES),
         arg = preflight::manifests_flag(),
         args = TrialArgs::flags(),
         arg = VersionDataArgs::flag()
@@ -501,6 +501,19 @@ mod tests {
             let text = command.render_long_help().to_string();
             for flag in command.get_arguments().filter_map(clap::Arg::get_long) {
                 assert!(text.contains(&format!("--{flag}")), "--{flag}:\n{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn exit_code_124_is_listed_only_beside_its_flag() {
+        for command in commands().iter().filter(|it| !it.has_subcommands()) {
+            let text = command.get_after_long_help().map(ToString::to_string);
+            if let Some(text) = text.filter(|it| it.contains("Exit codes")) {
+                let has_flag = command
+                    .get_arguments()
+                    .any(|it| it.get_long() == Some("timeout"));
+                assert_eq!(text.contains("124  "), has_flag, "{}", command.get_name());
             }
         }
     }

@@ -51,7 +51,7 @@ pub(crate) enum RecoveryCommand {
         override_usage = "baoctl restore [OPTIONS] [CLUSTER] <FILE>",
         display_order = 13,
         after_help = help::RESTORE_EXAMPLES,
-        after_long_help = help::with_exit_codes(help::RESTORE_EXAMPLES)
+        after_long_help = help::with_untimed_exit_codes(help::RESTORE_EXAMPLES)
     )]
     Restore(Box<RestoreArgs>),
     /// Replace a damaged member, or recover from lost quorum
@@ -69,7 +69,11 @@ pub(crate) enum RecoveryCommand {
     /// server, copies its data into a new directory, starts the server, and checks it. The old
     /// storage is kept, and locked so that no server starts on it. If the migration is interrupted,
     /// run the same command again.
-    #[command(display_order = 10, after_help = help::MIGRATE_EXAMPLES, after_long_help = help::with_exit_codes(help::MIGRATE_EXAMPLES))]
+    #[command(
+        display_order = 10,
+        after_help = help::MIGRATE_EXAMPLES,
+        after_long_help = help::with_untimed_exit_codes(help::MIGRATE_EXAMPLES)
+    )]
     #[command(mut_arg("accept_new_version", |it| {
         it.help("Start the server with another version than the one that last used its data")
             .long_help(None)
@@ -115,7 +119,7 @@ pub(crate) enum RepairCommand {
         override_usage = "baoctl repair member [OPTIONS] [CLUSTER] <POD>",
         mut_arg("cluster", |it| it.value_name("POD")),
         after_help = help::REPAIR_EXAMPLES,
-        after_long_help = help::with_exit_codes(help::REPAIR_EXAMPLES)
+        after_long_help = help::with_untimed_exit_codes(help::REPAIR_EXAMPLES)
     )]
     Member {
         #[command(flatten)]
@@ -132,7 +136,7 @@ pub(crate) enum RepairCommand {
     /// Without --survivor, this shows what each server has, and changes nothing. Writes that
     /// the survivor has not received are lost. If the recovery is interrupted, run the same
     /// command again.
-    #[command(after_help = help::REPAIR_EXAMPLES, after_long_help = help::with_exit_codes(help::REPAIR_EXAMPLES))]
+    #[command(after_help = help::REPAIR_EXAMPLES, after_long_help = help::with_untimed_exit_codes(help::REPAIR_EXAMPLES))]
     Quorum {
         /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
         cluster: Option<String>,

@@ -89,7 +89,7 @@ impl ExitCode {
         match self {
             Self::Ok => "succeeded, or there was nothing to do",
             Self::Unexpected => "unexpected error",
-            Self::Usage => "invalid command line",
+            Self::Usage => "invalid or incomplete command line, or invalid input file",
             Self::PreflightFailed => "a preflight check failed; nothing was changed",
             Self::PreflightWarned => "a preflight check warned and --fail-on=warn was set",
             Self::Halted => {

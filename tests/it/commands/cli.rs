@@ -53,12 +53,7 @@ fn each_command_prints_help_without_escape_codes() {
 
 #[test]
 fn help_lists_every_exit_code() {
-    for line in [
-        "--help",
-        "preflight --help",
-        "upgrade rolling --help",
-        "resume --help",
-    ] {
+    for line in ["--help", "upgrade rolling --help", "resume --help"] {
         let help = text(&baoctl(line).stdout);
         for code in ExitCode::ALL {
             let row = format!("{:>3}  {}", code.number(), code.meaning());
