@@ -6,6 +6,8 @@ export CARGO_TARGET_DIR=$cache/target
 # baoctl is compiled once per run. Rehearsals are a third faster with optimization across
 # codegen units, which Cargo.toml turns off to keep rebuilds short.
 export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
+# Line tables only slow this build down, because a panic names its line without them.
+export CARGO_PROFILE_TEST_DEBUG=false
 export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL

@@ -239,7 +239,7 @@ def _check_migratable(cluster: OpenBaoCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario("kubebao-rolling", Stage.CI, "operator 0.7: no rollout is left", partial(rolling, operator="0.7")),
+    Scenario("kubebao-rolling", Stage.KUBEBAO, "operator 0.7: no rollout is left", partial(rolling, operator="0.7")),
     Scenario(
         "kubebao-0.6-rolling",
         Stage.KUBEBAO,

@@ -91,5 +91,5 @@ def _overridden(ctx, cluster, generation, identity, name):
 
 
 SCENARIOS = [
-    Scenario("locked-as-operator", Stage.CI, "the admission lock, passed as the operator's account", as_operator),
+    Scenario("locked-as-operator", Stage.REAL, "the admission lock, passed as the operator's account", as_operator),
     Scenario(OVERRIDE, Stage.ROLLING, "January's lock, passed with the annotation by system:masters", override)]

@@ -84,5 +84,5 @@ def _finished(ctx, cluster, before, *flags, released_by="release"):
 
 
 SCENARIOS = [
-    Scenario("take-over", Stage.CI, "an upgrade the operator left stuck, finished in one command", take_over),
+    Scenario("take-over", Stage.REAL, "an upgrade the operator left stuck, finished in one command", take_over),
     Scenario("take-over-cr-only", Stage.ROLLING, "the same with writes to the resource alone", take_over_cr_only)]
