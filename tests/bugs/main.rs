@@ -1,6 +1,6 @@
 //! Injects known bugs into baoctl, and checks that a rehearsal detects each one. The bugs reproduce
 //! weaknesses of the operator's upgrade code, or ignore facts that are easy to miss (B and K in
-//! `docs/development/invariants.md`).
+//! `added/src/bugs.rs`).
 //!
 //! `cargo test --test bugs [-- NAME...]` applies `wrong_rules.yaml` to a copy of the sources and
 //! builds it. It then enables one bug at a time, and runs the scenario and seed that trigger it. A

@@ -115,5 +115,5 @@ pub(crate) const NOT_OURS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The highest number of an operator weakness (B44 in `docs/development/invariants.md`).
+/// The highest number of an operator weakness (B44 in `added/src/bugs.rs`).
 pub(crate) const LAST: u32 = 44;

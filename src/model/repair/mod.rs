@@ -211,7 +211,7 @@ pub(crate) struct Contents {
     pub(crate) bytes: u64,
 }
 
-/// The record of an unfinished repair. `docs/guides/repair.md` describes how it is stored.
+/// The record of an unfinished repair. `docs/reference/compatibility.md` lists its formats.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Repair {

@@ -352,7 +352,6 @@ const EXPLAINED: &[(char, &[&str])] = &[
         &["docs/facts/kubernetes.md", "docs/development/invariants.md"],
     ),
     ('H', &["docs/facts/chart.md"]),
-    ('B', &["docs/development/invariants.md"]),
     ('F', &["docs/reference/faults.md"]),
 ];
 

@@ -140,7 +140,8 @@ class Migration(Case):
 
     def remove_old_files(self) -> bool:
         """Run the manual's command for this storage, and return whether it succeeded."""
-        *_, for_file, for_pebbledb = readme.commands(readme.README.parent / "docs/guides/migrate.md")
+        page = (readme.README.parent / "docs/guides/migrate.md").read_text()
+        *_, for_file, for_pebbledb = (it.partition("```")[0] for it in page.split("```shell\n"))
         words = shlex.split((for_file if self.source == "file" else for_pebbledb).replace("openbao-0", "prod-0"))
         return not self.ctx.stack.kubectl(*words[1:], check=False).returncode
 

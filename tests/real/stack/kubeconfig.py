@@ -20,8 +20,8 @@ def write(path, server, authority, user, certificate=None, key=None, token=None)
             {"name": "real", "cluster": {"server": server, "certificate-authority-data": _inline(authority)}}
         ],
         "users": [{"name": user, "user": credentials}],
-        "contexts": [{"name": "real", "context": {"cluster": "real", "user": user}}],
-        "current-context": "real",
+        "contexts": [{"name": "production", "context": {"cluster": "real", "user": user}}],
+        "current-context": "production",
     }
     path = Path(path)
     # Whoever reads the identity's earlier file meanwhile must find it whole.
