@@ -76,7 +76,7 @@ def recordings(ctx: Context) -> Entry:
         diagnosed(case, "corrupt-data")
         repair = commands(recorder.show("status", "baoctl status -n vault", case.token), "baoctl repair")[0]
         with recorder.record("repair", shlex.join(repair), case.token) as dialogue:
-            dialogue.answer("[y/N]", "y")
+            dialogue.answer("[y/N] ", "y")
         cluster.wait()
 
         with recorder.record("upgrade", "baoctl upgrade") as dialogue:
@@ -84,7 +84,7 @@ def recordings(ctx: Context) -> Entry:
             dialogue.answer("Token for", root[0])
             dialogue.answer("Snapshot file:", "")
             dialogue.apply_values(cluster)
-            dialogue.answer(f"[type {TO} to accept]", TO)
+            dialogue.answer(f"[type {TO} to accept] ", TO)
         check(root[0] not in dialogue.seen, "the root token appeared on the terminal")
         check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
 
