@@ -339,7 +339,7 @@ problems! {
         "Correct or revert the Helm values. Restart no pod until then.";
     NodeLost "node-lost" Error true,
         "A server does not respond, and its node is not Ready or no longer exists.",
-        "Wait for the node, or power it off and [move the server](../guides/repair.md#lost-nodes) with its volume. If the volume cannot move, give the server [a new one](../guides/repair.md#use-a-new-volume).";
+        "Wait for the node, or power it off and [move the server](../guides/repair.md#lost-nodes).";
     VolumeUnavailable "volume-unavailable" Error true,
         "No available node can attach or mount a server's volume, or the volume rejects writes.",
         "Check the volume and its node. If it is lost, give the server [a new volume](../guides/repair.md#use-a-new-volume).";
