@@ -723,6 +723,13 @@ fn a_restore_counts_as_applied_only_once_its_marker_is_gone() {
         case.next(&repair, &accepted(90)),
         Decision::Fail(_)
     ));
+    let with_2_gib = |age| {
+        let mut memory = accepted(age);
+        memory.contents.bytes = 2 << 30;
+        case.next(&repair, &memory)
+    };
+    assert!(matches!(with_2_gib(90), Decision::Wait(_)));
+    assert!(matches!(with_2_gib(300), Decision::Fail(_)));
     // Another process saved the data, and the cluster has accepted writes since.
     let again = case.next(&repair, &Memory::default());
     assert!(matches!(again, Decision::Store(it) if it.step() == Some(&Step::Save)));
