@@ -8,6 +8,9 @@ export CARGO_TARGET_DIR=$cache/target
 export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
 # Line tables only slow this build down, because a panic names its line without them.
 export CARGO_PROFILE_TEST_DEBUG=false
+# baoctl reuses the instances of generic functions that its dependencies have compiled, and tests spend
+# half of their time in them. The cache keeps the dependencies, so optimizing them pays off.
+export CARGO_PROFILE_TEST_OPT_LEVEL=1
 export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL

@@ -37,7 +37,7 @@ pub(crate) fn library_tests() -> PathBuf {
             "--message-format=json-render-diagnostics",
             "--config",
         ])
-        .arg(format!("profile.dev.package.{NAME}.opt-level=0"))
+        .arg(format!("profile.test.package.{NAME}.opt-level=0"))
         .stderr(Stdio::inherit())
         .output()
         .expect("cargo runs");
@@ -75,6 +75,7 @@ fn prepare() -> (Command, PathBuf) {
     };
     let manifest = renamed(&read("Cargo.toml"), "[package]\n");
     let manifest = renamed(&manifest, "[[bin]]\n") + "\n[workspace]\n";
+    let manifest = manifest.replace(".package.baoctl]", &format!(".package.{NAME}]"));
     write(&copy.join("Cargo.toml"), &manifest);
     let lock = renamed(&read("Cargo.lock"), "[[package]]\n");
     write(&copy.join("Cargo.lock"), &lock);
@@ -90,8 +91,9 @@ fn prepare() -> (Command, PathBuf) {
     }
     let mut cargo = Command::new(env!("CARGO"));
     // Inheriting this test's package variables would make Cargo rebuild some dependencies.
-    let of_package =
-        |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    let of_package = |name: &str| {
+        name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "OUT_DIR"
+    };
     for (name, _) in env::vars().filter(|(name, _)| of_package(name)) {
         cargo.env_remove(name);
     }
