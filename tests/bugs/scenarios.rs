@@ -55,11 +55,11 @@ name: an operator that was un-paused lets green found a cluster of its own
 cluster: { strategy: blueGreen, version: 2.6.1 }
 to: 2.6.2
 faults:
-  - when: { write: 9 }
+  - when: { write: 10 }
     what: { controllerStalled: { for: 10s } }
-  - when: { write: 9 }
+  - when: { write: 10 }
     what: { crash: { side: noReply, away: 60s } }
-  - when: { write: 9, after: 1s }
+  - when: { write: 10, after: 1s }
     what: { unpause: {} }
 expect: { exit: 6 }
 "
@@ -274,7 +274,7 @@ cluster: { leader: 1 }
 order: leader-last
 to: 2.7.2
 faults:
-  - when: { write: 9 }
+  - when: { write: 10 }
     what: { answer: { status: 429, times: 1 } }
 expect: { exit: 0 }
 "
