@@ -1,7 +1,8 @@
-"""An upgrade and a restore of 2 GB, with baoctl's default timeouts and connection."""
+"""An upgrade and a restore of 2 GB, with the default timeouts of baoctl and of the server."""
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 from stack.scenarios_run import Context
@@ -13,18 +14,9 @@ from .trial_case import DOWNTIME, NEW, OLD, Tried
 
 _MEGABYTES, _RUN_SECONDS = 2000, 1800
 _TEXT = "written before the snapshot"
-# The server's own limit of 30 s would need an upload of 70 MB/s.
-_LISTENER = """listener "tcp" {
-  address = "[::]:8200"
-  cluster_address = "[::]:8201"
-  tls_disable = true
-  http_read_timeout = "10m"
-}
-"""
 
 
 def _measured(ctx: Context, run: Baoctl, *progress: str) -> dict[str, Any]:
-    run.finish(seconds=_RUN_SECONDS)
     lines = [it for it in run.stderr.splitlines() if "snapshot: " in it]
     figures = {
         "seconds": run.seconds,
@@ -32,12 +24,27 @@ def _measured(ctx: Context, run: Baoctl, *progress: str) -> dict[str, Any]:
         "progress_lines": {word: sum(it.endswith(word) for it in lines) for word in progress},
     }
     ctx.say(f"  {run.name}: {figures}")
+    check(any(it.endswith(progress) for it in lines), f"{run.name} shows no progress: {run.stderr}")
     return figures
+
+
+def _restored(case: Case, file: Path) -> Baoctl:
+    """Restore the file. The listener's timeout needs 70 MB/s, so follow the advice if a port-forward is slower."""
+    run = case.start(*case.words("restore", file))
+    run.finish((0, 3), seconds=_RUN_SECONDS)
+    if run.exit_code == 3:
+        error = run.result["error"]
+        case.ctx.say(f"  {error['message']}")
+        check("--connect direct" in str(error), f"the refusal has another reason: {error}")
+        check(case.record() is None, "the refused restore left a record")
+        run = case.start(*case.words("restore", file, "--connect", "direct"))
+        run.finish(seconds=_RUN_SECONDS)
+    return run
 
 
 def two_gigabytes(ctx: Context) -> Entry:
     """One server is upgraded with a trial and a snapshot, which is then restored."""
-    cluster = Tried(ctx, replicas=1, listeners=_LISTENER).cluster
+    cluster = Tried(ctx, replicas=1).cluster
     case, file = Case(ctx, cluster), ctx.workdir / "before.snap"
     case.fill(_MEGABYTES)
     case.write(_TEXT)
@@ -45,11 +52,12 @@ def two_gigabytes(ctx: Context) -> Entry:
     try:
         words = case.words("upgrade rolling", DOWNTIME, "--accept-one-way", "--snapshot", file)
         run = Baoctl(ctx, *words, output="json", environment={"BAO_TOKEN": cluster.token()})
+        run.finish(seconds=_RUN_SECONDS)
         figures = {"upgrade": _measured(ctx, run, "trial", "received"), "bytes": file.stat().st_size}
         check("decrypted the cluster's keys" in run.stderr, f"the trial did not load the snapshot: {run.stderr}")
         check(set(cluster.versions().values()) == {NEW}, f"the server runs {cluster.versions()}")
         case.write("written after the snapshot")
-        figures["restore"] = _measured(ctx, case.start(*case.words("restore", file)), "verified", "received", "sent")
+        figures["restore"] = _measured(ctx, _restored(case, file), "verified", "received", "sent")
     finally:
         for snapshot in ctx.workdir.glob("*.snap"):
             snapshot.unlink()
