@@ -31,10 +31,6 @@ class Beside:
         """Let the cluster become idle."""
         self._writer.stop()
 
-    def leader_events(self):
-        """Leader changes so far, as they are seen."""
-        return self._watch.events
-
     def __enter__(self):
         if self._operator:
             self._operator.start()

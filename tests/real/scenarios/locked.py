@@ -10,7 +10,7 @@ from .base import (ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, Stage, buil
 FIRST, MIDDLE, LAST = "2.6.1", "2.6.2", "2.7.2"
 POLICY = "lock-managed-resource-mutations"
 WAYS = ("--as-operator", "--maintenance-override")
-MASTER, KEEPER = "master", "keeper"
+MASTER = "master"
 OVERRIDE = "locked-override"
 # Marks that no object may keep: the lock's key, and whatever says who turned it.
 _MARKS = (names.MAINTENANCE, "baoctl.openbao.org/")
