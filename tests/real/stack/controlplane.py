@@ -59,7 +59,8 @@ def apiserver(state, logs, certificates, audit_log):
     private, public = certificates.service_accounts
     arguments = [
         "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--advertise-address={NODE_IP}",
-        f"--bind-address={NODE_IP}", "--secure-port=6443", f"--service-cluster-ip-range={SERVICE_RANGE}",
+        # The namespace has only the loopback interface and the cluster's own network.
+        "--bind-address=0.0.0.0", "--secure-port=6443", f"--service-cluster-ip-range={SERVICE_RANGE}",
         "--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction", "--allow-privileged=true",
         f"--client-ca-file={certificates.authority}",
         f"--tls-cert-file={certificates.server[0]}", f"--tls-private-key-file={certificates.server[1]}",
