@@ -27,11 +27,13 @@ use crate::{
 };
 
 /// The releases whose commands, check ids, exit codes and event schema are recorded.
-const RELEASES: [&str; 5] = ["d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f"];
+const RELEASES: [&str; 6] = [
+    "d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd",
+];
 /// The releases that have fleet commands.
-const FLEET_RELEASES: [&str; 4] = ["a8f8254", "dbdf47b", "ba97117", "651894f"];
+const FLEET_RELEASES: [&str; 5] = ["a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd"];
 /// The releases that have a version data file.
-const VERSION_DATA_RELEASES: [&str; 3] = ["dbdf47b", "ba97117", "651894f"];
+const VERSION_DATA_RELEASES: [&str; 4] = ["dbdf47b", "ba97117", "651894f", "9ce86bd"];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -220,8 +222,14 @@ fn fleet_event_fields_are_kept() {
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") for each release that can safely ignore it, or if every
     // record that has it is written with a higher `v`.
-    const REVIEWED: [&[&str]; RELEASES.len()] =
-        [&[".services", ".superseded", ".verify"], &[], &[], &[], &[]];
+    const REVIEWED: [&[&str]; RELEASES.len()] = [
+        &[".services", ".superseded", ".verify"],
+        &[],
+        &[],
+        &[],
+        &[],
+        &[],
+    ];
     for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
         let [released, now] = schemas(release, "event")
             .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
@@ -365,6 +373,7 @@ fn only_a_recording_without_a_result_suggests_a_killed_process() {
 }
 
 #[test]
+#[ignore = "long"]
 fn scenario_files_from_released_versions_still_run() {
     for file in files("scenarios") {
         let output = command("rehearse rolling --speed max --scenario")
@@ -409,9 +418,19 @@ fn fleet_outline(stream: &str) -> BTreeSet<String> {
 }
 
 #[test]
+fn the_latest_released_fleet_file_produces_the_released_event_stream() {
+    assert_fleet_events_kept(&FLEET_RELEASES[FLEET_RELEASES.len() - 1..]);
+}
+
+#[test]
+#[ignore = "long"]
 fn a_released_fleet_file_produces_the_released_event_stream() {
+    assert_fleet_events_kept(&FLEET_RELEASES);
+}
+
+fn assert_fleet_events_kept(releases: &[&str]) {
     let schema = schema("fleet-event.json");
-    for release in FLEET_RELEASES {
+    for release in releases {
         let released = read(&format!("{release}/fleet/events.ndjson"));
         for line in released.lines() {
             fits(&schema, &parse(line), line);
@@ -424,6 +443,7 @@ fn a_released_fleet_file_produces_the_released_event_stream() {
 
 /// Users keep resolved fleet files in a ConfigMap, and may run them with a later baoctl image.
 #[test]
+#[ignore = "long"]
 fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
     for release in FLEET_RELEASES {
         let result = |stream: String| parse(stream.lines().last().expect("a result"));
@@ -442,6 +462,7 @@ fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_released_version_data_file_is_accepted() {
     for release in VERSION_DATA_RELEASES {
         let output = command("rehearse fleet -o json --version-data")

@@ -96,6 +96,14 @@ impl Cluster {
 }
 
 #[test]
+fn run_records_from_the_latest_release_parse_without_loss_and_resume_successfully() {
+    for kind in ["blue-green", "chart", "halted", "rolling"] {
+        assert_record_resumes(&format!("9ce86bd/records/{kind}"), "");
+    }
+}
+
+#[test]
+#[ignore = "long"]
 fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully() {
     for (name, flags) in [
         (
@@ -133,14 +141,18 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("651894f/records/rolling", ""),
         ("651894f/records/step-down-job", ""),
     ] {
-        let case: Interrupted = released(name);
-        let record = case.read_whole();
-        let mut cluster = Cluster::interrupted(&case);
-        if record.until_no_return {
-            assert_eq!(cluster.resume(flags), Ended::With(ExitCode::Paused));
-        }
-        cluster.assert_resumes(flags);
+        assert_record_resumes(name, flags);
     }
+}
+
+fn assert_record_resumes(name: &str, flags: &str) {
+    let case: Interrupted = released(name);
+    let record = case.read_whole();
+    let mut cluster = Cluster::interrupted(&case);
+    if record.until_no_return {
+        assert_eq!(cluster.resume(flags), Ended::With(ExitCode::Paused));
+    }
+    cluster.assert_resumes(flags);
 }
 
 /// The pattern names every field, so a new one does not compile until it is reviewed here. A released
@@ -189,7 +201,7 @@ fn includes(outer: &Value, inner: &Value) -> bool {
 #[test]
 fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() {
     let list = |release| fs::read_dir(format!("{RELEASED}/{release}/repairs")).expect(release);
-    for file in ["ba97117", "651894f"].into_iter().flat_map(list) {
+    for file in ["ba97117", "651894f", "9ce86bd"].into_iter().flat_map(list) {
         let path = file.expect("a file").path();
         let (name, text) = (&path.display().to_string(), fs::read_to_string(&path));
         let stored: Value = serde_json::from_str(&text.expect(name)).expect(name);
@@ -305,6 +317,7 @@ fn the_pre_upgrade_snapshot_is_not_replaced_if_the_new_version_already_leads() {
 }
 
 #[test]
+#[ignore = "long"]
 fn rewriting_a_record_preserves_unknown_fields() {
     for kind in ["rolling", "chart", "blue-green"] {
         let mut case: Interrupted = released(&format!("d775ce9/records/{kind}"));

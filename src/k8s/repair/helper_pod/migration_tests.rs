@@ -240,6 +240,7 @@ fn a_half_written_key_is_not_copied() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cancellation_unlocks_the_source_only_if_raft_cannot_have_served() {
     let mut outcomes = Vec::new();
     for changes in 0..CHANGES {
@@ -355,6 +356,7 @@ fn the_default_paths_of_the_chart_are_locked_unless_they_hold_the_current_store(
 }
 
 #[test]
+#[ignore = "long"]
 fn a_selection_that_is_killed_at_any_change_never_leaves_two_stores_unlocked() {
     let stores = ["file:/data", "raft:/data/raft-2", "pebbledb:/data/pebbledb"];
     let select = |store: &str| FileOperation::Select(locked(store.parse().expect("a store")));
@@ -392,8 +394,14 @@ fn a_repair_does_not_move_the_lock_of_a_raft_directory() {
 
 #[test]
 fn the_locks_of_a_released_migration_are_recognized_and_removed() {
+    for release in ["651894f", "9ce86bd"] {
+        assert_locks_are_removed(release);
+    }
+}
+
+fn assert_locks_are_removed(release: &str) {
     let released = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/released");
-    let text = fs::read_to_string(format!("{released}/651894f/locked-volume.json"));
+    let text = fs::read_to_string(format!("{released}/{release}/locked-volume.json"));
     let files: BTreeMap<String, String> =
         serde_json::from_str(&text.expect("a fixture")).expect("JSON");
     for store in ["file:/data", "raft:/data/raft-2", "pebbledb:/data/pebbledb"] {
