@@ -146,7 +146,7 @@ def refused(ctx):
 
 
 SCENARIOS = [
-    Scenario("bg-one-way", Stage.BLUEGREEN, "blue/green over a one-way door, to the end",
+    Scenario("bg-one-way", Stage.CI, "blue/green over a one-way door, to the end",
              partial(straight, pair=ONE_WAY), alone=True),
     Scenario("bg-abort", Stage.BLUEGREEN, "stopped with green in step, then aborted", aborted),
     Scenario("bg-rollback", Stage.REAL, "stopped after the cutover, then rolled back with all writes", rolled_back,

@@ -123,7 +123,7 @@ def _recorded(runs):
 SCENARIOS = [
     Scenario("killed-partition", Stage.ROLLING, f"SIGKILL at {len(WITH_PARTITION)} points of a run by partition",
              partial(killed, points=WITH_PARTITION, leader=0)),
-    Scenario("killed-eviction", Stage.ROLLING, f"SIGKILL at {len(WITH_EVICTION)} points of a run by eviction",
+    Scenario("killed-eviction", Stage.CI, f"SIGKILL at {len(WITH_EVICTION)} points of a run by eviction",
              partial(killed, points=WITH_EVICTION, leader=1)),
     Scenario("killed-snapshot", Stage.ROLLING, f"SIGKILL at {len(WITH_SNAPSHOT)} points, during the snapshot above all",
              partial(killed, points=WITH_SNAPSHOT, leader=2, snapshot=True))]
