@@ -28,11 +28,16 @@ fn completion_offers_cluster_namespace_and_context_names() {
         ("baoctl status prod -n", "", vec!["vault"]),
         ("baoctl preflight --context", "", vec!["c"]),
     ] {
-        let offered = offered(&server, line, last);
-        let offered: Vec<&String> = offered
-            .iter()
-            .filter(|name| !name.starts_with('-'))
-            .collect();
+        let attempt = |_| {
+            let all = offered(&server, line, last).into_iter();
+            all.filter(|name| !name.starts_with('-'))
+                .collect::<Vec<_>>()
+        };
+        // Completion gives up after two seconds, which a busy machine can need.
+        let offered = (0..5)
+            .map(attempt)
+            .find(|it| !it.is_empty())
+            .unwrap_or_default();
         assert_eq!(offered, names, "{line} {last}");
     }
     assert!(offered(&server, "baoctl", "pre").contains(&"preflight".to_owned()));

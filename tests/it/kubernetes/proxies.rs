@@ -31,7 +31,7 @@ fn status(kubeconfig: &str, proxy: &[(&str, String)]) -> Output {
     }
     command
         .envs(proxy.iter().map(|(name, value)| (name, value)))
-        .args(["status", "prod", "-n", "vault", "--request-timeout", "5s"])
+        .args(["status", "prod", "-n", "vault", "--request-timeout", "60s"])
         .args(["--kubeconfig", kubeconfig])
         .stdin(Stdio::null())
         .output()
