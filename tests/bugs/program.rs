@@ -75,7 +75,6 @@ fn prepare() -> (Command, PathBuf) {
     };
     let manifest = renamed(&read("Cargo.toml"), "[package]\n");
     let manifest = renamed(&manifest, "[[bin]]\n") + "\n[workspace]\n";
-    let manifest = manifest.replace(".package.baoctl]", &format!(".package.{NAME}]"));
     write(&copy.join("Cargo.toml"), &manifest);
     let lock = renamed(&read("Cargo.lock"), "[[package]]\n");
     write(&copy.join("Cargo.lock"), &lock);

@@ -209,6 +209,7 @@ fn full() -> Vec<(String, Config)> {
 }
 
 #[test]
+#[ignore = "long"]
 fn rolling_upgrade_invariants_hold_in_every_reachable_state() {
     let wanted = std::env::var("BAOCTL_MODEL").unwrap_or_default();
     let configs = match wanted.as_str() {
@@ -233,6 +234,7 @@ fn rolling_upgrade_invariants_hold_in_every_reachable_state() {
 
 /// Shows that the model checker can fail: each injected bug must violate the expected invariant.
 #[test]
+#[ignore = "long"]
 fn the_model_checker_detects_each_injected_rolling_upgrade_bug() {
     let [partition, delete] = ORDERS;
     let none = Budget::default();

@@ -144,9 +144,22 @@ fn every_flag_has_a_class() {
 }
 
 #[test]
+fn the_flags_of_a_rolling_upgrade_reach_the_printed_commands() {
+    let walked = check_printed_flags(&["upgrade rolling prod"]);
+    assert!(walked > 40, "{walked}");
+}
+
+#[test]
+#[ignore = "long"]
 fn every_flag_reaches_the_printed_commands_that_its_class_names() {
+    let walked = check_printed_flags(&COMMANDS);
+    assert!(walked > 600, "{walked}");
+}
+
+/// Returns the number of flags that were checked.
+fn check_printed_flags(bases: &[&'static str]) -> usize {
     let mut walked = 0;
-    for base in COMMANDS {
+    for &base in bases {
         for argument in definition(&words(base)).get_arguments() {
             let Some(name) = name_of(argument).filter(|it| it != "--help") else {
                 continue;
@@ -193,7 +206,7 @@ fn every_flag_reaches_the_printed_commands_that_its_class_names() {
             walked += 1;
         }
     }
-    assert!(walked > 600, "{walked}");
+    walked
 }
 
 #[test]

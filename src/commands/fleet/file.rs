@@ -559,6 +559,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn exponentially_expanding_yaml_aliases_are_refused() {
         let level = |at: usize| {
             format!(

@@ -250,6 +250,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn many_merge_keys_are_read_and_exponential_aliases_exceed_the_limit() {
         let entries = "- {name: a, context: {<<: *c}}\n".repeat(11_000);
         let config = parse(&format!("c: &c {{cluster: c}}\ncontexts:\n{entries}"));
@@ -261,6 +262,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_dense_file_is_read_and_a_deeply_nested_one_is_not_called_invalid() {
         let entries = "- {name: a, context: {cluster: c, user: u}}\n".repeat(30_000);
         let config = parse(&format!("contexts:\n{entries}")).expect("a kubeconfig");

@@ -366,6 +366,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn the_objects_that_are_kept_from_all_files_share_one_limit() {
         let dense = "- 1\n".repeat(MOST_VALUES / 2);
         let aliased = format!("- &a {}\n{}", "x".repeat(1 << 18), "- *a\n".repeat(32));

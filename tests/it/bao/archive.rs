@@ -67,6 +67,7 @@ pub(crate) fn recorded_snapshots_pass_verification() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_truncated_snapshot_fails_verification() {
     for version in VERSIONS {
         let file = recorded_snapshot(version);

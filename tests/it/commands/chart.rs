@@ -213,6 +213,7 @@ fn without_a_token_the_leader_is_evicted_without_a_step_down() {
 }
 
 #[test]
+#[ignore = "long"]
 fn chart_upgrades_with_random_faults_keep_every_invariant() {
     assert_invariants_hold(
         "--chart --to 2.7.2 --faults all --any-cluster --seeds 0..20",

@@ -67,6 +67,7 @@ fn paused() -> Option<i32> {
 type Ended<'a> = Box<dyn FnOnce() -> Option<i32> + Send + 'a>;
 
 #[test]
+#[ignore = "long"]
 fn the_binary_can_exit_with_every_documented_code() {
     let server = Server::start("codes", "name: x\nto: 2.6.2\ncluster: { version: 2.6.1 }\n");
     let asked = |line: &str| server.run(line).status.code();

@@ -42,6 +42,7 @@ fn states(report: &Value) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rehearsal_soaks_between_waves_and_reports_each_cluster() {
     let scratch = Scratch::new("fleet-waves");
     let output = baoctl(&format!(
@@ -99,6 +100,7 @@ fn rehearse(name: &str, waves: &str, flags: &str) -> (Option<i32>, Value) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_fault_with_a_context_affects_only_that_context() {
     let waves = "\
 - { name: first, clusters: [{ context: near, namespace: a, name: one }] }
@@ -109,6 +111,7 @@ fn a_fault_with_a_context_affects_only_that_context() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_canary_that_keeps_restarting_fails_its_soak() {
     let (code, report) = rehearse("fleet-restarts", TWO_WAVES, "--fail a/one=restarts");
     assert_eq!(states(&report), ["unhealthy", "pending", "pending"]);
@@ -141,6 +144,7 @@ fn a_pause_requested_by_the_same_user_after_planning_stops_the_fleet() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rehearsal_checks_the_image_of_each_cluster() {
     for (tag, state) in [
         ("2.6.0", "blocked"),
@@ -311,6 +315,7 @@ fn the_plan_shows_the_default_context_for_an_entry_without_one() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cluster_outside_the_given_namespace_is_refused() {
     let scratch = Scratch::new("fleet-namespace");
     let server = Server::start("fleet-namespace", "name: x\nto: 2.6.3\n");
@@ -346,6 +351,7 @@ fn a_cluster_outside_the_given_namespace_is_refused() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_plan_names_every_cluster_that_a_token_goes_to() {
     let scratch = Scratch::new("fleet-destinations");
     let server = Server::start("fleet-destinations", "name: x\nto: 2.6.3\n");
@@ -440,6 +446,7 @@ fn the_manifests_show_the_default_context_for_an_entry_without_one() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_jwt_file_with_the_token_of_the_kubeconfig_is_refused() {
     let scratch = Scratch::new("fleet-own-token");
     let server = Server::start("fleet-own-token", "name: x\nto: 2.6.3\n");
@@ -652,6 +659,7 @@ fn a_job_that_fails_after_an_event_prints_the_stream_header_only_once() {
 }
 
 #[test]
+#[ignore = "long"]
 fn each_failed_cluster_shows_its_evidence_and_next_steps() {
     let scratch = Scratch::new("fleet-evidence");
     let (fleet, junit) = (file(&scratch, TWO_WAVES), scratch.0.join("junit.xml"));

@@ -163,6 +163,7 @@ fn forbidden_resources_are_listed_as_missing_from_the_bundle() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_newest_recording_of_this_cluster_is_included_and_replays() {
     let case = Case::new("recording", OPERATOR);
     let recording = String::from_utf8(play("rolling", "--to 2.7.2 -o ndjson").stdout);
@@ -182,6 +183,7 @@ fn the_newest_recording_of_this_cluster_is_included_and_replays() {
 }
 
 #[test]
+#[ignore = "long"]
 fn zero_log_lines_also_removes_the_log_lines_of_the_recording() {
     let case = Case::new("no-logs", OPERATOR);
     let scenario = case.directory.join("scenario.yaml");

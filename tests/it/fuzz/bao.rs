@@ -503,10 +503,7 @@ fn refuse_bombs(size: u64) {
     assert!(error.starts_with("meta.json is too large"), "{error}");
 }
 
-/// The next test runs this one in a separate process, so that other tests do not affect the peak.
-#[test]
-#[ignore = "run by `a_decompression_bomb_is_never_held_in_memory`, alone in its process"]
-fn a_decompression_bomb_adds_less_than_8_mib_to_peak_memory() {
+fn assert_a_bomb_adds_less_than_8_mib_to_peak_memory() {
     // Peak memory includes up to 8 MiB of code pages, which are loaded on first use. A small
     // warm-up pass loads them, so that only the memory for the archive is measured.
     refuse_bombs(1 << 10);
@@ -519,12 +516,17 @@ fn a_decompression_bomb_adds_less_than_8_mib_to_peak_memory() {
 
 #[test]
 fn a_decompression_bomb_is_never_held_in_memory() {
+    // The test repeats itself in a separate process, so that other tests do not affect the peak.
+    const ALONE: &str = "BAOCTL_TEST_ALONE";
+    if std::env::var_os(ALONE).is_some() {
+        return assert_a_bomb_adds_less_than_8_mib_to_peak_memory();
+    }
     let this = std::env::current_exe().expect("this program");
     let output = std::process::Command::new(this)
+        .env(ALONE, "1")
         .args([
             "--exact",
-            "fuzz::bao::a_decompression_bomb_adds_less_than_8_mib_to_peak_memory",
-            "--ignored",
+            "fuzz::bao::a_decompression_bomb_is_never_held_in_memory",
         ])
         .output()
         .expect("this program again");

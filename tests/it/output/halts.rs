@@ -20,6 +20,15 @@ fn halt(file: &Path) -> String {
 }
 
 #[test]
+fn the_halt_for_a_missing_image_shows_evidence_cluster_state_and_next_steps() {
+    golden::check(
+        "halts/image-missing.txt",
+        &halt("examples/image-missing.yaml".as_ref()),
+    );
+}
+
+#[test]
+#[ignore = "long"]
 fn a_halt_report_shows_evidence_cluster_state_and_next_steps() {
     let mut kept = 0;
     for file in examples() {

@@ -36,6 +36,7 @@ fn stdout(line: &str) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn each_json_document_matches_its_schema() {
     let schema = schema("document.json");
     for (line, kind) in [

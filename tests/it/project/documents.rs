@@ -272,6 +272,7 @@ fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_documented_rehearsals_succeed() {
     let pages = ["README.md", "docs/reference/rehearsals.md"].map(|name| read(&root().join(name)));
     let lines: BTreeSet<&str> = pages

@@ -45,6 +45,7 @@ fn without_allow_downtime_preflight_names_the_disruption_budget_and_the_flag() {
 }
 
 #[test]
+#[ignore = "long"]
 fn waiting_for_unseal_keys_is_not_limited_by_the_timeout_for_an_election() {
     for replicas in [1, 2] {
         let scenario = chart(replicas, ", keysAfter: 3m") + "\nwaivers: [allowDowntime]";

@@ -54,6 +54,7 @@ pub(crate) fn examples() -> Vec<PathBuf> {
 /// the release of the Lease (70), including when a run is killed at its very end (90). In 524,
 /// the old voters can no longer lead, and the Raft configuration has a voter without a pod.
 #[test]
+#[ignore = "long"]
 fn regression_seeds_keep_every_invariant() {
     for (faults, seed) in [
         ("all", 440),
@@ -135,13 +136,24 @@ fn a_batch_of_rehearsals_does_not_print_the_warnings_of_individual_runs() {
 }
 
 #[test]
+fn an_example_that_finishes_and_one_that_halts_exit_with_their_documented_codes() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
+    assert_documented_codes(&["going-back.yaml", "image-missing.yaml"].map(|it| folder.join(it)));
+}
+
+#[test]
+#[ignore = "long"]
 fn each_example_exits_with_its_documented_code() {
     let files = examples();
     assert!(files.len() >= 8, "{files:?}");
+    assert_documented_codes(&files);
+}
+
+fn assert_documented_codes(files: &[PathBuf]) {
     // With a debug build, five seeds per example would take ten minutes.
     let seeds: u64 = if program::optimised().is_some() { 5 } else { 1 };
     for file in files {
-        let text = fs::read_to_string(&file).expect("an example");
+        let text = fs::read_to_string(file).expect("an example");
         let header: String = text
             .lines()
             .take_while(|line| line.starts_with('#'))
@@ -176,6 +188,7 @@ fn each_example_exits_with_its_documented_code() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_same_seed_produces_identical_output_in_another_process() {
     let line = "--to 2.7.2 --faults all --seed";
     let run = |seed: u64| rehearse(&format!("{line} {seed} --speed max -o ndjson")).stdout;
@@ -187,6 +200,7 @@ fn the_same_seed_produces_identical_output_in_another_process() {
 
 /// Real disk latency must not affect simulated time.
 #[test]
+#[ignore = "long"]
 fn a_rehearsal_that_writes_a_snapshot_is_deterministic() {
     let file = std::env::temp_dir().join(format!("baoctl-same-{}.snap", std::process::id()));
     let line = format!("--to 2.7.2 --snapshot {} -o ndjson", file.display());
@@ -196,27 +210,39 @@ fn a_rehearsal_that_writes_a_snapshot_is_deterministic() {
 }
 
 #[test]
+fn three_seeds_with_all_faults_keep_every_invariant() {
+    assert_invariants_hold("--to 2.7.2 --seeds 0..3 --faults all", 3);
+}
+
+#[test]
+#[ignore = "long"]
 fn forty_seeds_with_all_faults_keep_every_invariant() {
     assert_invariants_hold("--to 2.7.2 --seeds 0..40 --faults all", 40);
 }
 
+/// `line` crashes at one write. `--crashes` without a number would try every write.
+#[track_caller]
+fn assert_resumes_to_the_same_state(line: &str) {
+    let report = assert_invariants_hold(line, 3);
+    assert_eq!(report["crashes"]["points"], 3, "{line}");
+    assert_eq!(report["crashes"]["same"], 3, "{line}");
+    assert_eq!(report["killed"], 3, "{line}");
+}
+
 #[test]
 fn a_run_resumed_after_a_crash_reaches_the_same_state_as_an_uninterrupted_run() {
-    // Each case crashes at one write. `--crashes` without a number would try every write.
-    for line in [
-        "--to 2.7.2 --leader 1 --crashes 11",
-        "--to 2.7.2 --leader 0 --crashes 9",
-        "--from 2.7.1 --to 2.7.2 --crashes 20",
-        // After the second-to-last write, no record of the restart remains, so it starts over.
-        "--restart --crashes 18",
-        // baoctl crashes after it sets the image, before the StatefulSet has a new revision.
-        "--chart --set-image --to 2.7.2 --crashes 4",
-    ] {
-        let report = assert_invariants_hold(line, 3);
-        assert_eq!(report["crashes"]["points"], 3, "{line}");
-        assert_eq!(report["crashes"]["same"], 3, "{line}");
-        assert_eq!(report["killed"], 3, "{line}");
-    }
+    assert_resumes_to_the_same_state("--to 2.7.2 --leader 1 --crashes 11");
+    // baoctl crashes after it sets the image, before the StatefulSet has a new revision.
+    assert_resumes_to_the_same_state("--chart --set-image --to 2.7.2 --crashes 4");
+}
+
+#[test]
+#[ignore = "long"]
+fn other_kinds_of_run_reach_the_same_state_after_a_crash() {
+    assert_resumes_to_the_same_state("--to 2.7.2 --leader 0 --crashes 9");
+    assert_resumes_to_the_same_state("--from 2.7.1 --to 2.7.2 --crashes 20");
+    // After the second-to-last write, no record of the restart remains, so it starts over.
+    assert_resumes_to_the_same_state("--restart --crashes 18");
 }
 
 #[test]
@@ -248,6 +274,7 @@ fn invalid_rehearsal_arguments_exit_with_2_and_name_the_problem() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_image_fault_also_affects_the_image_when_it_is_pinned() {
     let scratch = crate::support::bao_fixtures::Scratch::new("pinned-fault");
     let file = scratch.0.join("scenario.yaml");
@@ -305,6 +332,7 @@ fn a_bad_scenario_is_refused_with_line_and_field() {
 
 /// baoctl must not write without the Lease, so it stops if renewal keeps failing.
 #[test]
+#[ignore = "long"]
 fn a_lease_that_cannot_be_renewed_ends_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-unrenewed-{}.yaml", std::process::id()));
     let scenario = "name: every write is refused once prod-2 is Ready\nto: 2.7.2\nfaults:\n- \
@@ -320,6 +348,7 @@ fn a_lease_that_cannot_be_renewed_ends_the_run() {
 
 /// A transient API error must not fail a run, even before its first write.
 #[test]
+#[ignore = "long"]
 fn transient_api_errors_are_retried_during_login_and_lease_acquisition() {
     let file = std::env::temp_dir().join(format!("baoctl-busy-{}.yaml", std::process::id()));
     for (write, status) in [
@@ -344,6 +373,7 @@ fn transient_api_errors_are_retried_during_login_and_lease_acquisition() {
 /// Other actions and waits between retries must not reset the time limit. The halt quotes the API
 /// server's error.
 #[test]
+#[ignore = "long"]
 fn a_persistently_rejected_write_halts_the_run_within_15_minutes() {
     let file = std::env::temp_dir().join(format!("baoctl-for-ever-{}.yaml", std::process::id()));
     for (status, to, words) in [
@@ -367,6 +397,7 @@ fn a_persistently_rejected_write_halts_the_run_within_15_minutes() {
 /// An API server restart takes 17 s. baoctl must wait for it, because a pipeline runs the command
 /// only once.
 #[test]
+#[ignore = "long"]
 fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
     let file = std::env::temp_dir().join(format!("baoctl-away-{}.yaml", std::process::id()));
     for (when, what) in [
@@ -390,6 +421,7 @@ fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
 /// command waits for the Lease. That command must not continue or clear the pause. In the second
 /// case, a run that reverts an unpause must also keep the request.
 #[test]
+#[ignore = "long"]
 fn a_pause_request_survives_a_waiting_resume_and_an_operator_unpause() {
     let file = std::env::temp_dir().join(format!("baoctl-paused-{}.yaml", std::process::id()));
     let waits = "\
@@ -420,6 +452,7 @@ expect: { exit: 5 }
 /// The leader hangs for an hour just as baoctl revokes its token. The run may halt on the
 /// unresponsive pod, but must not wait for it to recover.
 #[test]
+#[ignore = "long"]
 fn a_leader_that_hangs_during_token_revocation_does_not_block_the_run() {
     let file = std::env::temp_dir().join(format!("baoctl-hangs-{}.yaml", std::process::id()));
     for ms in [50, 55, 60, 65, 70] {
@@ -473,6 +506,7 @@ fn rehearse_with_latency(round_trip_ms: u32, faults: &str) -> String {
 
 /// Each delay falls into another request, from the last observation to the eviction.
 #[test]
+#[ignore = "long"]
 fn no_pod_is_evicted_on_an_observation_from_before_a_suspension() {
     let mut rejections = 0;
     for delay in (2400..=3800).step_by(200) {

@@ -113,6 +113,7 @@ fn the_result_lists_checked_and_unchecked_invariants() {
 
 /// The scenario rolls back before a server of the target version becomes leader.
 #[test]
+#[ignore = "long"]
 fn a_rollback_satisfies_the_invariant_for_its_final_state() {
     let output = rehearse("--scenario examples/going-back.yaml --speed max -o json");
     let result: Value = serde_json::from_slice(&output.stdout).expect("a result");
@@ -120,6 +121,7 @@ fn a_rollback_satisfies_the_invariant_for_its_final_state() {
 }
 
 #[test]
+#[ignore = "long"]
 fn invariants_are_summarized_by_default_and_listed_in_verbose_output() {
     let brief = rehearse("--to 2.7.2 --speed max");
     let brief = String::from_utf8_lossy(&brief.stdout).into_owned();
@@ -137,6 +139,7 @@ fn invariants_are_summarized_by_default_and_listed_in_verbose_output() {
 
 /// An invariant that does not apply to one run may apply to another run in the batch.
 #[test]
+#[ignore = "long"]
 fn a_batch_of_rehearsals_aggregates_invariant_results() {
     let report = report("--to 2.7.2 --seeds 0..6 --faults F1");
     assert_eq!(outcome(&report["invariants"], "L2"), "held");
@@ -153,6 +156,7 @@ fn a_batch_of_rehearsals_aggregates_invariant_results() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_huge_seed_range_stops_at_the_timeout_and_reports_the_completed_runs() {
     let line = "--to 2.7.2 --seeds 0..18446744073709551615 --timeout 1s";
     let output = rehearse(&format!("{line} -o json"));
@@ -225,6 +229,7 @@ fn a_rehearsal_takes_a_snapshot_and_deletes_the_file_afterwards() {
 
 /// One of writes 4 to 6 records the snapshot. A run killed before that write leaves a file behind.
 #[test]
+#[ignore = "long"]
 fn a_rehearsal_with_a_crash_during_the_snapshot_finishes_and_leaves_no_file() {
     let folder = std::env::temp_dir().join(format!("baoctl-snaps-{}", std::process::id()));
     fs::create_dir(&folder).expect("a folder");
@@ -237,6 +242,7 @@ fn a_rehearsal_with_a_crash_during_the_snapshot_finishes_and_leaves_no_file() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_blue_green_rehearsal_stops_at_the_until_phase_and_then_continues() {
     for gate in ["ready", "cutover"] {
         let line = format!("--to 2.7.2 --until {gate} --speed max -o ndjson");
@@ -263,6 +269,7 @@ fn a_run_stops_before_the_new_version_leads_and_is_resumed() {
 
 /// With this seed, two pods crash and the disruption budget never allows their eviction.
 #[test]
+#[ignore = "long"]
 fn a_permanently_blocked_eviction_halts_with_a_suggested_fix() {
     let result = report("--to 2.7.2 --any-cluster --faults all --seed 3986 --speed max");
     assert_eq!(result["halt"]["reason"], "EvictionBlocked");
@@ -272,6 +279,7 @@ fn a_permanently_blocked_eviction_halts_with_a_suggested_fix() {
 
 /// With this seed, another user deletes a new pod and later changes the template.
 #[test]
+#[ignore = "long"]
 fn the_halt_for_a_repeatedly_replaced_pod_reports_its_current_state() {
     let result = report("--to 2.7.2 --any-cluster --faults all --seed 1786 --speed max");
     let message = result["halt"]["message"].as_str().expect("a halt");
@@ -279,6 +287,7 @@ fn the_halt_for_a_repeatedly_replaced_pod_reports_its_current_state() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_soak_extends_a_blue_green_upgrade_by_its_duration() {
     let seconds = |flags: &str| {
         let line = format!("--to 2.7.2 --speed max -o json {flags}");

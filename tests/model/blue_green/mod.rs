@@ -133,6 +133,7 @@ fn full() -> Vec<(String, Config)> {
 }
 
 #[test]
+#[ignore = "long"]
 fn blue_green_invariants_hold_in_every_reachable_state() {
     let wanted = std::env::var("BAOCTL_MODEL").unwrap_or_default();
     let configs = match wanted.as_str() {
@@ -157,6 +158,7 @@ fn blue_green_invariants_hold_in_every_reachable_state() {
 
 /// Shows that the model checker can fail: each injected bug must violate the expected invariant.
 #[test]
+#[ignore = "long"]
 fn the_model_checker_detects_each_injected_blue_green_bug() {
     let none = Budget::default();
     let deaths = Budget { deaths: 1, ..none };

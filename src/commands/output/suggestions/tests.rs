@@ -179,6 +179,7 @@ fn halt_reasons() -> Vec<HaltReason> {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_suggested_commands_for_every_halt_reason_are_valid() {
     let flags =
         typed("baoctl --context eu resume prod --as-operator --start-timeout 1h --ca-cert ca.crt");

@@ -47,6 +47,7 @@ fn sigterm_ends_the_attempts_to_record_the_halt() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_unclassified_server_error_is_retried_and_is_not_reported_as_a_denial() {
     let fault = "answer: { status: 507, times: 1000, to: eviction }";
     let seconds = seconds_until(HaltReason::WaitedTooLong, fault, None);

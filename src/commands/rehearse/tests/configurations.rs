@@ -191,6 +191,7 @@ fn a_new_pod_that_no_longer_matches_a_service_selector_halts_the_run() {
 }
 
 #[test]
+#[ignore = "long"]
 fn blue_is_kept_while_a_service_does_not_reach_green() {
     let mut cluster = Cluster::new("name: x\nto: 2.6.3\ncluster: { strategy: blueGreen }");
     let public = Key::new(Kind::Service, "vault", "prod-public");

@@ -98,6 +98,7 @@ fn the_list_has_every_simulated_fault() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_halt_and_status_agree_on_each_simulated_fault() {
     let mut compared = 0;
     for fault in FAULTS {

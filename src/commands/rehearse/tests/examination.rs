@@ -212,6 +212,7 @@ fn a_stalled_wait_and_its_timeout_show_the_cause() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_slow_start_and_a_wait_for_keys_get_no_warning() {
     for (shape, faults, flags) in [
         (

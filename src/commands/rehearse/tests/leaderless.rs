@@ -47,6 +47,7 @@ fn assert_upgrades(cluster: &mut Cluster, line: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
     on_a_thread(|| {
         for flags in ["", "--until-point-of-no-return"] {
@@ -61,6 +62,7 @@ fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rollback_early_in_the_outage_halts_and_suggests_finishing_the_upgrade() {
     on_a_thread(|| {
         // Preflight refuses the rollback, except for the moment in which no log shows the cause.
@@ -81,6 +83,7 @@ fn a_rollback_early_in_the_outage_halts_and_suggests_finishing_the_upgrade() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rollback_that_an_earlier_release_started_can_be_reversed() {
     on_a_thread(|| {
         for order in ["leader-last", "reverse-ordinal"] {

@@ -247,6 +247,7 @@ fn pod_delete_permission_is_required_only_if_the_pdb_never_allows_an_eviction() 
 }
 
 #[test]
+#[ignore = "long"]
 fn the_blue_green_upgrade_role_has_no_missing_or_unneeded_permissions() {
     let fails =
         format!("{COLOURED}\nfaults: [{{ when: {{ after: 1s }}, what: {{ hookFails: {{}} }} }}]");

@@ -37,6 +37,7 @@ fn halted(strategy: &str) -> Cluster {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_missing_plugin_halts_while_a_rollback_is_possible() {
     for strategy in ["chart", "rollingUpdate", "blueGreen"] {
         let mut cluster = halted(strategy);

@@ -52,6 +52,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_upgrade_logs_in_once_even_if_the_cluster_is_idle() {
     on_a_thread(|| {
         for (strategy, shape) in STRATEGIES {
@@ -86,6 +87,7 @@ fn repeated_health_checks_share_a_token_until_it_expires() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_denied_step_down_halts_before_the_point_of_no_return() {
     on_a_thread(|| {
         for (strategy, shape) in STRATEGIES {

@@ -43,6 +43,7 @@ fn longest_gap(cluster: &Cluster) -> Duration {
 }
 
 #[test]
+#[ignore = "long"]
 fn service_returns_within_90_seconds_of_a_hung_step_down() {
     for (shape, rest) in [
         ("leader: 0", "to: 2.7.2"),
@@ -86,6 +87,7 @@ faults:
 }
 
 #[test]
+#[ignore = "long"]
 fn a_longer_step_down_timeout_avoids_evicting_a_leader_blocked_by_a_download() {
     let mut cluster = blocked("leader: 0", "to: 2.7.2", "");
     let mut words = command_line(&cluster.scenario, Purpose::Upgrade);
@@ -95,6 +97,7 @@ fn a_longer_step_down_timeout_avoids_evicting_a_leader_blocked_by_a_download() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_hung_leader_is_not_evicted_in_a_two_voter_cluster() {
     let mut cluster = blocked("replicas: 2", "to: 2.7.2", "");
     let mut words = command_line(&cluster.scenario, Purpose::Upgrade);

@@ -103,6 +103,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_upgrade_to_2_7_leaves_no_rollout_pending() {
     on_a_thread(|| {
         for operator in OPERATORS {
@@ -243,6 +244,7 @@ fn blue_green_needs_a_waiver_and_a_digest_if_images_are_verified() {
 }
 
 #[test]
+#[ignore = "long"]
 fn blue_green_leaves_no_rollout_pending() {
     on_a_thread(|| {
         for operator in OPERATORS {

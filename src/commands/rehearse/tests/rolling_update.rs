@@ -114,6 +114,7 @@ fn assert_upgrades(cluster: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_irreversible_upgrade_succeeds_for_each_leader_replica_count_and_seal() {
     for (shape, rest) in [
         ("leader: 0", ""),
@@ -137,12 +138,22 @@ fn an_irreversible_upgrade_succeeds_for_each_leader_replica_count_and_seal() {
 }
 
 #[test]
+fn a_crash_halfway_ends_in_the_same_state() {
+    assert_same_state_after_crashes(|writes| writes / 2..=writes / 2);
+}
+
+#[test]
+#[ignore = "long"]
 fn a_crash_at_any_write_ends_in_the_same_state() {
+    assert_same_state_after_crashes(|writes| 1..=writes);
+}
+
+fn assert_same_state_after_crashes(select: fn(u64) -> std::ops::RangeInclusive<u64>) {
     let mut undisturbed = held("leader: 1", "");
     assert_upgrades(&mut undisturbed);
     let writes = undisturbed.world.lock().crash().writes();
     let expected = undisturbed.world.lock().end_state();
-    for (write, side) in (1..=writes).flat_map(|it| Side::ALL.map(|side| (it, side))) {
+    for (write, side) in select(writes).flat_map(|it| Side::ALL.map(|side| (it, side))) {
         let crash = fault(
             &format!("write: {write}"),
             &format!("crash: {{ side: {} }}", json!(side)),

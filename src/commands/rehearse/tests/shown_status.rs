@@ -28,6 +28,7 @@ fn status(cluster: &Cluster) -> Value {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_paused_run_shows_upgrading_and_every_pod_that_it_has_printed() {
     on_a_thread(|| {
         for (strategy, subcommand, completed) in [

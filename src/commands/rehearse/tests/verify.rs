@@ -268,6 +268,7 @@ fn a_blue_green_upgrade_runs_the_verify_command_in_each_phase() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_verify_failure_at_the_start_leaves_no_run_record_or_lock() {
     // Some seeds halt while the standbys are a few entries behind, which is no risk.
     for seed in 1..=15 {
@@ -322,6 +323,7 @@ fn an_interrupt_kills_the_verify_command() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_verify_failure_after_the_cutover_keeps_blue_for_a_rollback() {
     let scenario = "to: 2.6.2\ncluster: { strategy: blueGreen, version: 2.6.1 }";
     Cluster::test(scenario, |cluster| {

@@ -111,6 +111,7 @@ fn start_server(root: &Path) {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_data_returns_after_a_kill_before_any_command() {
     let rows: [(&[&str], &str, &[&str]); 6] = [
         (&[], "set-aside", &["put-back"]),

@@ -15,6 +15,7 @@ fn early(seed: u64) -> Bench {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_2_6_server_cannot_become_active_after_a_2_7_server_was_active() {
     let mut bench = early(1);
     assert!(bench.servers.truth().door_is_shut);

@@ -27,6 +27,7 @@ fn a_step_down_moves_leadership_in_three_quarters_of_a_second() {
 }
 
 #[test]
+#[ignore = "long"]
 fn back_to_back_step_downs_can_leave_no_active_server_for_about_ten_seconds() {
     let gaps: Vec<u64> = (0..64)
         .map(|seed| {

@@ -70,6 +70,7 @@ fn a_run_resumed_after_the_hook_passed_does_not_repeat_the_hook() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_failed_hook_halts_with_its_log_and_is_retried_on_resume() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(failing());
@@ -118,6 +119,7 @@ fn an_abort_after_a_failed_hook_deletes_the_job_and_keeps_the_leader() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_killed_during_the_hook_reuses_the_same_job_on_resume() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());

@@ -84,6 +84,7 @@ fn a_rollback_before_promotion_finishes_without_a_leader_change() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_rollback_after_the_cutover_finishes_with_one_leader_change() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::of("2.6.1", "2.6.2");
@@ -107,6 +108,7 @@ fn released(runs: &ConsecutiveRuns) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long"]
 fn read_replicas_are_upgraded_before_promotion_and_reverted_by_a_rollback() {
     on_a_thread(|| {
         let more = "  readReplicas: 2\n";
@@ -133,6 +135,7 @@ fn read_replicas_are_upgraded_before_promotion_and_reverted_by_a_rollback() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_abort_before_promotion_does_not_replace_read_replicas() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::having("2.6.2", "2.7.2", "  readReplicas: 1\n", Vec::new());
@@ -171,16 +174,26 @@ fn killed_at(write: u64, side: Side, undisturbed: &Value) {
 }
 
 #[test]
+fn a_run_killed_halfway_resumes_and_reaches_the_same_final_state() {
+    assert_same_state_after_kills(|writes| vec![writes / 2]);
+}
+
+#[test]
+#[ignore = "long"]
 fn a_killed_run_resumes_and_reaches_the_same_final_state() {
-    on_a_thread(|| {
+    assert_same_state_after_kills(|writes| (1..=writes).rev().step_by(6).collect());
+}
+
+fn assert_same_state_after_kills(select: fn(u64) -> Vec<u64>) {
+    on_a_thread(move || {
         let mut runs = ConsecutiveRuns::of("2.6.2", "2.7.2");
         runs.run(until(Until::Done));
         runs.is_done();
         let undisturbed = runs.world.lock().end_state();
         let writes = runs.world.lock().crash().writes();
-        // Each case is a full run, so test every sixth write and rotate through the crash timings.
+        // Each case is a full run, so rotate through the crash timings.
         let sides = Side::ALL.into_iter().cycle();
-        for (write, side) in (1..=writes).rev().step_by(6).zip(sides) {
+        for (write, side) in select(writes).into_iter().zip(sides) {
             killed_at(write, side, &undisturbed);
         }
     });
@@ -209,6 +222,7 @@ fn unpaused_at(write: u64, killed: bool) -> (ConsecutiveRuns, End) {
 }
 
 #[test]
+#[ignore = "long"]
 fn unpausing_the_operator_halts_the_run_and_a_resume_finishes_it() {
     on_a_thread(|| {
         let mut undisturbed = ConsecutiveRuns::of("2.6.2", "2.7.2");
@@ -232,6 +246,7 @@ fn unpausing_the_operator_halts_the_run_and_a_resume_finishes_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_abort_succeeds_after_an_unpaused_operator_lets_green_form_its_own_cluster() {
     on_a_thread(|| {
         // These writes are around the creation of green's StatefulSet, before its first pod starts.

@@ -37,6 +37,7 @@ fn claims_after(runs: &ConsecutiveRuns, end: &End) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "long"]
 fn blue_volume_claims_survive_an_upgrade_under_each_retention_policy() {
     on_a_thread(|| {
         for policy in ["whenScaled: Delete", "whenDeleted: Delete", BOTH] {
@@ -64,6 +65,7 @@ fn delete_blue_volumes_deletes_the_claims_without_changing_the_retention_policy(
 }
 
 #[test]
+#[ignore = "long"]
 fn abort_and_rollback_delete_only_green_claims() {
     on_a_thread(|| {
         for gate in [Until::Ready, Until::Cutover] {
@@ -77,6 +79,7 @@ fn abort_and_rollback_delete_only_green_claims() {
 }
 
 #[test]
+#[ignore = "long"]
 fn blue_claims_survive_a_crash_during_cleanup() {
     on_a_thread(|| {
         let mut runs = cluster(BOTH, Vec::new());

@@ -38,6 +38,7 @@ fn assert_leaves_voter_config(runs: &mut ConsecutiveRuns) {
 }
 
 #[test]
+#[ignore = "long"]
 fn green_gets_the_voter_configuration_even_if_the_operator_is_absent_or_paused() {
     on_a_thread(|| {
         for operator in ["operator: absent", "paused: true"] {
@@ -55,6 +56,7 @@ fn green_gets_the_voter_configuration_even_if_the_operator_is_absent_or_paused()
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_killed_near_the_end_writes_the_voter_configuration_on_resume() {
     on_a_thread(|| {
         let mut undisturbed = cluster("operator: absent", Vec::new());

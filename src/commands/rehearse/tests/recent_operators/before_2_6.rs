@@ -72,6 +72,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_upgrade_from_2_5_to_2_7_is_refused_and_the_suggested_path_via_2_6_works() {
     on_a_thread(|| {
         for shape in ["", "readReplicas: 1"] {
@@ -95,6 +96,7 @@ fn the_suggested_waiver_upgrades_directly_to_2_7_but_leaves_a_rollout_pending() 
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cluster_that_verifies_images_reaches_2_6_with_a_digest() {
     on_a_thread(|| {
         let mut cluster = from_2_5("2.6.3", VERIFIED);
@@ -110,6 +112,7 @@ fn a_cluster_that_verifies_images_reaches_2_6_with_a_digest() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_suggested_path_via_2_6_works_if_the_spec_already_declares_2_7() {
     on_a_thread(|| {
         for line in [
@@ -128,6 +131,7 @@ fn the_suggested_path_via_2_6_works_if_the_spec_already_declares_2_7() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_halted_run_can_be_redirected_finished_or_rolled_back() {
     on_a_thread(|| {
         let resume = "baoctl resume prod -n vault --as-operator";
@@ -153,6 +157,7 @@ fn a_halted_run_can_be_redirected_finished_or_rolled_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_that_waived_the_template_check_can_roll_back_before_the_point_of_no_return() {
     on_a_thread(|| {
         let image = pinned("docker.io/openbao/openbao:2.7.2");
@@ -195,6 +200,7 @@ fn a_run_past_the_point_of_no_return_can_finish_without_a_recorded_template_waiv
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_that_needs_no_template_from_operator_0_7_is_not_refused() {
     on_a_thread(|| {
         let blue_green = TO_2_7.replace("rolling", "bluegreen");

@@ -56,6 +56,7 @@ fn with_policy_warn_a_rolling_upgrade_continues_and_reports_a_failed_verificatio
 }
 
 #[test]
+#[ignore = "long"]
 fn with_policy_warn_blue_green_needs_neither_a_waiver_nor_a_digest() {
     on_a_thread(|| {
         let shape = "strategy: blueGreen";

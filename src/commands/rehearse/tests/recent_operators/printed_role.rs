@@ -50,6 +50,7 @@ fn the_role_covers_objects_that_the_spec_references_on_operators_0_4_and_0_5() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_role_covers_each_kind_of_cloud_identity() {
     on_a_thread(|| {
         let labels = json!({ "labels": { "azure.workload.identity/use": "true" } });

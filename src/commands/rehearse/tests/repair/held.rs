@@ -11,6 +11,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "long"]
 fn a_repair_during_a_paused_rollout_keeps_the_running_version() {
     for (name, has_new_template) in [
         ("member", true),

@@ -38,6 +38,7 @@ pub(super) const REFUSED: &[ExitCode] = &[ExitCode::PreflightFailed];
 pub(super) const HALTED: &[ExitCode] = &[ExitCode::Halted, ExitCode::HaltedAtRisk];
 
 #[test]
+#[ignore = "long"]
 fn every_uninterrupted_repair_succeeds() {
     for setup in MAIN.iter().chain(VARIANTS) {
         exits(&format!("{} start", setup.name), OK);
@@ -58,6 +59,7 @@ fn an_unreachable_majority_is_not_treated_as_lost() {
 }
 
 #[test]
+#[ignore = "long"]
 fn cancelling_a_restore_is_refused_once_the_restored_server_has_accepted_writes() {
     exits(
         "reinitialize start:after:delete-prod-0#2:writes cancel",
@@ -79,6 +81,7 @@ fn a_restore_halts_if_the_image_changes() {
 }
 
 #[test]
+#[ignore = "long"]
 fn resuming_a_restore_after_the_leaders_image_changed_requires_accept_new_version() {
     let case = "reinitialize start:after:delete-prod-0#2:image continue";
     let terminal = exits(case, HALTED);
@@ -92,12 +95,14 @@ fn resuming_a_restore_after_the_leaders_image_changed_requires_accept_new_versio
 }
 
 #[test]
+#[ignore = "long"]
 fn a_snapshot_is_restored_into_a_new_helm_release_with_ordered_ready_pods() {
     exits("new-release start", OK);
     exits("new-release start:after:init#1:none continue", OK);
 }
 
 #[test]
+#[ignore = "long"]
 fn cancelling_a_restore_stops_an_unreachable_server_of_the_temporary_cluster() {
     passes("new-release start:before:delete-prod-1#1:isolated-1 format-3 cancel");
     exits(
@@ -107,6 +112,7 @@ fn cancelling_a_restore_stops_an_unreachable_server_of_the_temporary_cluster() {
 }
 
 #[test]
+#[ignore = "long"]
 fn cancelling_a_restore_is_refused_while_the_emptied_server_is_unreachable() {
     exits(
         "reinitialize start:before:init#1:isolated-0 cancel",
@@ -123,6 +129,7 @@ fn a_member_repair_can_be_cancelled_before_the_peer_is_removed() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_member_is_not_stopped_after_another_voter_fails() {
     exits(
         "member start:before:delete-prod-2#1:corrupt-1 continue",
@@ -136,6 +143,7 @@ fn a_snapshot_with_another_raft_tls_key_is_restored() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_snapshot_with_another_seal_key_leaves_no_empty_cluster_serving() {
     let (terminal, result) = case::begin("reinitialize-seal-key start");
     assert_eq!(
@@ -148,6 +156,7 @@ fn a_snapshot_with_another_seal_key_leaves_no_empty_cluster_serving() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_recovery_halts_if_the_lost_voters_return() {
     exits(
         "quorum-crashing start:before:recover-prod-2#1:return continue",
@@ -164,11 +173,13 @@ fn cancelling_is_refused_if_an_init_job_has_initialized_the_emptied_server() {
 }
 
 #[test]
+#[ignore = "long"]
 fn quorum_recovery_succeeds_if_retry_join_omits_the_surviving_server() {
     exits("quorum-unlisted start", OK);
 }
 
 #[test]
+#[ignore = "long"]
 fn a_restore_halts_if_a_job_initializes_the_empty_server() {
     exits(
         "reinitialize start:after:unblock-prod-0#1:init-job continue",
@@ -177,6 +188,7 @@ fn a_restore_halts_if_a_job_initializes_the_empty_server() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_suggested_undo_commands_recover_the_data_from_before_a_restore() {
     let terminal = exits("reinitialize start", OK);
     for step in terminal.history[0]
@@ -199,11 +211,13 @@ fn the_suggested_undo_commands_recover_the_data_from_before_a_restore() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_restore_started_by_an_earlier_release_recovers_from_an_image_change() {
     passes("new-release start:before:record#30:image format-3 continue");
 }
 
 #[test]
+#[ignore = "long"]
 fn cancelling_a_restore_after_the_upload_suggests_a_rolling_restart() {
     let terminal = passes("restore start:after:upload#1:none cancel:after:lease#1:corrupt-2");
     assert!(transcript(&terminal).contains("$ baoctl upgrade rolling"));
@@ -249,6 +263,7 @@ fn a_restore_that_cannot_log_in_suggests_the_reinitialize_flag() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_cluster_is_recoverable_after_a_second_failure_during_volume_replacement() {
     passes("dead-nodes start:after:record#5:init-job continue");
     passes("new-volume start:before:delete-data-prod-2#1:corrupt-1 cancel");

@@ -50,6 +50,7 @@ fn returns_to_the_old_data(terminal: &mut Terminal) {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_old_data_returns_only_after_the_lost_server_has_given_up_its_volume() {
     for variant in ["", "-operator", "-shamir", "-old-directory"] {
         let mut terminal = case::begin(&format!("reinitialize{variant} {LOST}")).0;
@@ -68,6 +69,7 @@ fn the_receiver_of_a_restore_into_running_servers_is_not_skipped_either() {
 }
 
 #[test]
+#[ignore = "long"]
 fn giving_up_a_server_that_may_have_served_the_snapshot_needs_consent() {
     let mut terminal = case::begin(&format!("reinitialize {LOST}")).0;
     let command = words("baoctl repair cancel prod -n vault --node-off node-0");
@@ -81,6 +83,7 @@ fn giving_up_a_server_that_may_have_served_the_snapshot_needs_consent() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_that_dies_after_its_files_are_set_aside_is_not_skipped() {
     let case = "reinitialize start:before:upload#1:none cancel:before:delete-prod-0#1:dead-node-0";
     let mut terminal = case::begin(case).0;
@@ -89,6 +92,7 @@ fn a_node_that_dies_after_its_files_are_set_aside_is_not_skipped() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_that_returns_before_the_claim_is_deleted_keeps_its_volume() {
     let mut terminal = interrupted_after("record#1", Change::Back);
     run(&mut terminal, &words(NODE_OFF), OK);
@@ -97,6 +101,7 @@ fn a_node_that_returns_before_the_claim_is_deleted_keeps_its_volume() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_repeated_cancellation_replaces_the_volume_once() {
     for write in [
         "delete-data-prod-0#1",
@@ -132,6 +137,7 @@ fn interrupted_after(write: &str, change: Change) -> Terminal {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_halt_of_the_restore_prints_a_cancellation_that_works() {
     let terminal = passes(&format!("reinitialize {LOST} continue accept"));
     let cancellation = &terminal.history[2];

@@ -62,6 +62,7 @@ fn status_leads_to_a_recovery_if_the_volumes_are_tied_to_the_dead_nodes() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_recovery_halts_if_the_new_claims_have_the_old_directories() {
     exits("old-directory start", HALTED);
     exits("old-directory-late start", HALTED);
@@ -90,6 +91,7 @@ fn a_saved_claim_of_the_survivor_does_not_wait_for_the_servers_that_need_the_rec
 }
 
 #[test]
+#[ignore = "long"]
 fn a_helper_pod_that_keeps_a_deleted_claim_is_deleted_only_after_the_volume_is_saved() {
     let mut terminal =
         case::begin("reinitialize start:before:delete-baoctl-prod-0#2:claim-deleted-0").0;
@@ -121,6 +123,7 @@ fn a_failed_inspection_leaves_the_helper_pod_of_a_deleted_claim() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_failed_first_probe_of_an_empty_server_does_not_outdate_the_plan() {
     let mut terminal = case::begin("quorum-lost-claims").0;
     terminal.world.lock().repair.failing_exec = Some("probe-log");
@@ -137,11 +140,13 @@ fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_that_returns_with_the_temporary_cluster_gets_a_repair_instead_of_a_request_for_keys() {
     passes("reinitialize-shamir start:before:upload#1:dead-node-0 continue");
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() {
     let case = "new-release start:before:record#12:dead-node-1 cancel";
     passes(case);
@@ -172,6 +177,7 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
 }
 
 #[test]
+#[ignore = "long"]
 fn a_temporary_cluster_with_a_leader_is_not_healthy() {
     let (mut terminal, _) = case::begin("new-release start:before:upload#1:dead-node-0");
     let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
@@ -190,6 +196,7 @@ fn a_temporary_cluster_with_a_leader_is_not_healthy() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_repair_keeps_track_of_a_volume_whose_claim_is_deleted_and_saved() {
     passes("reinitialize start:lost:record#14:claim-deleted-0 continue");
     passes("new-release start:lost:record#8:claim-deleted-0");
@@ -211,6 +218,7 @@ fn a_restore_is_not_uploaded_while_a_claim_is_being_deleted() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cancellation_that_skips_a_lost_node_still_stops_the_other_servers() {
     passes("new-release start:before:delete-baoctl-prod-0#4:dead-node-0 continue");
 }
@@ -242,6 +250,7 @@ fn the_refusal_of_a_late_new_volume_prints_the_commands_that_use_one() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_recovery_continues_while_the_statefulset_withholds_a_saved_claim() {
     let terminal = passes("quorum-shamir start:before:set-aside-prod-1#1:claim-deleted-1 continue");
     let transcript = transcript(&terminal);

@@ -182,12 +182,23 @@ fn sweep(cases: &[String]) {
 }
 
 #[test]
+fn each_kind_of_repair_finishes_after_a_kill() {
+    for setup in MAIN {
+        super::incidents::passes(&format!(
+            "{} start:after:record#3:none continue succeeds",
+            setup.name
+        ));
+    }
+}
+
+#[test]
+#[ignore = "long"]
 fn a_sample_of_interrupted_repairs_keeps_the_invariants() {
     sweep(&shuffled(MAIN)[..QUICK_CASES]);
 }
 
 #[test]
-#[ignore = "takes minutes; .ci/full runs it"]
+#[ignore = "long"]
 fn repairs_keep_their_invariants_when_interrupted_at_every_write() {
     if let Ok(case) = env::var("BAOCTL_REPAIR_CASE") {
         let (terminal, result) = case::run(&case);

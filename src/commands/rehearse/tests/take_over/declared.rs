@@ -43,6 +43,7 @@ fn is_paused(cluster: &Cluster) -> bool {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_spec_version_is_the_target_with_or_without_the_to_flag() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
@@ -84,6 +85,7 @@ fn a_halted_gitops_upgrade_rolls_back_to_the_previous_image() {
 }
 
 #[test]
+#[ignore = "long"]
 fn changing_only_the_spec_image_replaces_every_pod() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
@@ -128,6 +130,7 @@ fn an_upgrade_with_nothing_to_do_ends_the_users_own_pause_but_not_another_users(
 }
 
 #[test]
+#[ignore = "long"]
 fn preflight_lists_the_steps_if_git_still_holds_the_old_version() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
@@ -252,6 +255,7 @@ fn the_operator_hook_follows_a_commit_that_corrects_an_image_that_never_ran() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_target_can_be_lowered_only_if_no_server_has_run_the_original_target() {
     on_a_thread(|| {
         for (strategy, fault, version) in [

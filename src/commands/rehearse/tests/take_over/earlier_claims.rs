@@ -32,6 +32,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "long"]
 fn volume_claims_kept_by_a_finished_upgrade_survive_a_reverted_spec() {
     on_a_thread(|| {
         for operator_runs in [false, true] {

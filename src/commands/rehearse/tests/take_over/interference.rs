@@ -34,6 +34,7 @@ fn without_green() -> [(Cluster, &'static str); 2] {
 }
 
 #[test]
+#[ignore = "long"]
 fn status_reports_missing_green_pods_and_resume_recreates_them() {
     on_a_thread(|| {
         for (mut cluster, report) in without_green() {
@@ -60,6 +61,7 @@ fn status_reports_missing_green_pods_and_resume_recreates_them() {
 }
 
 #[test]
+#[ignore = "long"]
 fn promote_and_abort_succeed_after_green_was_scaled_down_or_deleted() {
     on_a_thread(|| {
         for (mut cluster, _) in without_green() {

@@ -19,6 +19,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "long"]
 fn abort_and_rollback_take_the_requested_snapshot() {
     on_a_thread(|| {
         for (until, command) in [("ready", "abort"), ("cutover", "rollback")] {

@@ -44,6 +44,7 @@ fn status_explains_a_stuck_rolling_upgrade_and_recommends_a_rollback() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_stuck_rolling_upgrade_moves_to_a_corrected_version() {
     on_a_thread(|| {
         for (fault, is_declared) in [(FAULTS[0], false), (FAULTS[1], false), (FAULTS[0], true)] {
@@ -98,6 +99,7 @@ fn a_bad_image_of_the_same_version_is_rolled_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn status_shows_the_green_pod_that_fails() {
     on_a_thread(|| {
         for fault in FAULTS {
@@ -120,6 +122,7 @@ fn status_shows_the_green_pod_that_fails() {
 
 /// The operator creates green, deletes it when its pod fails, and starts over.
 #[test]
+#[ignore = "long"]
 fn a_failing_green_is_aborted_at_each_point_of_the_operators_loop() {
     on_a_thread(|| {
         let mut aborts = 0;
@@ -198,6 +201,7 @@ fn commands_on_a_stuck_operator_upgrade_are_refused_and_suggest_take_over() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_take_over_that_halts_on_the_bad_image_can_still_be_undone() {
     on_a_thread(|| {
         for (shape, undo) in [(ROLLING, "rollback"), (BLUE_GREEN, "abort")] {

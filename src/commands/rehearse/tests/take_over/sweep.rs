@@ -146,6 +146,7 @@ const ONE_WAY: (&str, &str) = (NEW, "2.7.2");
 const ACCEPTED: &str = "--accept-one-way --allow-no-snapshot";
 
 #[test]
+#[ignore = "long"]
 fn a_rolling_upgrade_is_finished_or_undone_from_each_step() {
     on_a_thread(|| {
         for shape in [ROLLING, "operator: since0.4, lock: january"] {
@@ -157,6 +158,7 @@ fn a_rolling_upgrade_is_finished_or_undone_from_each_step() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_blue_green_upgrade_is_finished_from_each_step() {
     on_a_thread(|| {
         let start = || declared(between("strategy: blueGreen, lock: january", ONE_WAY, None));
@@ -169,6 +171,7 @@ fn a_blue_green_upgrade_is_finished_from_each_step() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_blue_green_upgrade_is_undone_from_each_step_before_cleanup() {
     on_a_thread(|| {
         let start = || declared(cluster(BLUE_GREEN, None));
@@ -177,6 +180,7 @@ fn a_blue_green_upgrade_is_undone_from_each_step_before_cleanup() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_upgrade_can_be_taken_over_while_the_operator_is_running() {
     on_a_thread(|| {
         for shape in [ROLLING, BLUE_GREEN] {
@@ -197,6 +201,7 @@ fn an_upgrade_can_be_taken_over_while_the_operator_is_running() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_operators_own_rollback_is_finished_from_each_step() {
     on_a_thread(|| {
         let start = || {
