@@ -6,17 +6,12 @@ export CARGO_TARGET_DIR=$cache/target
 # baoctl is compiled once per run. Rehearsals are a third faster with optimization across
 # codegen units, which Cargo.toml turns off to keep rebuilds short.
 export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
-# Line tables only slow this build down, because a panic names its line without them.
-export CARGO_PROFILE_TEST_DEBUG=false
-# baoctl reuses the instances of generic functions that its dependencies have compiled, and tests spend
-# half of their time in them. The cache keeps the dependencies, so optimizing them pays off.
-export CARGO_PROFILE_TEST_OPT_LEVEL=1
 export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL
 timings=()
 # The latest release. The library must keep its public API.
-release=651894f526910b2170459934d241639179c968c4
+release=9ce86bdc76f484a59d455cbe1688d0a0af2994c8
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {

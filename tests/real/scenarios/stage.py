@@ -1,10 +1,10 @@
-"""The stages into which the scenarios are divided. docs/development/contributing.md describes each of them."""
+"""The stages into which the scenarios are divided. `.ci/full` puts each of them in a group."""
 
 from enum import Enum, auto
 
 
 class Stage(Enum):
-    """`.ci/run` runs CI, and `.ci/full` runs the others in this order."""
+    """`.ci/run` runs CI, and `.ci/full` runs the others."""
 
     CI = auto()
     REAL = auto()

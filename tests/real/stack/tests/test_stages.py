@@ -24,8 +24,7 @@ step() {
     "${@:2}"
 }
 """
-_HARNESS = f"""#!/bin/sh
-if [ "$1" = --list-stages ]; then exec "{REPOSITORY}/tests/real/run" "$1"; fi
+_HARNESS = """#!/bin/sh
 echo "$@"
 """
 
@@ -63,10 +62,14 @@ class StagesTest(unittest.TestCase):
         calls = full(*names)
         self.assertEqual(re.findall(r"--stage (\w+)", calls), names)
 
-    def test_the_documentation_lists_the_stages_of_full(self) -> None:
+    def test_the_documentation_lists_the_groups_of_full(self) -> None:
         page = (REPOSITORY / "docs/development/contributing.md").read_text()
-        table = page.split("| Stage |")[1].split("\n\n")[0]
-        self.assertCountEqual(re.findall(r"(?m)^\| `(\w+)`", table), full("--help").rpartition(":")[2].split())
+        rows = [it.split("|") for it in page.split("| Group |")[1].split("\n\n")[0].splitlines()[2:]]
+        documented = [re.findall(r"`(\w+)`", it[1] + it[3]) for it in rows]
+        self.assertEqual(documented, [it.split() for it in full("--help").splitlines()[2:]])
+
+    def test_a_group_runs_each_of_its_stages_once(self) -> None:
+        self.assertEqual(re.findall(r"--stage (\w+)", full("kubebao", "operators")), ["kubebao", "operator"])
 
     def test_a_stage_that_cannot_run_is_skipped_before_anything_is_built(self) -> None:
         for stage, option in (("umbrella", "--chart"), ("operator", "--operator")):
