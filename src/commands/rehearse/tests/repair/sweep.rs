@@ -184,8 +184,10 @@ fn sweep(cases: &[String]) {
 #[test]
 fn each_kind_of_repair_finishes_after_a_kill() {
     for setup in MAIN {
+        let is_chart = setup.installation.scenario().cluster.is_chart();
+        let write = if is_chart { "record#3" } else { "patch-prod#3" };
         super::incidents::passes(&format!(
-            "{} start:after:record#3:none continue succeeds",
+            "{} start:after:{write}:none continue succeeds",
             setup.name
         ));
     }
