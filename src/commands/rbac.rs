@@ -312,11 +312,15 @@ impl Account {
             Some(recovery) => recovery != RecoveryPurpose::Snapshot,
             None => !matches!(purpose, Purpose::Status | Purpose::Pause),
         };
-        if has_trial {
+        let is_chart = cluster.0 != ClusterKind::OpenBaoCluster && self.recovery.is_none();
+        if has_trial || is_chart && purpose == Purpose::Status {
             grants.allow_comparison();
         }
         if has_trial && self.trial != TrialArgs::Waived {
             grants.allow_trial(cluster.1);
+            if is_chart {
+                grants.allow_update_in_place(cluster.1);
+            }
         }
         if self.step_down == StepDownArg::Job && cluster.0 == ClusterKind::OpenBaoCluster {
             grants.allow_step_down_job(operator.is_some(), self.maintenance);

@@ -221,6 +221,34 @@ impl Grants {
         }
     }
 
+    /// Adds what lets an upgrade of a chart cluster restart only the servers whose settings change.
+    /// The names do not depend on the replicas, so that the Role still works after a scale-up.
+    pub(crate) fn allow_update_in_place(&mut self, cluster: &ClusterRef) {
+        const MOST_SERVERS: u32 = 9;
+        for (resource, verbs, why) in [
+            (
+                "pods/exec",
+                vec!["get", "create"],
+                "to read the configuration that each server runs; omit with --no-trial",
+            ),
+            (
+                "pods",
+                vec!["patch"],
+                "to update the chart's labels without a restart; omit with --no-trial",
+            ),
+        ] {
+            self.roles[0].rules.push(Rule {
+                group: "",
+                resource,
+                objects: (0..MOST_SERVERS)
+                    .map(|it| format!("{}-{it}", cluster.name))
+                    .collect(),
+                verbs,
+                why: vec![why],
+            });
+        }
+    }
+
     /// Adds the permission for `--service-account`.
     pub(crate) fn allow_login_as(&mut self, account: &str) {
         self.roles[0].rules.push(Rule {
