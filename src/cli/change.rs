@@ -76,8 +76,9 @@ pub struct RunArgs {
     /// If the pods' startup probe allows a longer start, the default is that time plus 2 minutes.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub start_timeout: Duration,
-    /// Save a verified Raft snapshot to this file before upgrading
+    /// Save a verified Raft snapshot to this file or directory before upgrading
     ///
+    /// In a directory, each run that restarts a server adds a file, and baoctl deletes none.
     /// If the run stopped before taking its snapshot, pass this flag again when you resume.
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,

@@ -44,7 +44,7 @@ pub struct PreflightArgs {
     /// Includes what is known about each upgrade path.
     #[arg(long, conflicts_with = "to")]
     pub list_targets: bool,
-    /// File in which the upgrade will save its snapshot
+    /// File or directory in which the upgrade will save its snapshot
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
     /// Assume that the upgrade will end a pause that another user requested

@@ -6,7 +6,10 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     decide::safety::irreversible,
-    model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
+    model::{
+        intent::Intent, names::ClusterRef, observation::Observation, record::RunRecord,
+        waiver::Waiver,
+    },
 };
 
 /// Adds this invocation's waivers to the run, and decides which snapshot file it needs.
@@ -27,6 +30,10 @@ pub(crate) fn with_flags(
     if starts_rollback && intent.snapshot.is_some() && !intent.waives(&Waiver::AllowNoSnapshot) {
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
+    let snapshot = intent
+        .snapshot
+        .as_deref()
+        .map(|it| file_at(it, &intent.cluster, now));
     if let Some(taken) = &run.snapshot {
         // The run already has a snapshot. Take a new one, which includes the later writes, only if
         // the old one is over an hour old, a rollback is starting, or a new one is already pending.
@@ -36,7 +43,7 @@ pub(crate) fn with_flags(
         // too late: in an upgrade, once a newer version has led and no irreversible step remains.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
-        let file = intent.snapshot.as_ref().filter(|_| is_due);
+        let file = snapshot.as_ref().filter(|_| is_due);
         run.snapshot_wanted = match file {
             Some(file) if !irreversible::is_too_late_for_snapshot(run, observed) => {
                 Some(unused(file, Some(&taken.file)).display().to_string())
@@ -45,7 +52,7 @@ pub(crate) fn with_flags(
         };
         return;
     }
-    match &intent.snapshot {
+    match &snapshot {
         // The file may already exist, unverified, if the run was killed between writing the
         // snapshot and recording it. A resumed run keeps that file and uses another name, unless
         // `--force` was passed.
@@ -67,6 +74,21 @@ pub(crate) fn with_flags(
         }
         None => {}
     }
+}
+
+/// If `--snapshot` names a directory, returns a new file in it.
+pub(crate) fn file_at(path: &Path, cluster: &ClusterRef, now: Timestamp) -> PathBuf {
+    if !path.is_dir() && !path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        return path.to_owned();
+    }
+    let time = now.strftime("%Y%m%dT%H%M%SZ");
+    unused(
+        &path.join(format!(
+            "{}_{}_{time}.snap",
+            cluster.namespace, cluster.name
+        )),
+        None,
+    )
 }
 
 /// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist and is not the

@@ -87,15 +87,17 @@ fn further_snapshot(
         &preflight.intent.snapshot,
         stored.and_then(RunRecord::pending_snapshot),
     ) {
-        (Some(file), _) if is_too_late && Path::new(&taken.file) != file => Finding::warn(
-            SNAPSHOT,
-            format!(
-                "{saved}; none will be saved to {}, because a server newer than {} has been the \
-                 leader",
-                file.display(),
-                run.from
-            ),
-        ),
+        (Some(file), _) if is_too_late && !Path::new(&taken.file).starts_with(file) => {
+            Finding::warn(
+                SNAPSHOT,
+                format!(
+                    "{saved}; none will be saved to {}, because a server newer than {} has been \
+                     the leader",
+                    file.display(),
+                    run.from
+                ),
+            )
+        }
         (None, Some(file)) => Finding::warn(
             SNAPSHOT,
             format!("{saved}; the newer snapshot {file} was requested, but has not been taken"),
