@@ -337,6 +337,9 @@ problems! {
     TemplateCannotStart "template-cannot-start" Error false,
         "On a chart cluster, a server would exit if its pod were recreated from the current template.",
         "Correct or revert the Helm values. Restart no pod until then.";
+    PendingDowngrade "pending-downgrade" Error false,
+        "On a chart cluster, the pod template has an older version than the servers run.",
+        "Set the image back in the Helm values. Restart no pod until then.";
     NodeLost "node-lost" Error true,
         "A server does not respond, and its node is not Ready or no longer exists.",
         "Wait for the node, or power it off and [move the server](../guides/repair.md#lost-nodes).";

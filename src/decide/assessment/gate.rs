@@ -51,6 +51,7 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
         P::DeadEndpoint => (Stops, &[check_id::SERVICE_NOT_READY_ADDRESSES]),
         // A user who migrates the seal with a run has already ignored `config.seal`.
         P::StorageChange | P::SealMigrationFailed => (Stops, &[check_id::WORKLOAD_STORAGE]),
+        P::PendingDowngrade => (Stops, &[check_id::VERSION_NO_DOWNGRADE]),
         P::SealChange => (Stops, &[check_id::CONFIG_SEAL]),
         P::TemplateCannotStart => (
             Stops,

@@ -106,6 +106,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         evidence.servers(),
         evidence.details(),
     ));
+    problems.extend(template::downgrade(own));
     problems.extend(seal::pending_change(context));
     problems.extend(restarts::problems(context, &health, &problems));
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);

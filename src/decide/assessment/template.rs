@@ -4,7 +4,9 @@ use crate::{
     decide::facts::{image_version, plugin_advice, startup, storage_advice, storage_type},
     model::{
         assessment::{Problem, ProblemId},
+        chart_hold::ALL_PODS,
         command::Command,
+        fact::Fact,
         next_step::NextStep,
         observation::Observation,
         server_config::Server,
@@ -48,4 +50,28 @@ pub(super) fn problem(
             .steps([NextStep::run("To check the rest of the change", check)]),
         )
     })
+}
+
+/// A template with an older version than the servers run. A rollback and a restore intend that.
+pub(super) fn downgrade(observed: &Observation) -> Option<Problem> {
+    observed
+        .user_managed()
+        .filter(|it| it.run == Fact::Known(None))?;
+    let (running, set) = (
+        image_version::downgraded_from(observed)?,
+        observed.voters.known()?,
+    );
+    let effect = if set.partition() == Some(ALL_PODS) {
+        "only baoctl's hold prevents a downgrade"
+    } else {
+        "any pod that restarts is downgraded"
+    };
+    let message = format!(
+        "the pod template has {}, but the servers run {running}, so {effect}",
+        set.image.as_ref()?
+    );
+    let step = NextStep::note(format!(
+        "Set the image back to {running} in the Helm values now"
+    ));
+    Some(Problem::new(ProblemId::PendingDowngrade, message).steps([step]))
 }

@@ -259,7 +259,7 @@ def held_by_pipeline(ctx: Context) -> Entry:
 
     pause()
     cluster.helm_upgrade(image_of(VERSION))
-    status = diagnosed(case, "rollout-held")
+    status = diagnosed(case, "rollout-held", "pending-downgrade")
     (step,) = _problem(status, "rollout-held")["nextSteps"]
     check(f"image to {NEWER}" in step["description"], f"status suggests {step}")
     cluster.helm_upgrade(image_of(NEWER))

@@ -227,7 +227,8 @@ fn status_does_not_recommend_a_held_downgrade() {
     };
     set_version(&cluster, "2.6.2");
     let problems = cluster.status_report(&mut None).assessment.problems;
-    let [step] = &problems[0].next_steps[..] else {
+    assert_eq!(commands(&problems[0].next_steps).count(), 0);
+    let [step] = &problems[1].next_steps[..] else {
         panic!("{problems:#?}")
     };
     assert!(
