@@ -23,11 +23,13 @@ pub(super) fn is_write(request: &Request<Bytes>) -> bool {
     let options = (request.method() == Method::DELETE).then(|| request.body());
     let options = options.and_then(|body| serde_json::from_slice::<Value>(body).ok());
     let tried = tried || options.is_some_and(|options| options["dryRun"][0] == "All");
+    let reads_file = path.ends_with("/exec") && request.body().starts_with(b"[\"cat\"");
     request.method() != Method::GET
         && !tried
         && !path.contains("accessreviews")
         && !path.contains("subjectreviews")
         && !path.ends_with("/token")
+        && !reads_file
 }
 
 /// Whether an OpenBao request is a step-down.

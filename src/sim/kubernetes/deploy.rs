@@ -100,6 +100,7 @@ impl Kubernetes {
         for uid in new {
             let ip = self.address();
             let settings = self.settings(&uid);
+            self.copy_config(&uid);
             let now = self.now;
             if let Some(pod) = self.pods.get_mut(&uid) {
                 processes.start(

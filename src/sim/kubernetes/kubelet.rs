@@ -166,6 +166,7 @@ impl Kubernetes {
         let again = matches!(pod.stage, Stage::Backoff { .. });
         // The configuration is rendered once into a pod volume, so container restarts reuse it.
         let settings = pod.settings.unwrap_or_else(|| self.settings(uid));
+        self.copy_config(uid);
         let crash = self.faults.crash(&pod.key.name, &pod.image);
         if crash.is_none() {
             processes.start(

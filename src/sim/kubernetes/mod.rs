@@ -48,6 +48,7 @@ mod retention;
 mod review;
 mod revision;
 mod route;
+mod running_pod;
 mod selector;
 mod serve;
 mod set_view;

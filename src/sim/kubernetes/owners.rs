@@ -143,6 +143,14 @@ impl Owners {
         before.subtract(&changed.removed);
         let after = before.union(&changed.set);
         self.set(writer, after, now);
+        // A new value moves the time, even if the writer owned that field before.
+        if let Some(own) = self
+            .0
+            .iter_mut()
+            .find(|it| it.writer.same(writer) && !changed.set.is_empty())
+        {
+            own.time = stamp(now);
+        }
     }
 
     /// Records a server-side apply: `claims` replaces the fields that the writer owned. Changing

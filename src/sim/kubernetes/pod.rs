@@ -1,6 +1,6 @@
 //! Pod creation, and the state that the scheduler and the kubelet keep for a pod.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use serde_json::{Value, json};
 
@@ -127,6 +127,8 @@ pub(super) struct PodWork {
     /// The object's revision and the status inputs at the last status update, to skip redundant
     /// updates.
     pub(super) reported: Option<(u64, Shown)>,
+    /// The chart's configuration file, as the container copied it when it started.
+    pub(super) config_copy: Option<Arc<str>>,
     pub(super) log: Vec<String>,
     pub(super) previous_log: Vec<String>,
 }
@@ -163,6 +165,7 @@ impl Kubernetes {
         let uid = super::object::meta(&object, "uid").to_owned();
         let next = self.now + self.rng.between(SCHEDULING[0], SCHEDULING[1]);
         let pod = PodWork {
+            config_copy: None,
             uid: uid.clone(),
             set: set.key.clone(),
             set_uid: set.uid.clone(),
@@ -211,6 +214,13 @@ impl Kubernetes {
     }
 
     pub(super) fn noticed_pod(&mut self, key: &Key, object: &Object, deleted: bool) {
+        // The controller knows a pod's revision only by this label.
+        if let Some(pod) = self.pods.get_mut(object.uid())
+            && let Some(revision) =
+                object.value["metadata"]["labels"]["controller-revision-hash"].as_str()
+        {
+            revision.clone_into(&mut pod.revision);
+        }
         let set = self.pods.get(object.uid()).map(|pod| pod.set.clone());
         #[cfg(test)]
         if deleted && let Some(pod) = self.pods.get(object.uid()).cloned() {

@@ -64,7 +64,8 @@ impl Kubernetes {
         };
         let verb = verb(request.method(), &route, &query)
             .ok_or_else(|| Refusal::new(405, "the server does not allow this method"))?;
-        let reads = matches!(verb, "get" | "list" | "watch");
+        let is_exec = route.sub.as_deref() == Some("exec");
+        let reads = is_exec || matches!(verb, "get" | "list" | "watch");
         let target = target(request, &route, verb);
         let before = self.revision_of(&route, &target);
         let outcome = self
@@ -75,6 +76,18 @@ impl Kubernetes {
                 ("get", Some(name)) if route.sub.as_deref() == Some("log") => {
                     self.log(&route, name, &query).and_then(whole)
                 }
+                ("get", Some(name)) if route.kind == Kind::ControllerRevision => {
+                    let revision = self.template_revision(&route.namespace, name);
+                    revision
+                        .map_or_else(|| self.get(&route, name), Ok)
+                        .and_then(whole)
+                }
+                ("create", Some(name)) if is_exec => self
+                    .exec(
+                        &Key::new(route.kind, &route.namespace, name),
+                        &body(request)?,
+                    )
+                    .and_then(whole),
                 ("get", Some(name)) => self.get(&route, name).and_then(whole),
                 _ if reads => self.list(&route, &query),
                 _ => {

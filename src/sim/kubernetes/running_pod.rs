@@ -1,0 +1,51 @@
+//! What a running pod has started with: the template of its revision, and the chart's configuration.
+
+use serde_json::{Value, json};
+
+use super::{Kubernetes, answer::Answer, kind::Kind, object::Key, status_body::Refusal};
+
+impl Kubernetes {
+    /// Does what the chart's start script does (`docs/facts/chart.md` H15).
+    pub(super) fn copy_config(&mut self, uid: &str) {
+        let Some(pod) = self.pods.get_mut(uid) else {
+            return;
+        };
+        let key = Key::new(
+            Kind::ConfigMap,
+            &pod.key.namespace,
+            &format!("{}-config", pod.set.name),
+        );
+        let text = self
+            .store
+            .get(&key)
+            .and_then(|it| it.value["data"]["extraconfig-from-values.hcl"].as_str());
+        pod.config_copy = text.map(|it| it.replace("HOSTNAME", &pod.key.name).into());
+    }
+
+    /// Runs the only command that an upgrade needs in a container.
+    pub(super) fn exec(&self, key: &Key, command: &Value) -> Result<Answer, Refusal> {
+        let pod = self
+            .pods
+            .values()
+            .find(|it| it.key == *key && it.exit_code.is_none());
+        let copy = pod
+            .and_then(|it| it.config_copy.as_ref())
+            .filter(|_| *command == json!(["cat", "/tmp/storageconfig.hcl"]));
+        let copy = copy.ok_or_else(|| Refusal::new(500, "the command failed"))?;
+        Ok(Answer::bytes(200, copy.to_string().into()))
+    }
+
+    /// The ControllerRevision with this name.
+    pub(super) fn template_revision(&self, namespace: &str, name: &str) -> Option<Answer> {
+        let mut sets = self
+            .sets
+            .values()
+            .filter(|it| it.key.namespace == namespace);
+        let template = sets.find_map(|it| it.templates.get(name))?;
+        let revision = json!({
+            "apiVersion": "apps/v1", "kind": "ControllerRevision", "metadata": { "name": name },
+            "revision": 1, "data": { "spec": { "template": template } },
+        });
+        Some(Answer::json(200, &revision))
+    }
+}
