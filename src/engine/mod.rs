@@ -11,6 +11,7 @@ mod leader_evidence;
 mod lease;
 mod lease_state;
 mod observe;
+pub(crate) mod relabel;
 pub(crate) mod repair;
 mod stop;
 pub(crate) mod trial;

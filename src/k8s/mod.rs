@@ -25,25 +25,26 @@ mod workload;
 pub use access::{serves_clusters, user};
 pub use adapter::{Access, Kube};
 pub(crate) use chart::remains::{Remains, find as find_remains};
-pub(crate) use client::configuration::ResolvedContexts;
-pub use client::configuration::contexts;
-pub use client::connect::{ConnectError, Connection, Target};
-pub use client::count::RequestCounts;
-pub use client::direct::Direct;
-pub use client::forward::PortForward;
-pub use client::impersonation::OperatorAccount;
-pub(crate) use client::login::LoginError;
-pub use client::request_deadline::RequestDeadline;
-pub(crate) use client::unverified::get_unverified;
+pub(crate) use client::{
+    configuration::ResolvedContexts, login::LoginError, unverified::get_unverified,
+};
+pub use client::{
+    configuration::contexts,
+    connect::{ConnectError, Connection, Target},
+    count::RequestCounts,
+    direct::Direct,
+    forward::PortForward,
+    impersonation::OperatorAccount,
+    request_deadline::RequestDeadline,
+};
 pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{by_statefulset, clusters_in};
 pub(crate) use identity::ClusterIdentity;
 pub(crate) use job_state::{JobState, WaveJob, wave_job};
 pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster, namespaces};
-pub use operator::account::find_operator;
-pub use operator::schema::Schema;
-pub(crate) use replacement::Rollout;
+pub use operator::{account::find_operator, schema::Schema};
+pub(crate) use replacement::{Comparing, Rollout};
 #[cfg(test)]
 pub(crate) use run_record::rewritten;
 pub(crate) use server_config::{Manifests, RenderedObjects, parse_config};

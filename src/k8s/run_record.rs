@@ -152,6 +152,7 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
         earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
         failed_mounts: Vec::deserialize(&stored["failedMounts"]).ok(),
         uses_step_down_job: stored["usesStepDownJob"].as_bool(),
+        restarts_for_config: stored["restartsForConfig"] == true,
         last_halt: LastHalt::deserialize(&stored["lastHalt"])
             .ok()
             .map(|halt| LastHalt {
@@ -175,6 +176,9 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if let Some(uses_job) = supplement.uses_step_down_job {
         value["usesStepDownJob"] = json!(uses_job);
+    }
+    if supplement.restarts_for_config {
+        value["restartsForConfig"] = json!(true);
     }
     if let Some(halt) = &supplement.last_halt {
         value["lastHalt"] = json!(halt);

@@ -53,6 +53,7 @@ pub mod node;
 pub mod observation;
 pub mod other_container;
 pub mod pause;
+pub(crate) mod pending_change;
 pub(crate) mod pending_spec;
 pub(crate) mod placement;
 pub mod plan;

@@ -27,6 +27,9 @@ pub(crate) struct RecordSupplement {
     pub(crate) failed_mounts: Option<Vec<String>>,
     /// Whether the last process ran with `--step-down-via job`, which `status` then prints.
     pub(crate) uses_step_down_job: Option<bool>,
+    /// Whether the record's `restarts` come from a changed configuration, and not from `--restart`. A
+    /// release that ignores this restarts those pods even if the change has been reverted.
+    pub(crate) restarts_for_config: bool,
 }
 
 /// Why and when the run halted. The reason is a string, so that reasons from later releases can be

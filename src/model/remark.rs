@@ -21,6 +21,12 @@ pub(crate) const GUIDE_WAITS: &str = "a guided upgrade waits for new Helm values
 pub(crate) const MOUNTS_UNREAD: &str = "the mounts were not read";
 pub(crate) const MOUNTS_BY_LOG: &str =
     "some mounts could not be requested from the new servers, so only their logs were checked";
+pub(crate) const SAME_VERSION: &str = "the version does not change";
+pub(crate) const SAME_PLACEMENT: &str = "their requests and node rules stay the same";
+pub(crate) const RUN_WAITS: &str = "; the run waits until this is resolved";
+pub(crate) const NO_BUDGET: &str = "the cluster's pods have no PodDisruptionBudget";
+/// The start of the answer of `preflight -f`.
+pub(crate) const RESTARTS: &str = "the upgrade restarts";
 pub(crate) const REVIEW: &str = "Review";
 pub(crate) const DATA_DATE: &str = "version data as of";
 
@@ -38,6 +44,25 @@ pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
     let says = |phrase| finding.message.contains(phrase);
     let has_sent_token =
         || (all.iter()).any(|it| it.id == check_id::AUTH_LOGIN && it.verdict == Verdict::Pass);
+    // A pod that is down has its own warning.
+    let follows_from_pod = || {
+        finding.next_steps.is_empty()
+            && all
+                .iter()
+                .any(|it| it.id == check_id::WORKLOAD_REPLICAS_READY && it.verdict == Verdict::Warn)
+    };
+    let is_minor = match finding.id.as_str() {
+        check_id::VERSION_VULNERABLE | check_id::VERSION_IMAGE_TAG | check_id::CHART_BEHIND => {
+            all.iter().any(|it| it.message == SAME_VERSION)
+        }
+        check_id::WORKLOAD_REPLACEMENT => says(SAME_PLACEMENT),
+        check_id::WORKLOAD_DISRUPTION_BUDGET => says(NO_BUDGET) || follows_from_pod(),
+        check_id::CONFIG_CHANGES => finding.next_steps.is_empty() && answer(all).next().is_some(),
+        _ => says(RUN_WAITS) && follows_from_pod(),
+    };
+    if is_minor && finding.verdict == Verdict::Warn {
+        return Some(Remark::Minor);
+    }
     let risk = match (finding.verdict, finding.id.as_str()) {
         (Verdict::Skipped, _) if says(NO_OPERATOR) => return Some(Remark::OtherPlatform),
         (
@@ -56,6 +81,17 @@ pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
         _ => return None,
     };
     Some(Remark::Accepted(risk))
+}
+
+/// The sentences that say what a proposed change does. There are none if no flag lets it pass.
+pub(crate) fn answer(all: &[Finding]) -> impl Iterator<Item = &str> {
+    let may_run = all
+        .iter()
+        .all(|it| !it.verdict.stops() || !it.missing_flags.is_empty());
+    let found = all.iter().filter(move |it| {
+        may_run && it.id == check_id::CHART_BEHIND && it.message.starts_with(RESTARTS)
+    });
+    found.flat_map(|it| it.message.split("; "))
 }
 
 /// Splits a message into its text and the date of the version data that it is based on.

@@ -71,6 +71,24 @@ pub(crate) struct ConfigDetails {
     /// The ports of the listeners that require a client certificate.
     pub(crate) mutual_tls_ports: BTreeSet<u16>,
     pub(crate) seal_type: Option<String>,
+    /// A setting with which the server exits, although its file can be parsed.
+    pub(crate) invalid_setting: Option<&'static str>,
+    /// What the container's copy of the chart's file has shown.
+    pub(crate) copy: ChartCopy,
+    /// Whether a source of the configuration was written after the pod was created.
+    pub(crate) is_newer_than_pod: bool,
+}
+
+/// The chart's start script copies the configuration, so a running container keeps what it started with.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ChartCopy {
+    /// The copy was not read, or has the settings of the ConfigMap.
+    #[default]
+    Unneeded,
+    Outdated,
+    /// The user may not read it.
+    Denied,
+    Failed,
 }
 
 impl ConfigDetails {

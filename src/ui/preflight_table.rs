@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use textwrap::core::display_width;
 
+use super::wording::sentence;
 use crate::model::{
     check_id,
     exit_code::ExitCode,
@@ -99,6 +100,9 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     writeln!(out, "{}", look.paint(Tone::Strong, &title))?;
     if report.findings.is_empty() {
         return writeln!(out, "\nNothing was checked: there is nothing to upgrade.");
+    }
+    for line in remark::answer(&report.findings) {
+        writeln!(out, "{}", look.line("  ", Tone::Normal, &sentence(line)))?;
     }
     let mut category = "";
     // With `--fail-on warn`, every warning is a cause of the failure.

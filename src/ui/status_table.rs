@@ -224,19 +224,13 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
 fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
-    if let Some(running) = &template.downgrades_from {
-        let effect = if is_held {
-            "only baoctl's hold prevents a downgrade"
-        } else {
-            "any pod that restarts is downgraded"
-        };
-        let text = format!(
-            "{of} has an older version than the pods, so {effect}. Set the image back to \
-             {running} now"
+    if template.downgrades_from.is_some() {
+        return (
+            Tone::Bad,
+            format!("{of} has an older version than the pods"),
         );
-        return (Tone::Bad, text);
     }
-    if !template.outdated_config.is_empty() {
+    if !template.outdated_config.is_empty() && behind.is_empty() {
         let pods: Vec<&str> = template
             .outdated_config
             .iter()

@@ -2,7 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::model::next_step::NextStep;
+use super::wording::sentence;
+use crate::model::{finding::Verdict, next_step::NextStep, remark};
 
 use super::{
     document::Document,
@@ -22,6 +23,26 @@ pub fn text(cases: &[Case], document: &Document) -> String {
     // Writing to a String cannot fail.
     if let Some(command) = rest.iter().find(|case| case.suite == "baoctl") {
         let _ = writeln!(text, "\n{}", escaped(&command.message));
+    }
+    let mut warnings = Vec::new();
+    if let Document::PreflightReport(report) = document {
+        let all = &report.findings;
+        for line in remark::answer(all) {
+            let _ = writeln!(text, "\n{}", escaped(&sentence(line)));
+        }
+        warnings.extend(
+            all.iter()
+                .filter(|it| it.verdict == Verdict::Warn && remark::of(it, all).is_none()),
+        );
+    }
+    for finding in warnings {
+        let message = remark::without_advisory_ids(&finding.message);
+        let _ = writeln!(
+            text,
+            "\nWarning ({}): {}",
+            escaped(&finding.id),
+            escaped(&message)
+        );
     }
     if !checks.is_empty() {
         let bad = checks.iter().filter(|case| case.end.is_bad()).count();

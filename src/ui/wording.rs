@@ -356,3 +356,13 @@ pub(super) fn without_fault_ids(message: &str) -> &str {
         _ => message,
     }
 }
+
+/// Turns the message of a finding into a sentence.
+pub(crate) fn sentence(message: &str) -> String {
+    if message.starts_with("spec.") || message.starts_with("baoctl") {
+        return format!("{message}.");
+    }
+    let mut characters = message.chars();
+    let first = characters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(characters).chain(['.']).collect()
+}

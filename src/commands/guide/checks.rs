@@ -6,7 +6,6 @@ use super::{
     Guide,
     environment::{Environment, SessionOf},
     files,
-    user::sentence,
 };
 use crate::{
     cli::{guide::GuideCli, preflight::PreflightArgs},
@@ -21,7 +20,7 @@ use crate::{
         finding::{Finding, Verdict, reported},
         next_step::NextStep,
     },
-    ui::{document::Document, preflight_table},
+    ui::{document::Document, preflight_table, wording::sentence},
 };
 
 /// What the user can decide so that a check passes. There is no question for `--ignore-check`, or

@@ -9,7 +9,7 @@ use crate::{
             elsewhere::{self, Found},
             session::KubeSession,
         },
-        preflight::outdated_config::OutdatedConfig,
+        preflight::pending,
         status::all_namespaces::filter,
         version,
     },
@@ -18,7 +18,11 @@ use crate::{
         run_choice::declared::{self, Stage},
     },
     error::Error,
-    model::{check_id, names::ClusterRef, version::Version, version_data::VersionData},
+    k8s::Comparing,
+    model::{
+        check_id, names::ClusterRef, pending_change::Doubt, version::Version,
+        version_data::VersionData,
+    },
     ui::wording::count,
 };
 
@@ -112,14 +116,23 @@ impl<E: Environment> Guide<'_, E> {
         let Some(from) = from.filter(|_| self.to.is_none() && !is_declared) else {
             return Ok(true);
         };
-        let needs_restart = Box::pin(OutdatedConfig::find(
+        let pending = Box::pin(pending::read(
             &seen.session.kubernetes,
             &seen.observed,
+            Comparing::ToApply,
         ))
-        .await
-        .is_some();
-        let is_pending = seen.template_image().is_some()
-            && (needs_restart || seen.has_outdated_pods())
+        .await?;
+        let needs_restart =
+            pending.restarts() == 0 && pending.doubt().is_some_and(Doubt::follows_write);
+        let downgraded = image_version::downgraded_from(&seen.observed);
+        if let Some(running) = &downgraded {
+            self.user.say(&format!(
+                "Its pod template has an older version. Set the image back to {running}, or \
+                 upgrade."
+            ));
+        }
+        let is_pending = (needs_restart || pending.restarts() > 0 || pending.changes_template())
+            && downgraded.is_none()
             && !seen.needs_migration().await;
         let offered = versions::menu(self.versions, &from);
         if !offered.is_empty() {

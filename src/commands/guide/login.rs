@@ -8,7 +8,6 @@ use super::{
     Guide, POLL,
     environment::{Environment, SessionOf},
     files::Unrevoked,
-    user::sentence,
 };
 use crate::{
     bao::{TemporaryToken, TokenSource},
@@ -26,6 +25,7 @@ use crate::{
         workload::Pod,
     },
     ports::{Clock as _, Freshness, PortError, within, within_or},
+    ui::wording::sentence,
 };
 
 const PLAIN_HTTP: &str = "--allow-plain-http";

@@ -39,6 +39,7 @@ use super::{
 use crate::{
     bao::TokenSource,
     cli::{self, Cli, Parsed, guide::GuideCli, typed::Typed},
+    decide::facts::versions::is_one_way,
     engine,
     error::Error,
     model::{
@@ -242,9 +243,10 @@ impl<E: Environment> Guide<'_, E> {
                 code => return Ok(code),
             }
         }
+        self.keep_snapshot(&seen, from.as_ref());
         if let Some(to) = self.to.clone().filter(|_| seen.template_image().is_some()) {
             if !values::has_target(&seen.observed, &to) {
-                Box::pin(self.change_image(&to)).await?;
+                Box::pin(self.change_image(from.as_ref(), &to)).await?;
             }
             self.image = None;
         }
@@ -264,6 +266,26 @@ impl<E: Environment> Guide<'_, E> {
             Some(Some(run)) => format!("{name} has an unfinished run to {}.", run.target.version),
             _ => format!("{name} runs {version}."),
         });
+    }
+
+    /// Even a patch release has no supported downgrade. For an irreversible upgrade, the checks ask.
+    fn keep_snapshot(&mut self, seen: &Seen<E>, from: Option<&Version>) {
+        let is_reversible = from
+            .zip(self.to.as_ref())
+            .is_some_and(|(from, to)| from != to && !is_one_way(from, to));
+        let is_decided = ["--snapshot", "--allow-no-snapshot", "--no-token"]
+            .iter()
+            .any(|it| self.typed.has(it));
+        if is_reversible
+            && !is_decided
+            && !seen.session.is_simulated
+            && let Some(directory) = files::private(&self.cluster, ".")
+        {
+            self.answer(&format!(
+                "--snapshot {}",
+                directory.components().as_path().display()
+            ));
+        }
     }
 
     fn use_strategy(&mut self, cluster: &Cluster) {

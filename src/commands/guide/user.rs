@@ -129,13 +129,3 @@ impl User {
         is_accepted.await?.then_some(()).ok_or_else(declined)
     }
 }
-
-/// Turns the message of a finding into a sentence.
-pub(super) fn sentence(message: &str) -> String {
-    if message.starts_with("spec.") || message.starts_with("baoctl") {
-        return format!("{message}.");
-    }
-    let mut characters = message.chars();
-    let first = characters.next().into_iter().flat_map(char::to_uppercase);
-    first.chain(characters).chain(['.']).collect()
-}

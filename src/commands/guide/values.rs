@@ -7,7 +7,10 @@ use super::{
 use crate::{
     commands::{
         pause::{self, Rollout},
-        preflight::{flags::unused, proposal},
+        preflight::{
+            flags::{file_at, unused},
+            proposal,
+        },
         snapshot,
     },
     decide::facts::{image_version, storage_advice::Release},
@@ -26,7 +29,7 @@ use crate::{
         server_config::Server,
         version::Version,
     },
-    ports::{Inspection, Workloads as _},
+    ports::{Clock as _, Inspection, Workloads as _},
 };
 
 pub(super) const APPLIED: &str = "your values are applied";
@@ -84,13 +87,19 @@ impl<E: Environment> Seen<E> {
 
 impl<E: Environment> Guide<'_, E> {
     /// Checks and tries the new image, and then has the user apply it.
-    pub(super) async fn change_image(&mut self, to: &Version) -> Result<(), Error> {
+    pub(super) async fn change_image(
+        &mut self,
+        from: Option<&Version>,
+        to: &Version,
+    ) -> Result<(), Error> {
         let (session, mut findings) = Box::pin(self.check()).await?;
         // The next step holds the rollout, and the plan repeats the accepted risks.
         findings.retain(|it| it.id != check_id::CHART_STRATEGY || it.verdict != Verdict::Warn);
         self.user.say("The checks pass.");
         self.show_warnings(findings);
-        Box::pin(self.save_early_snapshot(&session)).await?;
+        if from.is_none_or(|it| it.line() != to.line()) {
+            Box::pin(self.save_early_snapshot(&session)).await?;
+        }
         self.hold(&self.look().await?).await?;
         let mut seen = self.look().await?;
         let current = seen.template_image().unwrap_or_default().to_owned();
@@ -105,6 +114,9 @@ impl<E: Environment> Guide<'_, E> {
                  this tag.",
             );
         }
+        self.user.say(
+            "With a tag in your values, new versions of the chart no longer upgrade the server.",
+        );
         let (chart, values) = (
             seen.session.kubernetes.kube.installed_chart().await,
             image_values(&current, &next).join("\n"),
@@ -141,9 +153,10 @@ impl<E: Environment> Guide<'_, E> {
     /// Once the values are applied, a pod that restarts can make the upgrade irreversible before the
     /// run has taken its snapshot.
     async fn save_early_snapshot(&self, session: &SessionOf<E>) -> Result<(), Error> {
-        let Some(mut name) = self.request()?.change.run.snapshot else {
+        let Some(path) = self.request()?.change.run.snapshot else {
             return Ok(());
         };
+        let mut name = file_at(&path, &self.cluster, session.kubernetes.clock.wall());
         name.as_mut_os_string().push(".early");
         let file = unused(&name, None);
         let saved = Box::pin(snapshot::download(session, self.user.screen, &file));

@@ -1,6 +1,6 @@
 //! Watches the cluster while the user applies a change in another terminal.
 
-use super::{Guide, POLL, Seen, environment::Environment, user::sentence};
+use super::{Guide, POLL, Seen, environment::Environment};
 use crate::{
     decide::{
         assessment::assess,
@@ -13,6 +13,7 @@ use crate::{
     error::Error,
     model::{assessment::Problem, chart_hold::ALL_PODS, exit_code::ExitCode, remark},
     ports::{Clock as _, Freshness},
+    ui::wording::sentence,
 };
 
 impl<E: Environment> Seen<E> {

@@ -197,6 +197,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
             is_proposal: self.proposal.is_some(),
+            has_manifests: self.proposal.and_then(Proposal::objects).is_some(),
             chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
@@ -281,7 +282,8 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
 
     /// Fails the snapshot's check if the run could not create its file.
     fn check_snapshot_file(&self, run: &RunRecord, findings: &mut [Finding]) {
-        let hint = "Pass another name with --snapshot, or upgrade with --force to overwrite it";
+        let hint = "Pass another name or a directory with --snapshot, or upgrade with --force to \
+                    overwrite it";
         let file = run
             .pending_snapshot()
             .filter(|_| self.intent.snapshot.is_some());

@@ -4,7 +4,7 @@ pub(super) mod check_ids;
 pub(super) mod evaluation;
 pub(super) mod first_observation;
 pub(super) mod flags;
-pub(super) mod outdated_config;
+pub(super) mod pending;
 pub(super) mod proposal;
 pub(super) mod refusal;
 mod retry;
@@ -19,7 +19,6 @@ use self::{
     evaluation::Checks,
     first_observation::FirstObservation,
     flags::with_flags,
-    outdated_config::OutdatedConfig,
     proposal::Proposal,
     refusal::{refusal, warns},
 };
@@ -44,10 +43,11 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, storage_type},
-        preflight::{self, Invoker},
+        facts::{limits::START_TIMEOUT, pending::Pending, storage_type, versions::is_one_way},
+        preflight::{self, Invoker, review},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
+            pending::Selection,
         },
         trial::report::after_refused_seal,
     },
@@ -56,8 +56,9 @@ use crate::{
         learn_from_logs,
     },
     error::Error,
-    k8s::Manifests,
+    k8s::{Comparing, Manifests},
     model::{
+        check_id,
         cluster::Cluster,
         command::Command,
         evidence::Evidence,
@@ -73,6 +74,7 @@ use crate::{
         run_kind::RunKind,
         server_config::SHAMIR,
         trial::{Assignment, Reason},
+        version::Version,
         version_data::VersionData,
         waiver::Waiver,
     },
@@ -136,9 +138,9 @@ pub(super) async fn run(
         }
         let flags = Suggestions::of(&supplement.typed).within(&session);
         let document = flags.document(report);
-        // With `--quiet`, print the short form of the report, as on a terminal.
+        // With `--quiet` or `--filename`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
-        quiet.out.terminal |= is_quiet;
+        quiet.out.terminal |= is_quiet || manifests.is_some();
         let mut shows = reports::beside(
             quiet,
             &arguments.reports,
@@ -185,8 +187,17 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
     let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
+    let mut proposed = None;
     if let Some(proposal) = &proposal {
         proposal.check_version(arguments, &first.observed)?;
+        if let Some(objects) = proposal.objects() {
+            let read = pending::read_patiently(
+                &session.kubernetes,
+                &first.observed,
+                Comparing::Proposal(objects),
+            );
+            proposed = Some(Box::pin(read).await?);
+        }
         proposal.apply(&mut first.observed);
     }
     let trial_screen = extras.screen.filter(|_| extras.trial == TrialArgs::Forced);
@@ -205,27 +216,22 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     } else {
         goal.driver_change()
     };
-    let choice = choose_on_any_storage(&goal, driver_change, &first.beginning())?;
-    let (observed, cluster) = (first.observed, &first.cluster);
-    let document = |mut findings: Vec<Finding>, from, to| {
-        findings.retain(|finding| check_ids::is_selected(&finding.id, &arguments.only));
-        let refused = refusal(&findings);
-        let code = match &refused {
-            Some(error) => error.exit_code(),
-            None if arguments.fail_on == FailOn::Warn && warns(&findings) => {
-                ExitCode::PreflightWarned
-            }
-            None => ExitCode::Ok,
-        };
-        let mut report = PreflightReport::new(code, findings);
-        report.cluster = Some(cluster.reference.clone());
-        (report.from, report.to) = (from, to);
-        report.error = refused.map(|error| error.body());
-        Document::PreflightReport(Box::new(report))
+    let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
+    let (selection, pending) = match proposal {
+        Some(_) => (choose(&goal).map(Selection::Chosen), Pending::default()),
+        None => Box::pin(pending::select(&session.kubernetes, &first, &goal, choose)).await?,
     };
+    let selection = selection?;
+    let is_optional = selection.is_optional() && !extras.is_guided;
+    let (observed, cluster) = (first.observed, &first.cluster);
+    let document = |findings, from, to| document(arguments, cluster, findings, (from, to));
     let waivers = trial::waivers(&arguments.waivers, extras.trial);
-    let RunChoice::Run { mut run, resumed } = choice else {
-        let seen = (&observed, evidence);
+    let (Selection::Chosen(RunChoice::Run { mut run, resumed })
+    | Selection::Configure {
+        mut run, resumed, ..
+    }) = selection
+    else {
+        let seen = (&observed, evidence, &pending);
         let findings = without_change(session, cluster, seen, &waivers, trial_screen);
         let findings = Box::pin(findings).await?;
         // The cluster already runs the target.
@@ -259,9 +265,39 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             asked: extras.is_guided,
         },
     };
-    let findings = Box::pin(findings_of(&checks, observed, &mut run, extras)).await;
+    let mut findings = Box::pin(findings_of(
+        &checks,
+        observed,
+        &mut run,
+        extras,
+        proposed.as_ref(),
+    ))
+    .await;
+    if is_optional {
+        review::warn_about_flags(&mut findings);
+    }
     check_ids::all_found(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
+}
+
+fn document(
+    arguments: &PreflightArgs,
+    cluster: &Cluster,
+    mut findings: Vec<Finding>,
+    (from, to): (Option<Version>, Option<Version>),
+) -> Document {
+    findings.retain(|finding| check_ids::is_selected(&finding.id, &arguments.only));
+    let refused = refusal(&findings);
+    let code = match &refused {
+        Some(error) => error.exit_code(),
+        None if arguments.fail_on == FailOn::Warn && warns(&findings) => ExitCode::PreflightWarned,
+        None => ExitCode::Ok,
+    };
+    let mut report = PreflightReport::new(code, findings);
+    report.cluster = Some(cluster.reference.clone());
+    (report.from, report.to) = (from, to);
+    report.error = refused.map(|error| error.body());
+    Document::PreflightReport(Box::new(report))
 }
 
 /// Evaluates the checks, runs a trial that is due, and adds the steps of a change that is not an upgrade.
@@ -270,14 +306,20 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     observed: Observation,
     run: &mut RunRecord,
     extras: Extras<'_>,
+    proposed: Option<&Pending>,
 ) -> Vec<Finding> {
     let session = checks.session;
     let mut evaluation = Box::pin(checks.evaluate(observed, run, PATIENCE)).await;
     let planned = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
     let (mut findings, survey) = (evaluation.findings, &evaluation.survey);
-    let mut servers = survey.servers.known().into_iter().flatten();
-    let leaves_shamir =
-        !extras.is_guided && servers.any(|it| it.seal_change().is_some_and(|it| it.0 == SHAMIR));
+    if proposed.is_some() {
+        review::waive_restart_flags(&mut findings);
+    }
+    let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
+    let leaves_shamir = !extras.is_guided
+        && servers
+            .iter()
+            .any(|it| it.seal_change().is_some_and(|it| it.0 == SHAMIR));
     let is_due = checks.is_trial_forced
         || extras.is_guided && checks.proposal.is_some() && refusal(&findings).is_none();
     if let Some((screen, planned)) = extras.screen.zip(planned).filter(|_| is_due) {
@@ -287,10 +329,30 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
         };
         trial::update(&mut findings, tried);
     }
-    let mut is_only_change = true;
-    if let Some(proposal) = checks.proposal
-        && let Some(change) =
+    let other_change = match checks.proposal {
+        Some(proposal) => {
             Box::pin(proposal.other_change(session, (run, survey), &mut findings)).await
+        }
+        None => None,
+    };
+    // Scaling and other storage have their own steps.
+    let is_upgrade =
+        other_change.is_none() && storage_type::in_use(&survey.observed, servers).is_none();
+    if let Some(pending) = proposed.filter(|_| is_upgrade) {
+        if !checks.is_trial_forced {
+            review::skip_needless(pending, &mut findings);
+        }
+        review::allow_for_revert(pending, &mut findings);
+        let answer = review::answer(
+            pending,
+            (run, servers),
+            is_one_way(&run.from, &run.target.version),
+            &findings,
+        );
+        trial::update(&mut findings, vec![answer]);
+    }
+    let mut is_only_change = true;
+    if let Some(change) = other_change
         && let Some(own) = findings
             .iter_mut()
             .find(|it| it.id == change.id && !it.verdict.stops())
@@ -316,7 +378,7 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
 async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     cluster: &Cluster,
-    (observed, evidence): (&Observation, Option<Evidence>),
+    (observed, evidence, pending): (&Observation, Option<Evidence>, &Pending),
     waivers: &[Waiver],
     trial_screen: Option<Screen>,
 ) -> Result<Vec<Finding>, Error> {
@@ -332,8 +394,16 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     }
     // A restart can make a cluster with a problem worse.
     if findings.is_empty() {
-        let outdated = OutdatedConfig::among(evidence.servers().to_vec(), observed);
-        findings.extend(outdated.iter().map(OutdatedConfig::finding));
+        let unknown =
+            pending::unknown(pending, &cluster.reference).filter(|(_, steps)| !steps.is_empty());
+        findings.extend(
+            unknown.map(|(why, steps)| Finding::warn(check_id::CONFIG_CHANGES, why).steps(steps)),
+        );
+        findings.extend(
+            pending
+                .changes_template()
+                .then(|| review::without_restart(pending)),
+        );
     }
     if let Some(screen) = trial_screen {
         let (assignment, new_devices) = (Assignment::new(Reason::Requested), BTreeSet::new());

@@ -198,7 +198,8 @@ impl Proposal {
         })
     }
 
-    /// Gives the observed StatefulSet the proposed template, which makes every pod outdated.
+    /// Gives the observed StatefulSet the proposed template, so that the checks cover every pod. The
+    /// pending change decides which of their findings apply.
     pub(super) fn apply(&self, observed: &mut Observation) {
         if let Fact::Known(set) = &mut observed.voters {
             let next = self.workload.clone();
@@ -275,10 +276,22 @@ impl Proposal {
         };
         if let Some(field) = objects.immutable_change(&live) {
             let message = format!("the manifests change {field}, which Kubernetes does not allow");
-            return Some(
-                Finding::fail(ID, message)
-                    .remedy("Keep the release name and the values that set this field"),
-            );
+            let remedy = match field {
+                "podManagementPolicy" => format!(
+                    "To keep the present policy, set server.podManagementPolicy to {} in your \
+                     values",
+                    if set.ordered_ready {
+                        "OrderedReady"
+                    } else {
+                        "Parallel"
+                    }
+                ),
+                "volumeClaimTemplates" => "Keep the present server.dataStorage and \
+                                           server.auditStorage in your values"
+                    .to_owned(),
+                _ => "Keep the release name and the values that set this field".to_owned(),
+            };
+            return Some(Finding::fail(ID, message).remedy(remedy));
         }
         let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
         let evidence = session

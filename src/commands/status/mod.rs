@@ -15,7 +15,7 @@ use super::{
         session::{KubeSession, Session},
     },
     output::suggestions::Suggestions,
-    preflight::outdated_config::OutdatedConfig,
+    preflight::pending,
     process::signals,
     shown,
 };
@@ -26,8 +26,8 @@ use crate::{
         assessment::assess,
         diagnosis::login_advice,
         facts::{
-            absence::nobody_answers, absent_servers, image_version, leadership, storage_advice,
-            storage_type, versions,
+            absence::nobody_answers, absent_servers, image_version, leadership,
+            pending::restart_anyway, storage_advice, storage_type, versions,
         },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
@@ -38,6 +38,7 @@ use crate::{
         examine::{Examine as _, Occasion},
     },
     error::Error,
+    k8s::Comparing,
     model::{
         assessment::Assessment,
         cluster::{Cluster, Condition},
@@ -54,7 +55,10 @@ use crate::{
         run_kind::RunKind,
         version_data::VersionData,
     },
-    ports::{Checkpoints as _, Clock, Freshness, Leases as _, repair::RepairKube as _, within},
+    ports::{
+        Checkpoints as _, Clock, Freshness, Inspection, Leases as _, repair::RepairKube as _,
+        within,
+    },
     ui::{
         Format, Screen,
         document::{Document, SupplementedDocument, UpgradeStatus},
@@ -299,15 +303,20 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &assessment,
             &observed,
         ));
-    } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none())
-        && let Some(outdated) = OutdatedConfig::among(evidence.servers().to_vec(), &observed)
+    } else if status.run.is_none()
+        && evidence
+            .details()
+            .iter()
+            .filter_map(|it| it.running.as_ref())
+            .any(|it| it.is_newer_than_pod)
     {
-        template.outdated_config = outdated.pods;
-        // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
-        // cluster worse.
-        if assessment.problems.is_empty() {
-            status.advise(vec![outdated.restart]);
-        }
+        Box::pin(report_pending(
+            &mut status,
+            &mut assessment,
+            &session.kubernetes,
+            &observed,
+        ))
+        .await;
     }
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
     status.next_steps.extend(leftovers);
@@ -322,6 +331,55 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         status,
         assessment,
         holder,
+    }
+}
+
+/// Reports what the revisions do not show: an older configuration, or that only labels differ.
+async fn report_pending<C: Clock + 'static>(
+    status: &mut UpgradeStatus,
+    assessment: &mut Assessment,
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+) {
+    // A read from a server that does not respond would only delay the diagnosis.
+    let all_respond = observed
+        .nodes
+        .values()
+        .all(|it| it.health.known().is_some());
+    let inspection = if all_respond {
+        Inspection::Containers
+    } else {
+        Inspection::Objects
+    };
+    let read = pending::read(kubernetes, observed, Comparing::ToReport(inspection)).await;
+    let (Ok(pending), Some(template)) = (read, &mut status.template) else {
+        return;
+    };
+    let cluster = kubernetes.kube.reference();
+    template.outdated_config = pending
+        .with_old_config(true)
+        .map(|it| it.name.clone())
+        .collect();
+    let is_outdated = !template.outdated_config.is_empty() && template.behind.is_empty();
+    let unknown = pending::unknown(&pending, cluster).filter(|_| pending.restarts() == 0);
+    // A restart can make an unhealthy cluster worse.
+    if is_outdated && assessment.problems.is_empty() {
+        let apply = NextStep::run(
+            "To apply the configuration now",
+            Command::baoctl("upgrade rolling", cluster),
+        );
+        status.advise(vec![if unknown.is_some() {
+            restart_anyway(cluster)
+        } else {
+            apply
+        }]);
+    }
+    if let Some((why, _)) = unknown {
+        assessment.notes.extend(all_respond.then_some(why));
+    } else if pending.restarts() == 0 && pending.changes_template() {
+        assessment
+            .notes
+            .push("only the chart's labels differ, so the upgrade restarts no server".to_owned());
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod after_stop;
 mod confirm;
+mod in_place;
 mod last_checks;
 mod prepare;
 
@@ -30,15 +31,16 @@ use super::{
 };
 use crate::{
     bao::Transport,
-    decide::assessment::sealed_namespaces,
-    decide::diagnosis::{restore_path::restorable, stall},
-    decide::operator::rendering,
+    decide::{
+        assessment::sealed_namespaces,
+        diagnosis::{restore_path::restorable, stall},
+        operator::rendering,
+    },
     engine,
     engine::{End, Engine, Events, Inspectors, Outcome, Stop, StopReason, Verifier},
     error::Error,
     model::{assessment::Problem, exit_code::ExitCode, halt_cause::SharedCause},
-    ports::Clock,
-    ports::Freshness,
+    ports::{Clock, Freshness},
     ui::{Renderer, audience::Audience, background::Background, document::Document},
 };
 
@@ -212,6 +214,11 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             } else {
                 ended.to_owned()
             });
+            return show.close(session, ExitCode::Ok);
+        }
+        Prepared::InPlace(cluster, relabeling) => {
+            let work = in_place::run(session, (&events, &nonce), (&cluster, &relabeling));
+            show.result.message = Some(show.during(Box::pin(work)).await?);
             return show.close(session, ExitCode::Ok);
         }
         Prepared::Over(code) => return show.close(session, code),

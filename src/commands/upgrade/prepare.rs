@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{confirm::consent, last_checks};
+use super::{confirm::consent, in_place, last_checks};
 use crate::{
     bao::Transport,
     cli::{trial::TrialArgs, typed::Typed},
@@ -18,7 +18,7 @@ use crate::{
             evaluation::{Checks, Evaluation},
             first_observation::FirstObservation,
             flags::with_flags,
-            outdated_config::{OutdatedConfig, chart_servers},
+            pending,
             refusal::{refusal, refusal_with, without_trust},
         },
         request::Request,
@@ -26,12 +26,18 @@ use crate::{
         verify,
     },
     decide::{
-        facts::versions::may_be_one_way,
+        facts::{
+            pending::{Pending, print_role},
+            versions::may_be_one_way,
+        },
         operator::hand_over,
         planning::outline::outline_with,
-        preflight::Invoker,
-        run_choice::{Beginning, ColourGoal, Goal, RunChoice, choose_with, pause_to_end},
-        safety::{gates, verification},
+        preflight::{Invoker, review},
+        run_choice::{
+            ColourGoal, Goal, RunChoice, choose_with, pause_to_end,
+            pending::{Relabeling, Selection},
+        },
+        safety::verification,
     },
     engine::{Events, StopReason, learn_from_logs},
     error::Error,
@@ -42,7 +48,7 @@ use crate::{
         command::Command,
         exit_code::ExitCode,
         fact::Fact,
-        finding::{Finding, Verdict},
+        finding::{Finding, Verdict, reported},
         intent::{DriverChange, Intent},
         next_step::NextStep,
         observation::Observation,
@@ -65,6 +71,8 @@ pub(super) enum Prepared {
     Run(Box<Ready>),
     /// There is no upgrade to run, only this pause to end.
     EndPause(PauseRequest),
+    /// Only the labels of this cluster's pods change.
+    InPlace(Box<Cluster>, Relabeling),
     /// No run starts. The command's result explains why.
     Over(ExitCode),
     /// This is a dry run, and the document is its plan.
@@ -97,20 +105,73 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session.kubernetes.kube.start_watches();
     }
     let first = Box::pin(FirstObservation::take(session, nonce)).await?;
-    let choice = choice(request, session, &first.beginning())?;
-    let (observed, cluster, user) = (first.observed, first.cluster, first.user);
-    let (mut record, resumed) = match choice {
-        RunChoice::Run { run, resumed } => (*run, resumed),
-        RunChoice::Nothing(why) => {
-            let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
-            report_no_change(show, why, outdated);
-            return Ok(Prepared::Over(ExitCode::Ok));
-        }
-        RunChoice::EndPause(pause) => return Ok(only_pause(request, show, &cluster, pause)),
-    };
-    if let Some(pause) = unapproved_pause(request, &cluster, &user) {
-        return Ok(report_pause(show, &cluster, pause));
+    let (selection, pending) = Box::pin(select(request, session, &first)).await?;
+    let cluster = &first.cluster;
+    if !matches!(
+        selection,
+        Selection::Chosen(RunChoice::Nothing(_) | RunChoice::EndPause(_))
+    ) && let Some(pause) = unapproved_pause(request, cluster, &first.user)
+    {
+        return Ok(report_pause(show, cluster, pause));
     }
+    let for_config = matches!(selection, Selection::Configure { .. });
+    let (run, resumed, otherwise) = match selection {
+        Selection::Chosen(RunChoice::Run { run, resumed }) => (run, resumed, None),
+        Selection::Configure {
+            run,
+            resumed,
+            otherwise,
+        } => (run, resumed, otherwise),
+        Selection::Chosen(nothing) => {
+            let unknown = pending::unknown(&pending, &cluster.reference);
+            return Ok(without_run(request, show, cluster, nothing, unknown));
+        }
+        Selection::Relabel(relabeling) => {
+            pause_to_end(cluster, &first.user, request.change.run.end_pause)?;
+            return Ok(if request.dry_run {
+                planned(
+                    request,
+                    in_place::plan(cluster, &relabeling),
+                    Vec::new(),
+                    None,
+                )
+            } else {
+                Prepared::InPlace(Box::new(first.cluster), relabeling)
+            });
+        }
+    };
+    let role = pending
+        .lacks_permission()
+        .then(|| print_role(&cluster.reference));
+    let prepared = Box::pin(check_and_confirm(
+        request,
+        session,
+        (events, show),
+        first,
+        (*run, resumed, otherwise),
+    ))
+    .await?;
+    if matches!(prepared, Prepared::Run(_)) {
+        session
+            .kubernetes
+            .kube
+            .supplement
+            .borrow_mut()
+            .restarts_for_config = for_config;
+        show.result.advise(Vec::from_iter(role));
+    }
+    Ok(prepared)
+}
+
+/// `otherwise` is the choice of a command that cannot restart a server, if it may then succeed.
+async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
+    request: &Request,
+    session: &Session<T, C>,
+    (events, show): (&Events, &mut Show),
+    first: FirstObservation,
+    (mut record, resumed, otherwise): (RunRecord, bool, Option<RunChoice>),
+) -> Result<Prepared, Error> {
+    let (observed, cluster, user) = (first.observed, first.cluster, first.user);
     show.suggestions.own = Some(UpgradeLine::of(&record, &cluster.reference).opening_command());
     let kube = session.ports().kube;
     Box::pin(learn_from_logs(&kube, &observed, &mut record)).await;
@@ -121,9 +182,6 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         (&cluster, &observed),
         first.now,
     )?;
-    if resumed {
-        Box::pin(restart_outdated_config(session, &observed, &mut record)).await;
-    }
     let checks = Checks {
         session,
         intent: &intent,
@@ -149,6 +207,19 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         trial.as_ref().filter(|it| it.earlier(session).is_none()),
     );
     let refused = refused(request, session, &plan, &findings)?;
+    let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
+    if let Some(nothing) = otherwise
+        .filter(|_| (refused.is_some() || !has_consent) && review::lacks_only_flags(&findings))
+    {
+        let unapplied = unapplied(request, session, &plan, &findings);
+        return Ok(without_run(
+            request,
+            show,
+            &cluster,
+            nothing,
+            Some(unapplied),
+        ));
+    }
     if request.dry_run {
         if refused.is_none() {
             show.suggestions.own = None;
@@ -349,30 +420,6 @@ async fn report_later<T, C: Clock>(
     }
 }
 
-/// Makes a resumed run replace its new pods again if their configuration has changed since they
-/// started. The chart's template does not change with it, so the pods appear up to date.
-async fn restart_outdated_config<T: Transport, C: Clock + Clone + 'static>(
-    session: &Session<T, C>,
-    observed: &Observation,
-    run: &mut RunRecord,
-) {
-    let Some(set) = observed.voters.known() else {
-        return;
-    };
-    let servers = chart_servers(&session.kubernetes, observed)
-        .await
-        .unwrap_or_default();
-    for server in servers
-        .iter()
-        .filter(|it| !it.changed_since_start.is_empty())
-    {
-        let pod = observed
-            .pod(&server.pod)
-            .filter(|it| gates::is_new(it, set, run));
-        run.restarts.extend(pod.map(|it| it.pod.uid.clone()));
-    }
-}
-
 /// Adds what precedes the first change: a warning about an unknown version, and the trial.
 fn add_first_steps<C: Clock + Clone + 'static>(
     plan: &mut Plan,
@@ -393,26 +440,28 @@ fn add_first_steps<C: Clock + Clone + 'static>(
     plan.steps.splice(0..0, steps);
 }
 
-/// Decides whether to start a run, resume one or do nothing.
+/// Decides whether to start a run, resume one, update labels or do nothing.
 ///
 /// If the servers' CA is missing and there is no run to check, fails with the CA error. If there is
 /// a run, that error is reported after preflight instead, together with the other failed checks.
-fn choice<T, C>(
+async fn select<T, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
-    beginning: &Beginning<'_>,
-) -> Result<RunChoice, Error> {
-    match (
-        choose_with(&request.goal, request.driver_change, beginning),
-        &session.no_trust,
-    ) {
-        (Ok(run @ RunChoice::Run { .. }), _) => Ok(run),
-        (_, Some(error)) => Err(error.repeated()),
-        (Ok(RunChoice::Nothing(why)), None) if request.change.run.end_pause => {
-            let pause = pause_to_end(beginning.cluster, beginning.user, true)?;
+    first: &FirstObservation,
+) -> Result<(Selection, Pending), Error> {
+    let choose = |goal: &Goal| match choose_with(goal, request.driver_change, &first.beginning())? {
+        RunChoice::Nothing(why) if request.change.run.end_pause => {
+            let pause = pause_to_end(&first.cluster, &first.user, true)?;
             Ok(pause.map_or(RunChoice::Nothing(why), RunChoice::EndPause))
         }
-        (Ok(choice), None) => Ok(choice),
+        choice => Ok(choice),
+    };
+    let (selection, pending) =
+        pending::select(&session.kubernetes, first, &request.goal, choose).await?;
+    match (selection, &session.no_trust) {
+        (Ok(it @ (Selection::Chosen(RunChoice::Run { .. }) | Selection::Configure { .. })), _)
+        | (Ok(it), None) => Ok((it, pending)),
+        (_, Some(error)) => Err(error.repeated()),
         (Err(mut refusal), None) => {
             for step in &mut refusal.next_steps {
                 step.command = step.command.take().map(|it| request.typed.protect(it));
@@ -468,14 +517,7 @@ fn refused<T, C>(
     plan: &Plan,
     findings: &[Finding],
 ) -> Result<Option<Error>, Error> {
-    let stopping = findings.iter().filter(|it| it.verdict.stops());
-    let needed = stopping
-        .flat_map(|it| &it.missing_flags)
-        .map(String::as_str);
-    let mut missing: Vec<&str> = session.missing_flags.clone();
-    for flag in needed {
-        missing.extend(Some(flag).filter(|it| !missing.contains(it)));
-    }
+    let missing = missing_flags(session, findings);
     let names: Vec<&str> = missing
         .iter()
         .filter_map(|it| it.split(' ').next())
@@ -502,15 +544,79 @@ fn pinned(request: &Request, plan: &Plan) -> Typed {
     }
 }
 
-fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfig>) {
-    show.result.message = Some(match outdated {
-        Some(outdated) => {
-            let message = format!("{why}, but {}", outdated.message());
-            show.result.advise(vec![outdated.restart]);
-            message
-        }
-        None => why,
-    });
+fn missing_flags<'a, T, C>(session: &Session<T, C>, findings: &'a [Finding]) -> Vec<&'a str> {
+    let mut missing: Vec<&str> = session.missing_flags.clone();
+    for flag in findings
+        .iter()
+        .filter(|it| it.verdict.stops())
+        .flat_map(|it| &it.missing_flags)
+    {
+        missing.extend(Some(flag.as_str()).filter(|it| !missing.contains(it)));
+    }
+    missing
+}
+
+/// The warning and the steps for a configuration that this command cannot apply. Pipelines that were
+/// written for an earlier release must not fail for that.
+fn unapplied<T, C>(
+    request: &Request,
+    session: &Session<T, C>,
+    plan: &Plan,
+    findings: &[Finding],
+) -> (String, Vec<NextStep>) {
+    let causes = reported(findings)
+        .into_iter()
+        .map(|it| it.0)
+        .filter(|it| it.verdict.stops());
+    let why = causes
+        .clone()
+        .next()
+        .map_or("a restart without a terminal requires --yes", |it| {
+            &it.message
+        });
+    let typed = missing_flags(session, findings)
+        .iter()
+        .fold(request.typed.clone(), Typed::with);
+    let command = typed
+        .again(&plan.cluster)
+        .args((!prompt::can_ask()).then_some("--yes"));
+    let remedies = causes
+        .filter(|it| it.missing_flags.is_empty())
+        .flat_map(|it| it.next_steps.clone());
+    let steps = remedies.chain([NextStep::run("To apply the configuration", command)]);
+    (
+        format!("the new configuration was not applied: {why}"),
+        steps.collect(),
+    )
+}
+
+fn without_run(
+    request: &Request,
+    show: &mut Show,
+    cluster: &Cluster,
+    choice: RunChoice,
+    warning: Option<(String, Vec<NextStep>)>,
+) -> Prepared {
+    if let Some((message, steps)) = warning {
+        show.suggestions.own =
+            Some(Command::baoctl("upgrade rolling", &cluster.reference).arg("--restart"));
+        // A restart takes no target.
+        show.suggestions.typed = request
+            .typed
+            .clone()
+            .without("--to")
+            .without("--image")
+            .without("--set-image")
+            .without("--until-point-of-no-return");
+        show.result.warnings.push(message);
+        show.result.advise(steps);
+    }
+    match choice {
+        RunChoice::EndPause(pause) => return only_pause(request, show, cluster, pause),
+        RunChoice::Nothing(why) => show.result.message = Some(why),
+        RunChoice::Run { .. } => {}
+    }
+    Prepared::Over(ExitCode::Ok)
 }
 
 /// Collects the request's options and the run's target version into an `Intent`, which preflight

@@ -11,6 +11,7 @@ pub mod limits;
 pub(crate) mod maintenance;
 pub(crate) mod members;
 pub(super) mod out_of_service;
+pub(crate) mod pending;
 pub(crate) mod plugin_advice;
 pub(crate) mod pod_failure;
 pub mod pod_state;

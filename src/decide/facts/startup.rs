@@ -59,6 +59,9 @@ pub(crate) fn template_fault(
     version: &Version,
     observed: &Observation,
 ) -> Option<(String, Option<Plugin>)> {
+    if let Some(why) = details.next.invalid_setting {
+        return Some((why.to_owned(), None));
+    }
     if server.next.gap.is_some() {
         return Some((details.next.syntax_error.clone()?, None));
     }

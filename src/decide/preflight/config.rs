@@ -4,14 +4,19 @@ use std::collections::BTreeSet;
 
 use super::{Preflight, Supplement};
 use crate::{
-    decide::{facts::downtime, safety::gates},
+    decide::{
+        facts::{downtime, pending},
+        safety::gates,
+    },
     model::{
         check_id,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         observation::Observation,
         record::RunRecord,
         server_config::{Gap, Server, changes},
+        server_details::ChartCopy,
+        waiver::Waiver,
     },
 };
 
@@ -70,6 +75,73 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
     Finding::unknown(id, message).remedy(format!(
         "Make the configuration readable, or check it yourself and pass --ignore-check {id}"
     ))
+}
+
+/// Corrects the findings that quote a gap in the configuration, according to its cause.
+pub(super) fn explain_gaps(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    findings: &mut [Finding],
+) {
+    const ID: &str = check_id::CONFIG_CHANGES;
+    let quotes =
+        |it: &Finding, gap: &str| it.verdict == Verdict::Unknown && it.message.contains(gap);
+    let mut errors = supplement
+        .servers
+        .iter()
+        .filter_map(|it| it.next.syntax_error.as_ref());
+    if let Some(error) = errors.find(|error| findings.iter().any(|it| quotes(it, error))) {
+        // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
+        if preflight
+            .intent
+            .waives(&Waiver::IgnoreCheck(check_id::WORKLOAD_STORAGE.to_owned()))
+        {
+            return;
+        }
+        for finding in findings {
+            if finding.id == ID {
+                *finding = Finding::fail(ID, format!("a recreated pod would not start: {error}"))
+                    .remedy("Correct or revert the configuration before any pod restarts");
+            } else if finding.id == check_id::CONFIG_SEAL && finding.verdict == Verdict::Warn {
+                *finding = Finding::skipped(check_id::CONFIG_SEAL, error);
+            } else if quotes(finding, error) {
+                *finding = Finding {
+                    blocked_by: Some(ID.to_owned()),
+                    ..Finding::unknown(&finding.id, &finding.message)
+                };
+            }
+        }
+        return;
+    }
+    let servers = preflight.survey.servers.known().into_iter().flatten();
+    let Some((Gap::Inaccessible(gap), running)) =
+        servers.zip(&supplement.servers).find_map(|(it, details)| {
+            it.running
+                .as_ref()?
+                .gap
+                .as_ref()
+                .zip(details.running.as_ref())
+        })
+    else {
+        return;
+    };
+    for finding in findings
+        .iter_mut()
+        .filter(|it| it.verdict != Verdict::Fail && it.message.contains(gap))
+    {
+        if supplement.has_manifests {
+            // The upgrade's Role can read a server's copy, but no more than that.
+            finding.verdict = match finding.verdict {
+                _ if running.copy == ChartCopy::Denied => Verdict::Skipped,
+                Verdict::Unknown => Verdict::Warn,
+                other => other,
+            };
+        } else if running.copy == ChartCopy::Denied && finding.verdict.stops() {
+            *finding = finding
+                .clone()
+                .steps([pending::print_role(&preflight.intent.cluster)]);
+        }
+    }
 }
 
 /// Warns about each setting that differs in the new pods. Other checks refuse the dangerous

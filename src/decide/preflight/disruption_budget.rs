@@ -18,7 +18,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             format!("the PodDisruptionBudget could not be read: {why}"),
         ),
         Fact::Known(None) if preflight.run.target.replicas >= 3 => {
-            Finding::warn(ID, "the cluster's pods have no PodDisruptionBudget")
+            Finding::warn(ID, remark::NO_BUDGET)
         }
         Fact::Known(None) => Finding::skipped(
             ID,

@@ -27,6 +27,7 @@ mod raft;
 mod refused_template;
 mod released;
 mod replacement;
+pub(crate) mod review;
 mod reviewer_token;
 pub(crate) mod scaling;
 mod seal;
@@ -130,6 +131,8 @@ pub(crate) struct Supplement {
     pub(crate) versions: VersionData,
     /// Whether the checked pod template has yet to be applied.
     pub(crate) is_proposal: bool,
+    /// Whether that proposal comes from `preflight -f`, whose user may have a read-only Role.
+    pub(crate) has_manifests: bool,
     pub(crate) chart_hold: ChartHold,
     /// `None` if the run stops no pod.
     pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
@@ -198,6 +201,7 @@ fn check_assessed(
     backup::check(preflight, &supplement.record, &mut findings);
     findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
+    config::explain_gaps(preflight, supplement, &mut findings);
     problems.enforce(preflight, &mut findings);
     without_raft::adapt(preflight, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
@@ -209,9 +213,7 @@ fn check_assessed(
             && is_waited_for(finding)
         {
             finding.verdict = Verdict::Warn;
-            finding
-                .message
-                .push_str("; the run waits until this is resolved");
+            finding.message.push_str(remark::RUN_WAITS);
         }
         let waived = preflight
             .run

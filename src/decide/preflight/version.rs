@@ -82,7 +82,7 @@ pub(super) fn check(
             if back {
                 "the run rolls back to its original version"
             } else if from == to {
-                "the version does not change"
+                remark::SAME_VERSION
             } else {
                 "the target version is newer"
             },
@@ -188,6 +188,20 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
+    if run.kind().is_on_chart()
+        && from.line() == to.line()
+        && !supplement.versions.is_irreversible(to, from)
+    {
+        let message = format!(
+            "{to} is older than {from}, which the pods run. OpenBao does not support downgrades, \
+             although baoctl knows of no change to the data between these versions"
+        );
+        return Finding::fail(ID, message).remedy(format!(
+            "Set the image back to {from}, because any pod that restarts gets the template's \
+             version\nTo revert anyway, pass --ignore-check {ID}, and take a snapshot with \
+             --snapshot"
+        ));
+    }
     if supplement.is_proposal || run.kind().target_source() != TargetSource::Template {
         return Finding::fail(ID, format!("{to} is older than {from}")).steps(by_snapshot(
             preflight,

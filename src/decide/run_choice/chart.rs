@@ -89,9 +89,9 @@ pub(super) fn chosen(
     }
 }
 
-fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
+pub(super) fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
     let apply = NextStep::run(
-        "To apply the template, which also restarts the pods",
+        "To apply the template",
         Command::baoctl("upgrade rolling", &beginning.cluster.reference),
     );
     // Prefer the version that a server reports. On a chart cluster, the version in the status is

@@ -8,6 +8,7 @@ pub(crate) mod declared;
 mod goal;
 mod new_run;
 mod pause;
+pub(crate) mod pending;
 mod refusal;
 mod restart;
 mod roll_forward;

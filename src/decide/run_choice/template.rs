@@ -7,8 +7,7 @@ use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
         diagnosis::another_target,
-        facts::start_steps_done::has_set_its_image,
-        facts::{image_version, pod_failure},
+        facts::{image_version, pod_failure, start_steps_done::has_set_its_image},
         safety::irreversible,
     },
     model::{
@@ -228,7 +227,7 @@ pub(super) fn leaves<'a>(
 }
 
 /// Whether every pod exists and is Ready.
-fn is_fully_ready(voters: &Workload) -> bool {
+pub(super) fn is_fully_ready(voters: &Workload) -> bool {
     let ready = voters
         .pods
         .iter()

@@ -13,6 +13,7 @@ use crate::{
         next_step::NextStep,
         probe::Target,
         record::RunRecord,
+        remark,
         replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
         waiver::Waiver,
         workload::Workload,
@@ -176,6 +177,11 @@ fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding
                 .changes
                 .iter()
                 .any(|it| it.aspect == Aspect::Placement);
+            let message = if moves {
+                message
+            } else {
+                format!("{message}; {}", remark::SAME_PLACEMENT)
+            };
             let verdict = if moves || !situation.has_spare {
                 Verdict::Warn
             } else {

@@ -12,8 +12,9 @@ use crate::{
     },
     model::{
         change::{Aspect, Change, Shown},
+        pending_change::DERIVED_LABELS,
         probe::Probe,
-        server_details::ServerDetails,
+        server_details::{ConfigDetails, ServerDetails},
     },
 };
 
@@ -38,13 +39,8 @@ const DEFAULTS: &[(&str, &str)] = &[
     ("terminationGracePeriodSeconds", "30"), ("terminationMessagePath", "/dev/termination-log"),
     ("terminationMessagePolicy", "File"), ("timeoutSeconds", "1"), ("type", ""), ("value", ""),
 ];
-/// These only repeat the version or another field.
-const DERIVED: [&str; 4] = [
-    "app.kubernetes.io/version",
-    "helm.sh/chart",
-    "serviceAccount",
-    "creationTimestamp",
-];
+/// The API server sets these.
+const DERIVED: [&str; 2] = ["serviceAccount", "creationTimestamp"];
 /// The collections whose items are compared by a key: the field, that key and the name of an item.
 const COLLECTIONS: &[(&str, &str, &str)] = &[
     ("annotations", "", "annotation"),
@@ -95,7 +91,11 @@ fn normalized(field: &str, value: &Value) -> Value {
         (Value::Array(items), None) if items.is_empty() => return Value::Null,
         (Value::Array(items), None) => return items.iter().map(|it| normalized("", it)).collect(),
         (Value::Object(fields), _) => {
-            let fields = fields.iter().filter(|it| !DERIVED.contains(&it.0.as_str()));
+            let fields = fields.iter().filter(|it| {
+                ![DERIVED, DERIVED_LABELS]
+                    .as_flattened()
+                    .contains(&it.0.as_str())
+            });
             fields
                 .map(|(key, it)| (key.clone(), normalized(key, it)))
                 .filter(|it| !it.1.is_null())
@@ -256,13 +256,14 @@ fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspe
 /// The blocks and keys that differ, if both configurations are known.
 pub(super) fn of_config(details: &ServerDetails) -> Vec<Change> {
     let next = &details.next;
-    let Some(running) = details
+    let running = details
         .running
         .as_ref()
-        .filter(|it| !it.is_partial && !next.is_partial)
-    else {
-        return Vec::new();
-    };
+        .filter(|it| !it.is_partial && !next.is_partial);
+    running.map(|it| of_settings(it, next)).unwrap_or_default()
+}
+
+pub(super) fn of_settings(running: &ConfigDetails, next: &ConfigDetails) -> Vec<Change> {
     let (none, mut changes) = (BTreeMap::new(), Vec::new());
     let mut add = |name: &str, exists: [bool; 2]| {
         let [from, to] = exists.map(|it| if it { Shown::Hidden } else { Shown::Absent });

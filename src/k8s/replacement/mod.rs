@@ -5,6 +5,7 @@ mod admission;
 mod changes;
 pub(super) mod manifest;
 mod node_rules;
+mod pending;
 mod probes;
 mod quota;
 mod scheduling;
@@ -23,6 +24,7 @@ use kube::ResourceExt as _;
 use serde_json::from_value;
 
 use self::changes::Baseline;
+pub(crate) use self::pending::Comparing;
 use super::{
     adapter::Kube,
     client::wire,

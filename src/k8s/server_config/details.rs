@@ -83,7 +83,18 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
 /// Adds one parsed file to `details` and `seal`, in the way that the server merges several files.
 pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
+    let has_raft = labelled(file, "storage").any(|(kind, _)| kind == "raft");
     for (_, body) in listeners {
+        let is_url = |key| {
+            text_of(body, key)
+                .is_some_and(|it| it.starts_with("http://") || it.starts_with("https://"))
+        };
+        if is_url("address") {
+            details.invalid_setting = Some("a listener's address is a URL, but must be HOST:PORT");
+        } else if has_raft && is_url("cluster_address") {
+            details.invalid_setting =
+                Some("a listener's cluster_address is a URL, but must be HOST:PORT");
+        }
         details.files.extend(files(body));
         if let Some(listener) = api_listener(body) {
             details.listeners.push(listener);

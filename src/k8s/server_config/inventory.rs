@@ -24,7 +24,7 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
         if bodies(value).next().is_some() {
             add_block(key, value, labels, details);
         } else {
-            add_setting("", key, value, details);
+            add_setting(("", 0), key, value, details);
         }
     }
     for (_, body) in labelled(file, "listener") {
@@ -43,21 +43,29 @@ fn add_block(name: &str, block: &Value, labels: u8, details: &mut ConfigDetails)
     if labels == 0 {
         details.settings.entry(clean(name)).or_default();
     }
-    for (key, value) in bodies(block).flatten() {
-        if labels > 0 && bodies(value).next().is_some() {
-            add_block(&format!("{name} {key}"), value, labels - 1, details);
-        } else {
-            add_setting(name, key, value, details);
+    for (index, body) in bodies(block).enumerate() {
+        for (key, value) in body {
+            if labels > 0 && bodies(value).next().is_some() {
+                add_block(&format!("{name} {key}"), value, labels - 1, details);
+            } else {
+                add_setting((name, index), key, value, details);
+            }
         }
     }
 }
 
-fn add_setting(block: &str, key: &str, value: &Value, details: &mut ConfigDetails) {
+/// The index tells repeated blocks apart, so that moving a setting to another listener is a change.
+fn add_setting(
+    (block, index): (&str, usize),
+    key: &str,
+    value: &Value,
+    details: &mut ConfigDetails,
+) {
     let block = details.settings.entry(clean(block)).or_default();
     block
         .entry(clean(key))
         .or_default()
-        .push(Digest::of(&value.to_string()));
+        .push(Digest::of(&format!("{index} {value}")));
 }
 
 /// The type, name and body of each block with two labels.

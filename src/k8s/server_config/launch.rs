@@ -16,7 +16,7 @@ use crate::{
     k8s::{client::errors::clean, workload::config_files::CONFIG},
     model::{
         server_config::{Gap, Listener, Plugin, ServerConfig},
-        server_details::ConfigDetails,
+        server_details::{ChartCopy, ConfigDetails},
     },
 };
 
@@ -265,24 +265,42 @@ impl Launch<'_> {
                 let source = Source::ConfigMap(name.to_owned());
                 (vec![Projection::whole(source)], CHART_KEY.to_owned())
             });
-        self.merge(&projections, &within, sources, found, |text| {
+        let render = |text: &str| {
             let placeholders = CHART_PLACEHOLDERS.iter();
             placeholders.fold(text.to_owned(), |text, name| match env.get(name) {
                 Some(value) => text.replace(name, value),
                 None => text,
             })
-        });
+        };
+        if let Some(Ok(text)) = self.copy {
+            let what = format!("{CHART_COPY} in {}", self.name);
+            let (mut copied, mut stored) = (Description::default(), Description::default());
+            copied.parse(&what, text);
+            Launch {
+                started: None,
+                ..*self
+            }
+            .merge(&projections, &within, sources, &mut stored, render);
+            if copied.details.settings != stored.details.settings {
+                found.needs_copy = true;
+                found.details.copy = ChartCopy::Outdated;
+                found
+                    .changed
+                    .extend(projections.first().map(|it| it.source.clone()));
+            }
+            return found.parse(&what, text);
+        }
+        self.merge(&projections, &within, sources, found, render);
         let mut changed = projections.iter().map(|projection| &projection.source);
         let Some(source) = changed.find(|source| found.changed.contains(source)) else {
             return;
         };
         found.needs_copy = true;
         let replaced = self.replaced(source);
-        match self.copy {
-            Some(Ok(text)) => found.parse(&format!("{CHART_COPY} in {}", self.name), text),
-            Some(Err(why)) => found.lacks(Gap::Inaccessible(format!("{replaced}, and {why}"))),
-            None => found.lacks(Gap::Inaccessible(replaced)),
-        }
+        found.lacks(Gap::Inaccessible(match self.copy {
+            Some(Err(why)) => format!("{replaced}, and {why}"),
+            _ => replaced,
+        }));
     }
 }
 

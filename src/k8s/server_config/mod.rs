@@ -12,6 +12,7 @@ mod listener_ca;
 mod manifest_text;
 mod manifests;
 mod plugins;
+mod running;
 mod scripts;
 mod sources;
 mod syntax;
@@ -36,7 +37,7 @@ use self::{
 };
 pub(super) use self::{
     launch::{CHART_COPY, CHART_PLACEHOLDERS, Generated, rendered_by_operator},
-    sources::Source,
+    sources::{Source, failed_read},
     trial::{ConfigInput, RealConfig, chart_inputs},
 };
 pub(crate) use self::{
@@ -100,6 +101,11 @@ impl<C: Clock + 'static> Kube<C> {
                 copy: None,
             };
             let started = started(workload, name).filter(|_| generated.changes_need_restart());
+            let started = started.map(|it| {
+                next.pod
+                    .and_then(running::last_compared)
+                    .map_or(it, |at| at.max(it))
+            });
             launches.push((running(&next, started), next));
         }
         let mut sources = Sources::new();
@@ -123,23 +129,17 @@ impl<C: Clock + 'static> Kube<C> {
         let (sources, next_sources, labels) = (&sources, &next_sources, &labels);
         let next_spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
         let servers = launches.iter().map(|(now, next)| async move {
-            let mut found = now.as_ref().map(|now| now.describe(sources));
-            if let Some(now) = now
-                && inspection == Inspection::Containers
-                && found.as_ref().is_some_and(|found| found.needs_copy)
-            {
-                let copy = Box::pin(self.read_copy(now)).await;
-                let copy = Some(&copy);
-                found = Some(Launch { copy, ..*now }.describe(sources));
-            }
+            let found = match now {
+                Some(now) => Some(
+                    Box::pin(self.describe_running(now, sources, inspection, proposed.is_some()))
+                        .await,
+                ),
+                None => None,
+            };
             let changed = found.iter().flat_map(|found| &found.changed);
             // Leave deleted sources out of the changed ones: a restart could not load them.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
-            if let Some((found, now)) = found.as_mut().zip(now.as_ref()) {
-                found.details.is_assumed |=
-                    now.started.is_none() && generated.changes_need_restart();
-            }
             let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
             let (pod, mut described) = (PodName(next.name.to_owned()), next.describe(next_sources));
             if let Some(proposed) = proposed {
@@ -195,33 +195,6 @@ impl<C: Clock + 'static> Kube<C> {
     /// Returns the details that the last successful call to `read_servers` stored.
     pub(crate) fn server_details(&self) -> Vec<ServerDetails> {
         self.server_details.borrow().clone()
-    }
-
-    /// Reads the configuration file that a running server started with, by running `cat` in its
-    /// container. Once `helm upgrade` has overwritten the ConfigMap, this is the only way to find
-    /// the server's Raft path, because no API reports it.
-    async fn read_copy(&self, server: &Launch<'_>) -> Result<String, String> {
-        // The file changes only when the container starts, so `status --watch` reads it once.
-        let start = server.pod.and_then(|pod| {
-            let containers = pod.status.as_ref()?.container_statuses.as_ref()?;
-            let container = containers
-                .iter()
-                .find(|it| it.name == server.container.name)?;
-            Some((pod.metadata.uid.clone()?, container.restart_count))
-        });
-        let known = start
-            .as_ref()
-            .and_then(|it| self.config_copies.borrow().get(it).cloned());
-        if let Some(copy) = known {
-            return Ok(copy);
-        }
-        let read = self.exec(server.name, &["cat", CHART_COPY]).await;
-        let copy = read
-            .map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))?;
-        self.config_copies
-            .borrow_mut()
-            .extend(start.map(|it| (it, copy.clone())));
-        Ok(copy)
     }
 }
 

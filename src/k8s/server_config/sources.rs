@@ -90,7 +90,7 @@ impl<C: Clock + 'static> Kube<C> {
 /// prefix is used instead of a new variant because `Gap` is public API.
 const READING: &str = "reading";
 
-pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {
+pub(in crate::k8s) fn failed_read(gap: &Gap) -> Option<PortError> {
     match gap {
         Gap::Unreadable(why) if why.starts_with(READING) => Some(PortError::Other(why.clone())),
         Gap::Unreadable(_) | Gap::Inaccessible(_) => None,

@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 use super::manifest::DIRECTORY;
 use crate::{
-    k8s::{client::errors::port_error, names::CONTAINER},
+    k8s::{names::CONTAINER, workload::exec::exec_error},
     ports::{Clock, PortError, within_or},
 };
 
@@ -53,15 +53,7 @@ impl Shell {
             .stderr(false)
             .max_stdout_buf_size(MOST_OUTPUT);
         let process = pods.exec(name, ["/bin/sh"], &params).await;
-        let mut process = process.map_err(|error| match error {
-            // The response to a refused WebSocket has no message.
-            kube::Error::UpgradeConnection(why) if why.to_string().contains("403") => {
-                PortError::Forbidden(format!(
-                    "you cannot create resource pods/exec on pod {name}"
-                ))
-            }
-            error => port_error("exec", error),
-        })?;
+        let mut process = process.map_err(|error| exec_error(name, error))?;
         let streams = process.stdin().zip(process.stdout());
         let (input, output) = streams.ok_or_else(|| lost("it has no streams"))?;
         let mut shell = Self {

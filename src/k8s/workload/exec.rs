@@ -16,6 +16,16 @@ use crate::{
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A refused WebSocket reports only its status.
+pub(in crate::k8s) fn exec_error(pod: &str, error: kube::Error) -> PortError {
+    match error {
+        kube::Error::UpgradeConnection(why) if why.to_string().contains("403") => {
+            PortError::Forbidden(format!("you cannot create resource pods/exec on pod {pod}"))
+        }
+        error => port_error("exec", error),
+    }
+}
+
 impl<C: Clock + 'static> Kube<C> {
     /// Returns the standard output of a command that succeeds.
     pub(crate) async fn exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
@@ -36,7 +46,7 @@ impl<C: Clock + 'static> Kube<C> {
             let params = AttachParams::default().container(CONTAINER).stderr(false);
             let pods = self.api::<Pod>();
             let process = pods.exec(pod, command.to_vec(), &params).await;
-            let mut process = process.map_err(|error| port_error("exec", error))?;
+            let mut process = process.map_err(|error| exec_error(pod, error))?;
             let status = process.take_status();
             let mut text = String::new();
             if let Some(output) = process.stdout() {

@@ -8,7 +8,7 @@ pub(super) mod config_files;
 pub(super) mod endpoints;
 pub(super) mod evidence;
 mod examine;
-mod exec;
+pub(super) mod exec;
 pub(super) mod kube_nodes;
 pub(super) mod liveness;
 pub(super) mod ownership;

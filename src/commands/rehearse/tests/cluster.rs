@@ -244,6 +244,18 @@ impl Cluster {
 
     /// The ids of the checks that stop `baoctl preflight` with these flags and manifests.
     pub(super) fn preflight(&mut self, flags: &str, manifests: Option<&str>) -> Vec<String> {
+        let findings = self.preflight_findings(flags, manifests).into_iter();
+        findings
+            .filter(|it| it.verdict.stops())
+            .map(|it| it.id)
+            .collect()
+    }
+
+    pub(super) fn preflight_findings(
+        &mut self,
+        flags: &str,
+        manifests: Option<&str>,
+    ) -> Vec<Finding> {
         let parse = |line: &str| {
             Cli::of(
                 &line
@@ -278,12 +290,7 @@ impl Cluster {
             .await
         };
         match self.executor.play(Box::pin(check)) {
-            Ended::With(Ok(Document::PreflightReport(report))) => report
-                .findings
-                .into_iter()
-                .filter(|it| it.verdict.stops())
-                .map(|it| it.id)
-                .collect(),
+            Ended::With(Ok(Document::PreflightReport(report))) => report.findings,
             other => panic!("no report: {other:?}"),
         }
     }

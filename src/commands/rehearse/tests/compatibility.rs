@@ -173,6 +173,8 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             last_halt,
             failed_mounts,
             uses_step_down_job,
+            // No release has written this yet.
+            restarts_for_config: _,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),

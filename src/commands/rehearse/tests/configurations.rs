@@ -46,12 +46,12 @@ impl Cluster {
         self.run(line.split(' ').map(str::to_owned).collect())
     }
 
-    fn uids(&self) -> Vec<String> {
+    pub(super) fn uids(&self) -> Vec<String> {
         let pods = self.world.lock().kubernetes.pods().into_iter();
         pods.map(|pod| pod.uid).collect()
     }
 
-    fn replaced_since(&self, before: &[String]) -> usize {
+    pub(super) fn replaced_since(&self, before: &[String]) -> usize {
         self.uids()
             .iter()
             .filter(|uid| !before.contains(uid))
@@ -148,20 +148,6 @@ fn an_ambiguous_image_tag_is_refused_unless_the_target_version_is_specified() {
     assert_eq!(cluster.type_in(&format!("{UPGRADE} --to 2.6.3")), DONE);
     let beta = chart("2.6.3-beta1").type_in(&format!("{UPGRADE} --to 2.6.3"));
     assert_eq!(beta, REFUSED);
-}
-
-#[test]
-fn a_configuration_only_change_makes_baoctl_suggest_a_restart() {
-    let mut cluster = chart("2.6.2");
-    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
-    assert!(cluster.result().next.is_empty());
-    cluster.configure(RAFT);
-    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
-    let next = cluster.result().next;
-    assert_eq!(next, ["baoctl upgrade rolling prod -n vault --restart"]);
-    assert_eq!(cluster.type_in(&next[0]), DONE);
-    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
-    assert!(cluster.result().next.is_empty());
 }
 
 #[test]

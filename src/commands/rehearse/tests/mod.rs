@@ -8,6 +8,7 @@ mod compatibility;
 mod configurations;
 mod deletion_gate;
 mod diagnosis;
+mod everyday;
 mod examination;
 mod guide;
 mod hints;

@@ -196,9 +196,7 @@ impl Terminal {
             static DEFAULTS: Cli = Cli::of(&["baoctl", "resume", "prod"].map(OsString::from)).expect("a command line");
         }
         let request = DEFAULTS.with(|cli| request(cli, machine(Format::Json)))?;
-        let session = open_session(&self.world, &self.scenario, &request).await?;
-        session.kubernetes.kube.has_plain_exec.set(true);
-        Ok(session)
+        open_session(&self.world, &self.scenario, &request).await
     }
 
     async fn process(&self, words: Vec<OsString>) -> Result<UpgradeResult, Error> {

@@ -173,13 +173,12 @@ fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
             include_str!("../../../../../examples/pipelines/argo-cd-operator.yaml"),
             include_str!("../../../../../examples/pipelines/flux-operator.yaml"),
         ] {
-            let [(pauses_as, before), (upgrades_as, after)] = &jobs(example)[..] else {
+            let [(pauses_as, before), (upgrades_as, _)] = &jobs(example)[..] else {
                 panic!("an example has two Jobs");
             };
             assert_eq!(pauses_as, upgrades_as);
             assert!(before.starts_with("baoctl pause prod --namespace=vault"));
-            // The test harness adds --yes.
-            let upgrade = after.replace(" --yes", "");
+            let upgrade = upgrade_command(example);
             let mut unchanged = cluster("lock: january", None);
             pause(&unchanged, USER);
             assert_eq!(unchanged.paste(&upgrade), DONE, "{}", unchanged.report());
@@ -197,7 +196,7 @@ fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
 fn upgrade_command(example: &str) -> String {
     let (_, command) = jobs(example).pop().expect("a Job");
     let words = command.split(' ');
-    let words = words.filter(|word| *word != "--yes" && !word.contains("=/run/secrets/"));
+    let words = words.filter(|word| *word != "--yes" && !word.contains("=/"));
     words.collect::<Vec<_>>().join(" ")
 }
 

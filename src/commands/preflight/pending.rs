@@ -1,0 +1,138 @@
+//! Reads the pending change of a chart cluster, and selects what a command does about it.
+
+use super::first_observation::FirstObservation;
+use crate::{
+    commands::connect::{
+        first_reads::{PATIENCE, PAUSE},
+        session::KubeSession,
+    },
+    decide::{
+        facts::pending::{Pending, print_role, restart_anyway},
+        run_choice::{
+            Goal, Refusal, RunChoice,
+            pending::{self, Selection},
+        },
+    },
+    error::Error,
+    k8s::Comparing,
+    model::{
+        exit_code::ExitCode, image, names::ClusterRef, next_step::NextStep,
+        observation::Observation, pending_change::Doubt,
+    },
+    ports::{Clock, PortError, of_requests, within},
+};
+
+/// Compares each pod with its replacement.
+pub(crate) async fn read<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+    comparing: Comparing<'_>,
+) -> Result<Pending, PortError> {
+    let set = observed.voters.known().filter(|it| it.is_observed());
+    let Some((cluster, set)) = observed.user_managed().zip(set) else {
+        return Ok(Pending::default());
+    };
+    let differences = Box::pin(kubernetes.kube.read_differences(cluster, set, comparing));
+    let differences = within(
+        &kubernetes.clock,
+        of_requests(kubernetes.request_timeout),
+        differences,
+    )
+    .await?;
+    Ok(Pending::of(&differences, observed))
+}
+
+/// Like [`read`], but repeats a request that fails, because a command must not report success then.
+pub(super) async fn read_patiently<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+    comparing: Comparing<'_>,
+) -> Result<Pending, Error> {
+    let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
+    // Otherwise, the checks have the better explanation.
+    let is_up = observed
+        .workloads()
+        .flat_map(|it| &it.pods)
+        .all(|it| it.ready && !it.terminating);
+    loop {
+        let why = match read(kubernetes, observed, comparing).await {
+            Ok(pending) => match pending.doubt() {
+                Some(Doubt::Failed(why)) if is_up => why.clone(),
+                _ => return Ok(pending),
+            },
+            Err(error) if error.is_transient() => error.to_string(),
+            Err(error) => return Err(error.into()),
+        };
+        if clock.monotonic().saturating_sub(began) + PAUSE > PATIENCE {
+            let message = format!("cannot find out what a restart would change: {why}");
+            return Err(Error::new(ExitCode::Unreachable, message)
+                .hint("This command changed nothing. Run it again"));
+        }
+        clock.sleep(PAUSE).await;
+    }
+}
+
+/// Whether every pod gets another image, so that no comparison can change the selection.
+fn replaces_every_image(observed: &Observation) -> bool {
+    observed.voters.known().is_some_and(|set| {
+        let tag = set.image.as_deref().and_then(image::tag);
+        let other = set.outdated().filter(|it| {
+            it.image
+                .as_deref()
+                .and_then(image::tag)
+                .is_some_and(|it| Some(it) != tag)
+        });
+        other.count() == set.pods.len()
+    })
+}
+
+/// Selects what a command with this goal does. The inner error refuses the goal.
+pub(crate) async fn select<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    first: &FirstObservation,
+    goal: &Goal,
+    choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
+) -> Result<(Result<Selection, Refusal>, Pending), Error> {
+    let (observed, kube) = (&first.observed, &kubernetes.kube);
+    let pending = if observed.user_managed().is_none() {
+        Pending::default()
+    } else if observed.recorded_run().is_some() {
+        // An unfinished run must be able to continue. Its checks repeat these reads.
+        let _ = kube.load_supplement(&first.cluster).await;
+        read(kubernetes, observed, Comparing::ToApply)
+            .await
+            .unwrap_or_default()
+    } else if replaces_every_image(observed) || !goal.may_begin() {
+        Pending::default()
+    } else if matches!(goal, Goal::Restart) {
+        read(kubernetes, observed, Comparing::ToApply)
+            .await
+            .unwrap_or_default()
+    } else if choose(goal)
+        .is_ok_and(|it| !matches!(it, RunChoice::Run { run, .. } if run.template_image.is_some()))
+    {
+        read_patiently(kubernetes, observed, Comparing::ToApply).await?
+    } else {
+        // The goal is refused, or gives every pod another image.
+        Pending::default()
+    };
+    let for_config =
+        observed.recorded_run().is_some() && kube.supplement.borrow().restarts_for_config;
+    Ok((
+        pending::select(goal, (&pending, for_config), &first.beginning(), choose),
+        pending,
+    ))
+}
+
+/// What to tell a user whose command restarts nothing, if the change of a server is unknown.
+pub(crate) fn unknown(pending: &Pending, cluster: &ClusterRef) -> Option<(String, Vec<NextStep>)> {
+    let doubt = pending.doubt()?;
+    let restart =
+        (doubt.follows_write() || pending.changes_template()).then(|| restart_anyway(cluster));
+    let role = pending.lacks_permission().then(|| print_role(cluster));
+    let message = format!(
+        "cannot tell whether the servers run their present configuration: {}",
+        doubt.evidence()
+    );
+    Some((message, restart.into_iter().chain(role).collect()))
+}

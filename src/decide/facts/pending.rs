@@ -1,0 +1,154 @@
+//! Decides what a restart would change for each server of a chart cluster.
+
+use std::collections::BTreeSet;
+
+use crate::model::{
+    command::Command,
+    names::{ClusterRef, PodRef},
+    next_step::NextStep,
+    observation::Observation,
+    pending_change::{Difference, Doubt, LabelChanges, PendingChange, TemplateDifference},
+    workload::Workload,
+};
+
+/// The pending change of each pod. It has no pods under the operator, which applies changes itself.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Pending(Vec<(Difference, PendingChange)>);
+
+fn change(difference: &Difference, observed: &Observation) -> PendingChange {
+    let name = &difference.pod.name;
+    let mut settings = match &difference.template {
+        TemplateDifference::Settings(names) => names.clone(),
+        TemplateDifference::ProtectedLabels(labels) => {
+            labels.keys().map(|it| format!("label {it}")).collect()
+        }
+        TemplateDifference::None | TemplateDifference::Labels(_) => Vec::new(),
+    };
+    settings.extend(difference.config.iter().flatten().cloned());
+    // A crashing container has no file to read, and the write may be its correction.
+    let is_crashing = observed
+        .pod(name)
+        .is_some_and(|it| it.restarts > 0 && !it.ready)
+        && observed
+            .node(name)
+            .is_none_or(|it| it.health.known().is_none());
+    if settings.is_empty() && is_crashing && difference.is_config_newer {
+        settings.push("the configuration".to_owned());
+    }
+    match (&difference.config, &difference.template) {
+        _ if !settings.is_empty() => PendingChange::Settings(settings),
+        (Err(doubt), _) => PendingChange::Unknown(doubt.clone()),
+        (Ok(_), TemplateDifference::Labels(labels)) => PendingChange::Labels(labels.clone()),
+        (Ok(_), _) => PendingChange::Nothing,
+    }
+}
+
+impl Pending {
+    pub(crate) fn of(differences: &[Difference], observed: &Observation) -> Self {
+        Self(
+            differences
+                .iter()
+                .map(|it| (it.clone(), change(it, observed)))
+                .collect(),
+        )
+    }
+
+    pub(crate) fn changes(&self) -> impl Iterator<Item = (&PodRef, &PendingChange)> {
+        self.0.iter().map(|(it, change)| (&it.pod, change))
+    }
+
+    /// The names of the settings that differ for any server.
+    pub(crate) fn settings(&self) -> BTreeSet<&str> {
+        let lists = self.changes().filter_map(|(_, it)| match it {
+            PendingChange::Settings(names) => Some(names),
+            _ => None,
+        });
+        lists.flatten().map(String::as_str).collect()
+    }
+
+    /// The number of pods that the upgrade replaces. A run also replaces those with an old label.
+    pub(crate) fn restarts(&self) -> usize {
+        let has_run = !self.settings().is_empty();
+        let is_due = |(it, change): &&(Difference, PendingChange)| {
+            matches!(change, PendingChange::Settings(_))
+                || has_run && it.template != TemplateDifference::None
+        };
+        self.0.iter().filter(is_due).count()
+    }
+
+    pub(crate) fn labels(&self) -> Vec<(PodRef, LabelChanges)> {
+        let pods = self.changes().filter_map(|(pod, it)| match it {
+            PendingChange::Labels(labels) => Some((pod.clone(), labels.clone())),
+            _ => None,
+        });
+        pods.collect()
+    }
+
+    /// The most serious reason why the change of a server is unknown.
+    pub(crate) fn doubt(&self) -> Option<&Doubt> {
+        let doubts = self.changes().filter_map(|(_, it)| match it {
+            PendingChange::Unknown(doubt) => Some(doubt),
+            _ => None,
+        });
+        doubts.min()
+    }
+
+    pub(crate) fn changes_template(&self) -> bool {
+        self.0
+            .iter()
+            .any(|(it, _)| it.template != TemplateDifference::None)
+    }
+
+    /// Whether the template differs for some pods, and only in labels that they can get in place.
+    pub(crate) fn has_only_new_labels(&self, set: &Workload) -> bool {
+        let has_labels = |pod: &PodRef| {
+            self.0.iter().any(|(it, _)| {
+                it.pod == *pod && matches!(it.template, TemplateDifference::Labels(_))
+            })
+        };
+        self.changes_template() && set.outdated().all(|it| has_labels(&it.pod))
+    }
+
+    /// The pods that match the template, but have an older configuration. With `or_suspected`, also
+    /// those for which only the time of a write suggests that.
+    pub(crate) fn with_old_config(&self, or_suspected: bool) -> impl Iterator<Item = &PodRef> {
+        let found = self.0.iter().filter(move |(it, change)| {
+            it.template == TemplateDifference::None
+                && match change {
+                    PendingChange::Settings(_) => true,
+                    PendingChange::Unknown(doubt) => or_suspected && doubt.follows_write(),
+                    PendingChange::Nothing | PendingChange::Labels(_) => false,
+                }
+        });
+        found.map(|(it, _)| &it.pod)
+    }
+
+    /// Whether a proposal changes a ConfigMap that the servers are only assumed to run.
+    pub(crate) fn may_be_revert(&self) -> bool {
+        self.0
+            .iter()
+            .any(|(it, _)| it.is_copy_denied && it.config.as_ref().is_ok_and(|it| !it.is_empty()))
+    }
+
+    /// Whether the user may not read a server's file, or update its labels.
+    pub(crate) fn lacks_permission(&self) -> bool {
+        self.0.iter().any(|(it, _)| {
+            it.is_copy_denied || matches!(it.template, TemplateDifference::ProtectedLabels(_))
+        })
+    }
+}
+
+/// The step that prints the Role with which baoctl restarts only the servers that change.
+pub(crate) fn print_role(cluster: &ClusterRef) -> NextStep {
+    NextStep::run(
+        "To print a Role with which baoctl restarts only the servers whose settings change",
+        Command::baoctl("rbac", cluster),
+    )
+}
+
+pub(crate) fn restart_anyway(cluster: &ClusterRef) -> NextStep {
+    NextStep::run(
+        "If you have changed the configuration, apply it with",
+        Command::baoctl("upgrade rolling", cluster).arg("--restart"),
+    )
+}

@@ -1,0 +1,181 @@
+//! Adapts the findings to a change that is only proposed, or that an earlier release did not apply.
+
+use crate::{
+    decide::facts::{downtime, pending::Pending},
+    model::{
+        check_id,
+        finding::{Finding, Verdict, reported},
+        record::RunRecord,
+        remark,
+        server_config::{SHAMIR, Server},
+    },
+};
+
+const ACCEPT_ONE_WAY: &str = "--accept-one-way";
+/// How many settings the answer names.
+const NAMED: usize = 8;
+
+/// Whether only a flag or a login keeps the restart from starting, if anything does.
+pub(crate) fn lacks_only_flags(findings: &[Finding]) -> bool {
+    let mut causes = reported(findings)
+        .into_iter()
+        .map(|it| it.0)
+        .filter(|it| it.verdict.stops());
+    causes.all(|it| {
+        !it.missing_flags.is_empty()
+            || it.id == check_id::BACKUP_SNAPSHOT
+            || check_id::OF_TOKEN.contains(&it.id.as_str())
+    })
+}
+
+/// Preflight must not fail where the upgrade only warns.
+pub(crate) fn warn_about_flags(findings: &mut [Finding]) {
+    if lacks_only_flags(findings) {
+        for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
+            finding.verdict = Verdict::Warn;
+        }
+    }
+}
+
+/// A proposal restarts nothing, so it needs no consent to a restart. Once it is applied, however, any
+/// restart can make an upgrade irreversible.
+pub(crate) fn waive_restart_flags(findings: &mut [Finding]) {
+    for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
+        if !finding.missing_flags.is_empty()
+            && finding.missing_flags.iter().all(|it| it != ACCEPT_ONE_WAY)
+        {
+            finding.verdict = Verdict::Skipped;
+        }
+    }
+}
+
+/// Skips the checks of a restart that the proposal does not cause.
+pub(crate) fn skip_needless(pending: &Pending, findings: &mut [Finding]) {
+    let restarts = pending.restarts() > 0 || pending.doubt().is_some();
+    for finding in findings.iter_mut().filter(|it| it.verdict != Verdict::Pass) {
+        let id = finding.id.as_str();
+        let is_health = ["kube.", "cluster.", "auth.", "bao.", "raft."]
+            .iter()
+            .any(|it| id.starts_with(it));
+        let applies = match id {
+            check_id::CHART_STRATEGY => pending.changes_template(),
+            check_id::CONFIG_CHANGES | check_id::WORKLOAD_REPLICAS_READY => true,
+            _ => restarts || is_health && finding.verdict.stops(),
+        };
+        if !applies {
+            *finding = Finding::skipped(
+                id,
+                format!("not affected by this change: {}", finding.message),
+            );
+        }
+    }
+}
+
+/// The advice to keep a setting of the live ConfigMap would be harmful if the servers never loaded it.
+pub(crate) fn allow_for_revert(pending: &Pending, findings: &mut [Finding]) {
+    let compare = [
+        check_id::WORKLOAD_STORAGE,
+        check_id::CONFIG_SEAL,
+        check_id::CONFIG_AUDIT,
+    ];
+    for finding in findings.iter_mut().filter(|it| {
+        pending.may_be_revert() && it.verdict == Verdict::Fail && compare.contains(&it.id.as_str())
+    }) {
+        *finding = Finding::fail(
+            &finding.id,
+            format!("if the servers run the live ConfigMap: {}", finding.message),
+        )
+        .remedy(
+            "If this change reverts one that the upgrade refused, apply it despite this result. \
+             Otherwise, keep the setting as it is",
+        );
+    }
+}
+
+/// The answer for a change that restarts no server.
+pub(crate) fn without_restart(pending: &Pending) -> Finding {
+    let message = match (pending.doubt(), pending.labels().first()) {
+        (Some(doubt), _) => {
+            let message = format!(
+                "{} a server only if it finds its configuration changed; this check cannot tell: \
+                 {}",
+                remark::RESTARTS,
+                doubt.evidence()
+            );
+            return Finding::pass(check_id::CHART_BEHIND, message);
+        }
+        (None, Some((_, labels))) => format!(
+            "the running pods get the new {}",
+            labels
+                .keys()
+                .map(|it| format!("label {it}"))
+                .collect::<Vec<_>>()
+                .join(" and ")
+        ),
+        (None, None) => "their pod template and configuration stay the same".to_owned(),
+    };
+    Finding::pass(
+        check_id::CHART_BEHIND,
+        format!("{} no server; {message}", remark::RESTARTS),
+    )
+}
+
+/// Says what changes, how many servers restart, and what that costs.
+pub(crate) fn answer(
+    pending: &Pending,
+    (run, servers): (&RunRecord, &[Server]),
+    is_irreversible: bool,
+    findings: &[Finding],
+) -> Finding {
+    let (restarts, settings) = (pending.restarts(), pending.settings());
+    if restarts == 0 {
+        return without_restart(pending);
+    }
+    let mut parts = vec![format!(
+        "{} {}, {} downtime",
+        remark::RESTARTS,
+        match run.target.replicas {
+            1 => "the only server".to_owned(),
+            all => format!("{restarts} of {all} servers"),
+        },
+        if downtime::is_unavoidable(run) {
+            "with"
+        } else {
+            "without"
+        },
+    )];
+    let mut names: Vec<String> = settings
+        .iter()
+        .take(NAMED)
+        .map(ToString::to_string)
+        .collect();
+    names.extend((settings.len() > NAMED).then(|| format!("and {} more", settings.len() - NAMED)));
+    parts.push(format!("changes: {}", names.join(", ")));
+    if pending.may_be_revert() {
+        parts.push(
+            "the servers may not run the live ConfigMap yet, so a revert can need fewer restarts"
+                .to_owned(),
+        );
+    }
+    if servers.iter().any(|it| it.next_seal() == Some(SHAMIR)) {
+        parts.push("each restarted server needs the unseal keys".to_owned());
+    }
+    if is_irreversible {
+        parts.push(format!("only a snapshot can return it to {}", run.from));
+    }
+    let waived = findings.iter().filter(|it| it.verdict == Verdict::Skipped);
+    let mut flags: Vec<&str> = waived
+        .flat_map(|it| &it.missing_flags)
+        .map(|it| {
+            if it.starts_with("--snapshot") {
+                "--snapshot"
+            } else {
+                it
+            }
+        })
+        .collect();
+    flags.sort_unstable();
+    flags.dedup();
+    parts.extend((!flags.is_empty()).then(|| format!("the upgrade needs {}", flags.join(" "))));
+    Finding::pass(check_id::CHART_BEHIND, parts.join("; "))
+}

@@ -1,0 +1,155 @@
+//! Lets the pending change of a chart cluster decide whether a command restarts a server.
+
+use super::{Beginning, Goal, Refusal, RunChoice, chart, template};
+use crate::{
+    decide::facts::{leadership, pending::Pending},
+    model::{
+        names::{PodName, PodRef},
+        pending_change::{LabelChanges, PendingChange},
+        record::RunRecord,
+        version::Version,
+    },
+};
+
+/// What a command does. The public [`RunChoice`] cannot gain variants.
+#[derive(Debug)]
+pub(crate) enum Selection {
+    Chosen(RunChoice),
+    /// A run whose `restarts` name the servers with an older configuration.
+    Configure {
+        run: Box<RunRecord>,
+        resumed: bool,
+        /// If nothing else differs: what a command does that lacks the flags for a restart.
+        otherwise: Option<RunChoice>,
+    },
+    /// Only labels differ, so the running pods get them.
+    Relabel(Relabeling),
+}
+
+impl Selection {
+    /// Whether a command that lacks the flags for this run succeeds without it.
+    pub(crate) const fn is_optional(&self) -> bool {
+        matches!(
+            self,
+            Self::Configure {
+                otherwise: Some(_),
+                ..
+            }
+        )
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Relabeling {
+    pub(crate) pods: Vec<(PodRef, LabelChanges)>,
+    pub(crate) leader: Option<PodName>,
+    /// The run that this replaces, which has the revision. It is never stored.
+    pub(crate) run: Box<RunRecord>,
+}
+
+/// `choose` knows only the revisions. `restarts_for_config` belongs to the unfinished run.
+pub(crate) fn select(
+    goal: &Goal,
+    (pending, restarts_for_config): (&Pending, bool),
+    beginning: &Beginning<'_>,
+    choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
+) -> Result<Selection, Refusal> {
+    let Some(set) = beginning.observed.voters.known() else {
+        return choose(goal).map(Selection::Chosen);
+    };
+    let stored = beginning.observed.recorded_run();
+    let has_only_labels = stored.is_none() && pending.has_only_new_labels(set);
+    let of_template = |version: Option<&Version>| {
+        choose(&Goal::To {
+            version: version.cloned(),
+            image: None,
+        })
+    };
+    let choice = match goal {
+        Goal::Restart if has_only_labels => {
+            let mut choice = of_template(None)?;
+            if let RunChoice::Run { run, .. } = &mut choice {
+                run.restarts = set.pods.iter().map(|it| it.pod.uid.clone()).collect();
+            }
+            return Ok(Selection::Chosen(choice));
+        }
+        // The command that has started the run must also continue it.
+        Goal::SetImage { version, image }
+            if restarts_for_config
+                && stored.is_some_and(|it| {
+                    it.target.version == *version && (image.is_none() || *image == set.image)
+                }) =>
+        {
+            of_template(Some(version))?
+        }
+        _ => choose(goal)?,
+    };
+    let uids = |or_suspected| {
+        pending
+            .with_old_config(or_suspected)
+            .map(|it| it.uid.clone())
+            .collect::<Vec<_>>()
+    };
+    let (mut run, resumed) = match choice {
+        RunChoice::Run { run, resumed } => (run, resumed),
+        nothing if goal.may_begin() && !uids(false).is_empty() => {
+            let RunChoice::Run { mut run, resumed } = chart::new_restart(beginning)? else {
+                return Ok(Selection::Chosen(nothing));
+            };
+            run.restarts = uids(false);
+            return Ok(Selection::Configure {
+                run,
+                resumed,
+                otherwise: Some(nothing),
+            });
+        }
+        nothing => return Ok(Selection::Chosen(nothing)),
+    };
+    // The run replaces every pod after it has set its image.
+    if !run.target.is_image(set.image.as_deref()) {
+        return Ok(Selection::Chosen(RunChoice::Run { run, resumed }));
+    }
+    if has_only_labels
+        && pending.restarts() == 0
+        && run.from == run.target.version
+        && template::is_fully_ready(set)
+        && !set.is_rolling()
+    {
+        return Ok(match pending.doubt() {
+            Some(_) => Selection::Chosen(RunChoice::Nothing(format!(
+                "{} already runs {}, and its pods keep their old labels",
+                beginning.cluster.reference, run.from
+            ))),
+            None => Selection::Relabel(Relabeling {
+                pods: pending.labels(),
+                leader: leadership::followed(beginning.observed),
+                run,
+            }),
+        });
+    }
+    let is_requested = run.is_restart() && !restarts_for_config;
+    if !is_requested {
+        // After a revert, the servers that the run has not reached need no restart.
+        let is_current = |uid: &String| {
+            pending
+                .changes()
+                .any(|(pod, it)| pod.uid == *uid && *it == PendingChange::Nothing)
+        };
+        run.restarts.retain(|it| !is_current(it));
+    }
+    // With a Role that cannot compare, an unfinished run must still be able to apply its correction.
+    for uid in uids(resumed && pending.lacks_permission()) {
+        if !run.restarts.contains(&uid) {
+            run.restarts.push(uid);
+        }
+    }
+    Ok(if run.is_restart() && !is_requested {
+        Selection::Configure {
+            run,
+            resumed,
+            otherwise: None,
+        }
+    } else {
+        Selection::Chosen(RunChoice::Run { run, resumed })
+    })
+}

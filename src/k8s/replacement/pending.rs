@@ -1,0 +1,268 @@
+//! Reads how each pod of a chart cluster differs from its replacement, and updates labels in place.
+
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{Pod, PodTemplateSpec},
+};
+use kube::ResourceExt as _;
+use serde_json::{Value, json};
+
+use super::{
+    admission::as_template,
+    changes::{self, Baseline},
+    if_permitted,
+    manifest::REVISION,
+    template,
+};
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::wire::{self, Patch},
+        names::{CONTAINER, core_path},
+        server_config::{RenderedObjects, failed_read},
+    },
+    model::{
+        cluster::Cluster,
+        names::{PodRef, Pool},
+        pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
+        server_config::{Gap, Server},
+        server_details::{ChartCopy, ServerDetails},
+        workload::Workload,
+    },
+    ports::{Clock, Freshness, Inspection, PortError, WriteMode},
+};
+
+/// Helm keeps this annotation of `kubectl rollout restart`, although its manifests lack it.
+const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
+
+/// Why the pods are compared.
+#[derive(Clone, Copy)]
+pub(crate) enum Comparing<'a> {
+    /// This user will act on the result, so a dry run also tests the update of the labels.
+    ToApply,
+    ToReport(Inspection),
+    Proposal(&'a RenderedObjects),
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(crate) async fn read_differences(
+        &self,
+        cluster: &Cluster,
+        set: &Workload,
+        comparing: Comparing<'_>,
+    ) -> Result<Vec<Difference>, PortError> {
+        let (inspection, proposed) = match comparing {
+            Comparing::ToApply => (Inspection::Containers, None),
+            Comparing::ToReport(inspection) => (inspection, None),
+            Comparing::Proposal(objects) => (Inspection::Containers, Some(objects)),
+        };
+        let servers = Box::pin(self.read_servers_with(cluster, set, inspection, proposed)).await?;
+        let details = self.server_details();
+        let (live, pods) = futures::try_join!(
+            self.statefulset(&set.name, Pool::Voters, Freshness::Watched),
+            self.pods(Freshness::Watched),
+        )?;
+        // A pod must not get the observed revision because it matches a later template.
+        let live = live.filter(|it| it.metadata.generation == Some(set.generation));
+        let live = live.ok_or_else(|| PortError::Conflict {
+            what: format!("statefulset {}", set.name),
+        })?;
+        let (mut differences, mut selectors) = (Vec::new(), None);
+        for (server, details) in servers.iter().zip(&details) {
+            let Some(running) = pods.iter().find(|it| it.name_any() == server.pod.as_str()) else {
+                continue;
+            };
+            let pod = PodRef {
+                name: server.pod.clone(),
+                uid: running.uid().unwrap_or_default(),
+            };
+            let old = Box::pin(self.template_of(&live, running)).await?;
+            let mut template = of_template(running, old, &live, proposed);
+            if let TemplateDifference::Labels(labels) = &template {
+                if selectors.is_none() {
+                    selectors = Some(Box::pin(self.selectors()).await?);
+                }
+                if let Some(used) =
+                    used_label(labels, running, selectors.as_deref().unwrap_or_default())
+                {
+                    template = TemplateDifference::Settings(vec![used]);
+                } else if matches!(comparing, Comparing::ToApply) {
+                    match self
+                        .relabel(&pod, labels, &set.update_revision, WriteMode::DryRun)
+                        .await
+                    {
+                        Err(error) if !error.is_transient() => {
+                            template = TemplateDifference::ProtectedLabels(labels.clone());
+                        }
+                        result => result?,
+                    }
+                }
+            }
+            differences.push(Difference {
+                pod,
+                template,
+                config: of_config(server, details),
+                is_copy_denied: details
+                    .running
+                    .as_ref()
+                    .is_some_and(|it| it.copy == ChartCopy::Denied),
+                is_config_newer: details
+                    .running
+                    .as_ref()
+                    .is_some_and(|it| it.is_newer_than_pod),
+            });
+        }
+        Ok(differences)
+    }
+
+    /// The kind and the spec of each object that can select pods, and that the user may list.
+    async fn selectors(&self) -> Result<Vec<(&'static str, String)>, PortError> {
+        let kinds = [
+            ("a Service", "api/v1", "services"),
+            (
+                "a PodDisruptionBudget",
+                "apis/policy/v1",
+                "poddisruptionbudgets",
+            ),
+            (
+                "a NetworkPolicy",
+                "apis/networking.k8s.io/v1",
+                "networkpolicies",
+            ),
+        ];
+        let mut specs = Vec::new();
+        for (kind, group, plural) in kinds {
+            let path = format!("/{group}/namespaces/{}/{plural}", self.reference.namespace);
+            let list = if_permitted(wire::get::<Value>(&self.own, plural, &path).await)?
+                .flatten()
+                .unwrap_or_default();
+            specs.extend(
+                list["items"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .map(|it| (kind, it["spec"].to_string())),
+            );
+        }
+        Ok(specs)
+    }
+
+    /// Gives a running pod these labels and this revision. The UID keeps the patch from a new pod.
+    pub(crate) async fn relabel(
+        &self,
+        pod: &PodRef,
+        labels: &LabelChanges,
+        revision: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let mut body = json!({ "metadata": { "uid": pod.uid, "labels": labels } });
+        body["metadata"]["labels"][REVISION] = json!(revision);
+        let path = core_path(&self.reference.namespace, "pods", pod.name.as_str());
+        wire::patch::<Value>(
+            &self.own,
+            &format!("pod {}", pod.name),
+            &path,
+            Patch::Merge,
+            &body,
+            mode,
+        )
+        .await
+        .map(drop)
+    }
+}
+
+fn image(template: &PodTemplateSpec) -> Option<&String> {
+    let containers = &template.spec.as_ref()?.containers;
+    containers
+        .iter()
+        .find(|it| it.name == CONTAINER)?
+        .image
+        .as_ref()
+}
+
+/// `old` is the template of the pod's revision, if that can be read.
+fn of_template(
+    pod: &Pod,
+    old: Option<PodTemplateSpec>,
+    live: &StatefulSet,
+    proposed: Option<&RenderedObjects>,
+) -> TemplateDifference {
+    let mut new = template(proposed.map_or(live, |it| &it.set));
+    if let Some(kept) = template(live)
+        .metadata
+        .and_then(|it| it.annotations?.remove(RESTARTED_AT))
+    {
+        let annotations = new
+            .metadata
+            .get_or_insert_default()
+            .annotations
+            .get_or_insert_default();
+        annotations.entry(RESTARTED_AT.to_owned()).or_insert(kept);
+    }
+    let (mut old, baseline) = old.map_or_else(
+        || (as_template(pod), Baseline::Pod),
+        |it| (it, Baseline::Template),
+    );
+    let mut labels = LabelChanges::new();
+    for key in DERIVED_LABELS {
+        let [before, after] =
+            [&mut old, &mut new].map(|it| it.metadata.as_mut()?.labels.as_mut()?.remove(key));
+        labels.extend((before != after).then_some((key, after)));
+    }
+    let mut names = Vec::from_iter((image(&old) != image(&new)).then(|| "image".to_owned()));
+    names.extend(
+        changes::of_template((&old, baseline), &new, &[])
+            .into_iter()
+            .map(|it| it.name),
+    );
+    // The names omit defaults, which a proposal does not have yet, and the order of lists.
+    let is_same =
+        baseline == Baseline::Template && (old == new || proposed.is_some() && names.is_empty());
+    if !is_same {
+        names.extend(names.is_empty().then(|| "the pod template".to_owned()));
+        TemplateDifference::Settings(names)
+    } else if labels.is_empty() {
+        TemplateDifference::None
+    } else {
+        TemplateDifference::Labels(labels)
+    }
+}
+
+/// Names a changed label that a selector, a scheduling rule or the downward API refers to.
+fn used_label(labels: &LabelChanges, pod: &Pod, selectors: &[(&str, String)]) -> Option<String> {
+    let own = ("the pod", json!(pod.spec).to_string());
+    labels.keys().chain([&REVISION]).find_map(|key| {
+        let mut specs = selectors.iter().chain([&own]);
+        let (user, _) =
+            specs.find(|(_, it)| it.contains(key) || it.contains("\"metadata.labels\""))?;
+        Some(format!("label {key} (which {user} uses)"))
+    })
+}
+
+fn of_config(server: &Server, details: &ServerDetails) -> Result<Vec<String>, Doubt> {
+    let (next, whole) = (&details.next, || Ok(vec!["the configuration".to_owned()]));
+    let Some((config, running)) = server.running.as_ref().zip(details.running.as_ref()) else {
+        return Err(Doubt::Failed(format!("{} was not found", server.pod)));
+    };
+    let mut gaps = config.gap.iter().chain(&server.next.gap);
+    if let Some(error) = gaps.clone().find_map(failed_read) {
+        return Err(Doubt::Failed(error.to_string()));
+    }
+    // If both lack the same part, the rest can still be compared.
+    let changes = (config.gap == server.next.gap).then(|| changes::of_settings(running, next));
+    let names: Vec<String> = changes.into_iter().flatten().map(|it| it.name).collect();
+    let Some(gap) = gaps.next().filter(|_| names.is_empty()).map(Gap::to_string) else {
+        return Ok(names);
+    };
+    let [was_invalid, is_invalid] =
+        [running, next].map(|it| it.syntax_error.is_some() || it.invalid_setting.is_some());
+    match running.copy {
+        // No server can have started with that file.
+        _ if is_invalid && !was_invalid => whole(),
+        ChartCopy::Outdated => whole(),
+        ChartCopy::Denied => Err(Doubt::Denied(gap)),
+        ChartCopy::Failed => Err(Doubt::Failed(gap)),
+        ChartCopy::Unneeded if server.changed_since_start.is_empty() => Err(Doubt::Hidden(gap)),
+        ChartCopy::Unneeded => Err(Doubt::Overwritten(gap)),
+    }
+}
