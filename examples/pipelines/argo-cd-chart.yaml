@@ -10,10 +10,12 @@
 # - The release's image (docs/guides/installation.md), preferably pinned by digest.
 # - The Role, which you create once:
 #     baoctl rbac prod -n vault --kind statefulset --subject serviceaccount:baoctl | kubectl apply -f -
-# - An OpenBao token with the policy from `baoctl rbac --openbao-policy`, under the key
-#   `token` in the Secret `baoctl-token`.
-# - The servers' CA certificate, under the key `ca.crt` in the same Secret. If the servers
-#   have no TLS (the chart's default), replace --ca-cert with --allow-plain-http.
+# - A role in OpenBao's Kubernetes auth method, with which the Job logs in:
+#     baoctl rbac --openbao-policy | bao policy write baoctl -
+#     bao write auth/kubernetes/role/baoctl bound_service_account_names=baoctl bound_service_account_namespaces=vault token_policies=baoctl
+# - The servers' CA certificate, under the key `ca.crt` in the Secret `baoctl-ca`. If the servers
+#   have no TLS (the chart's default), replace --ca-cert with --allow-plain-http, and remove the volume.
+# - --allow-downtime if you have one or two servers, and --wait-for-unseal if you unseal them manually.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: v1
@@ -77,8 +79,6 @@ spec:
           image: registry.example.com/baoctl:0.5.0
           command: [baoctl]
           workingDir: /snapshots
-          # The pod template specifies the target version. If every pod is up to date,
-          # this exits with code 0 immediately.
           args:
             - upgrade
             - rolling
@@ -86,14 +86,15 @@ spec:
             - --namespace=vault
             - --yes
             - --timeout=2h
-            # Add these for an irreversible upgrade, and remove them after it.
+            # Each run that restarts a server adds a file, and baoctl deletes none.
+            - --snapshot=/snapshots/
+            # Add this for an irreversible upgrade, and remove it afterwards.
             # - --accept-one-way
-            # - --snapshot=before-2.7.snap
-            - --token-file=/run/secrets/openbao/token
+            - --auth-role=baoctl
             - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts:
             - { name: snapshots, mountPath: /snapshots }
-            - name: token
+            - name: ca
               mountPath: /run/secrets/openbao
               readOnly: true
           resources:
@@ -109,6 +110,6 @@ spec:
               drop: [ALL]
       volumes:
         - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
-        - name: token
+        - name: ca
           secret:
-            secretName: baoctl-token
+            secretName: baoctl-ca

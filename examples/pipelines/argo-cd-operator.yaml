@@ -86,9 +86,10 @@ spec:
             - --namespace=vault
             - --yes
             - --timeout=2h
-            # Add these for an irreversible upgrade, and remove them after it.
+            # Each run that restarts a server adds a file, and baoctl deletes none.
+            - --snapshot=/snapshots/
+            # Add this for an irreversible upgrade, and remove it afterwards.
             # - --accept-one-way
-            # - --snapshot=before-2.7.snap
             # The operator's ServiceAccount. If yours has another name, also pass that to `baoctl rbac`.
             - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.

@@ -2,11 +2,13 @@
 # every pod runs the merged version. The HelmRelease alone is ready as soon as the pod
 # template changes, before any pod is upgraded.
 #
-# `./openbao` contains the HelmRelease, and `./openbao-pods` contains the Job at the end
-# of this file. The Job needs an image, a ServiceAccount, a token and a CA certificate,
-# as described in argo-cd-chart.yaml.
+# Use this layout, so that each change to the release runs the Job again:
+#   openbao/release/helmrelease.yaml  your HelmRelease, with an exact chart version
+#   openbao/kustomization.yaml        the third document of this file
+#   openbao/job.yaml                  the last document
 #
-# Flux does not rerun a failed Job. See docs/guides/pipelines.md for failures and limits.
+# The Job needs an image, a ServiceAccount, an OpenBao role and a CA certificate, as
+# described in argo-cd-chart.yaml. See docs/guides/pipelines.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
@@ -16,7 +18,7 @@ metadata:
   namespace: flux-system
 spec:
   sourceRef: { kind: GitRepository, name: flux-system }
-  path: ./openbao
+  path: ./openbao/release
   interval: 10m
   prune: true
   wait: true
@@ -29,7 +31,7 @@ metadata:
 spec:
   dependsOn: [{ name: openbao }]
   sourceRef: { kind: GitRepository, name: flux-system }
-  path: ./openbao-pods
+  path: ./openbao
   interval: 10m
   prune: true
   wait: true
@@ -37,6 +39,16 @@ spec:
   force: true
   # Longer than the Job's deadline.
   timeout: 4h10m
+---
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: vault
+resources: [job.yaml]
+# The name of this ConfigMap ends in a hash of its files. List every file that has values or the
+# chart's version, but none with an unencrypted secret.
+configMapGenerator:
+  - name: baoctl-release
+    files: [release/helmrelease.yaml]
 ---
 apiVersion: batch/v1
 kind: Job
@@ -68,30 +80,29 @@ spec:
           image: registry.example.com/baoctl:0.5.0
           command: [baoctl]
           workingDir: /snapshots
-          # Flux reruns a Job only if the Job changes, so the Job also names the
-          # version. Change both in one pull request: baoctl refuses to run if the pod
-          # template specifies a different version.
           args:
             - upgrade
             - rolling
             - prod
             - --namespace=vault
-            - --to=2.7.2
             - --yes
             - --timeout=2h
-            # Add these for an irreversible upgrade, and remove them after it.
+            # Each run that restarts a server adds a file, and baoctl deletes none.
+            - --snapshot=/snapshots/
+            # Add this for an irreversible upgrade, and remove it afterwards.
             # - --accept-one-way
-            # - --snapshot=before-2.7.snap
-            - --token-file=/run/secrets/openbao/token
+            - --auth-role=baoctl
             # If the servers have no TLS, pass --allow-plain-http instead.
             - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts:
             - { name: snapshots, mountPath: /snapshots }
-            - { name: token, mountPath: /run/secrets/openbao, readOnly: true }
+            - { name: ca, mountPath: /run/secrets/openbao, readOnly: true }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
       volumes:
         - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
-        - { name: token, secret: { secretName: baoctl-token } }
+        - { name: ca, secret: { secretName: baoctl-ca } }
+        # This reference changes the Job whenever the release changes.
+        - { name: release, configMap: { name: baoctl-release } }

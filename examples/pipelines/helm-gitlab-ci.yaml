@@ -1,14 +1,19 @@
-# GitLab CI with the OpenBao Helm chart: `helm upgrade` changes the pod template, and
-# baoctl replaces the pods. The release and its StatefulSet are named `openbao`.
+# GitLab CI with the OpenBao Helm chart: `helm upgrade` applies each commit, and baoctl
+# restarts the servers that it changes. The release and its StatefulSet are named `openbao`.
 #
 # Set up the runner, the environment `openbao` and KUBECONFIG as in gitlab-ci.yaml. You need:
 # - Your own image with baoctl, helm and a shell, preferably pinned by digest.
 # - The Role from `baoctl rbac openbao -n vault --kind statefulset` instead of the
 #   operator's, and permissions for Helm's own writes.
 # - The protected variable BAO_TOKEN, with a token that has the policy from
-#   `baoctl rbac --openbao-policy`.
+#   `baoctl rbac --openbao-policy`. To store no token that can expire, log in with
+#   --auth-role and --service-account instead (docs/reference/authentication.md).
+# - The variable SNAPSHOTS, with a directory that outlives the runner.
 # - The File variable OPENBAO_CA, with the servers' CA certificate. If the servers have no
 #   TLS (the chart's default), replace --ca-cert with --allow-plain-http.
+#
+# Add --allow-downtime to the upgrade if you have one or two servers, and --wait-for-unseal
+# if you unseal them manually. The check needs neither.
 #
 # Do not run baoctl as a chart hook or under `helm upgrade --rollback-on-failure`. If
 # the pods fail, Helm restores the old template while some pods are already upgraded.
@@ -18,6 +23,7 @@ upgrade:
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
   variables: &variables
+    CHART_VERSION: 0.29.2
     # The image's user has no home directory.
     HELM_CACHE_HOME: /tmp/helm/cache
     HELM_CONFIG_HOME: /tmp/helm/config
@@ -28,7 +34,7 @@ upgrade:
   timeout: 150 minutes
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-      changes: [values.yaml]
+      changes: [values.yaml, .gitlab-ci.yml]
   retry:
     max: 2
     # If your GitLab version rejects one of these reasons, remove it. Before GitLab 19.0,
@@ -41,11 +47,9 @@ upgrade:
     exit_codes: [10, 124, 137, 143]
   script:
     - helm repo add openbao https://openbao.github.io/openbao-helm
-    - helm upgrade openbao openbao/openbao -n vault --version 0.29.2 -f values.yaml
-    # If every pod is up to date, this exits with code 0 immediately. An irreversible
-    # upgrade also requires --accept-one-way, and --snapshot with a file that outlives
-    # the runner.
-    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - helm upgrade openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml
+    # An irreversible upgrade also requires --accept-one-way.
+    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --yes --timeout 2h -o ndjson > upgrade.ndjson
   artifacts:
     when: always
     paths: [upgrade.ndjson]
@@ -62,9 +66,9 @@ check:
   environment: { name: openbao-check, action: verify }
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-      changes: [values.yaml]
+      changes: [values.yaml, .gitlab-ci.yml]
   script:
     - helm repo add openbao https://openbao.github.io/openbao-helm
-    - helm template openbao openbao/openbao -n vault --version 0.29.2 -f values.yaml > rendered.yaml
+    - helm template openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml > rendered.yaml
     # Add --accept-one-way here when you add it to the upgrade.
     - baoctl preflight openbao -n vault -f rendered.yaml --ca-cert "$OPENBAO_CA" --only config --only version --only workload --only chart --only raft.node-id --only auth.login
