@@ -49,6 +49,7 @@ def _allowed_audit_socket(values: Values, site: Site) -> dict[str, Any]:
 
 
 CHANGES = {
+    "chart-bump": Change(_set(chart_version="0.29.99")),
     "json-logs": Change(_set(log_format="json")),
     "environment": Change(_set(environment=(("TEAM", "platform"),))),
     "config-annotation": Change(_set(config_annotation=True)),

@@ -95,8 +95,11 @@ def _applies(kind: str, setup: Setup) -> bool:
 def _action(rng: random.Random, setup: Setup, kind: str) -> Action:
     count, is_mistake = setup.replicas, rng.random() < 0.5
     most = {"replace-member": 1, "cut": 1, "cordon": 1, "drain": 1, "lose-nodes": 2}.get(kind, count)
+    changes = [name for name, it in CHANGES.items() if bool(it.clue) == is_mistake]
+    # A chart bump is the most common commit.
+    changes += [] if is_mistake else ["chart-bump"] * 5
     values = {
-        "change": rng.choice([name for name, it in CHANGES.items() if bool(it.clue) == is_mistake]),
+        "change": rng.choice(changes),
         "replicas": rng.choice([it for it in (0, 1, 2, 3, 5) if it < count or it > count and setup.retry_join]),
         "kind": rng.choice(OBJECTS),
         "servers": sorted(rng.sample(range(count), min(most, rng.choice((1, 1, 1, count // 2 + 1, count))))),

@@ -33,12 +33,9 @@ def _request(world: World, words: list[str], kill: int | None) -> None:
 
 
 def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
-    if world.is_chart and not goals.with_old_template(world):
-        # Without a new template, only this flag asks for anything.
+    if world.is_chart and not goals.outdated(world):
+        # Nothing is pending, so only this flag asks for anything.
         flags = ["--restart"]
-    if world.setup.printed_role and world.setup.replicas == 1 and goals.with_old_configuration(world):
-        world.exemptions.append("the printed Role cannot read the only server's old configuration")
-        world.upgrade_kubeconfig = world.kubeconfig
     words = ["upgrade", "bluegreen" if world.cluster.shape.blue_green else "rolling", *commands.target(world), *flags]
     setup = world.setup
     if (setup.update_strategy, setup.pod_management) == (

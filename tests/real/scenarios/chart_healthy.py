@@ -6,33 +6,12 @@ import shlex
 
 from stack.scenarios_run import Context
 
-from .base import NAME, ON, Scenario, Stage, check, entry, image_of
+from .base import NAME, Scenario, Stage, check, entry, image_of
 from .chart import ca_file, run_on
 from .chart_case import FROM, TO, Entry, installed, pending, refused, upgrades
 from .chart_disturbed import roll, stopped
-from .rest import pod_uids
 
 _PLAIN = "--allow-plain-http"
-
-
-def config_only(ctx: Context) -> Entry:
-    """Only the ConfigMap changes, so the pod template does not show that the pods are out of date."""
-    cluster = installed(ctx, TO)
-    pods = pod_uids(cluster)
-    cluster.helm_upgrade(extra_config='log_level = "debug"\n')
-    first = roll(ctx, cluster).finish(seconds=60)
-    check(pod_uids(cluster) == pods, "a pod was replaced without --restart")
-    (step,) = first.result["nextSteps"]
-    command = step["command"]["args"]
-    check(command == ["upgrade", "rolling", *ON, _PLAIN, "--restart"], f"the next step is {command}")
-
-    result = upgrades(ctx, cluster, *command[-2:], earlier=[first])
-    for server in cluster.nodes():
-        level = server.ask("GET", "sys/config/state/sanitized", token=cluster.token()).data["log_level"]
-        check(level == "debug", f"{server.name} runs with log level {level!r}")
-    last = roll(ctx, cluster).finish(seconds=60)
-    check("--restart" not in str(last.result), f"--restart is still suggested: {last.result}")
-    return result
 
 
 def shared_api_addr(ctx: Context) -> Entry:
@@ -87,7 +66,6 @@ def tls_enabled(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("chart-verify", Stage.CHART, "a --verify command fails, then passes", smoke_test),
-    Scenario("chart-config-only", Stage.CHART, "only the ConfigMap changes: --restart is suggested", config_only),
     Scenario("chart-shared-api-addr", Stage.CHART, "all servers advertise one API address", shared_api_addr),
     Scenario("chart-no-standby-reads", Stage.CHART, "standby reads disabled: requires a waiver", no_standby_reads),
     Scenario("chart-tls-enabled", Stage.CHART, "the upgrade switches from plain HTTP to TLS", tls_enabled),

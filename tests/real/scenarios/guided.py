@@ -41,10 +41,10 @@ _UPGRADE_ANSWERS = {"Accept the downtime?": "y", "unseal each new pod?": "y", "S
 class _User:
     """The owner of a chart cluster. Their kubeconfig's namespace is not the cluster's."""
 
-    def __init__(self, ctx: Context, **values: Any) -> None:
+    def __init__(self, ctx: Context, version: str = FROM, **values: Any) -> None:
         root_tokens: list[str] = []
         self.cluster: ChartCluster = installed(
-            ctx, FROM, TO, release="openbao", keep_root_token=root_tokens.append, **values
+            ctx, version, TO, release="openbao", keep_root_token=root_tokens.append, **values
         )
         self.ctx, self.root = ctx, root_tokens[0]
         # The scenario's directory can be in a Git work tree, which changes the default snapshot file.
@@ -329,6 +329,19 @@ def switched_context(ctx: Context) -> Entry:
     return entry(FROM, TO, replicas=1, exit_code=0)
 
 
+def patch_release(ctx: Context) -> Entry:
+    """A reversible upgrade saves one snapshot without a question, and says what a pinned tag means."""
+    user = _User(ctx, "2.7.1", replicas=1)
+    dialogue = user.start(f"baoctl upgrade -n vault --to {TO} --allow-plain-http --allow-downtime", BAO_TOKEN=user.root)
+    dialogue.answer("Create a temporary token?", "y")
+    dialogue.read_to("no longer upgrade the server")
+    dialogue.apply_values(user.cluster)
+    dialogue.answer("[y/N]", "y")
+    user.run_pipeline(user.finish(dialogue))
+    check(len(saved := list(user.folder.glob("*.snap*"))) == 1, f"the snapshots are {saved}")
+    return entry("2.7.1", TO, replicas=1, exit_code=0)
+
+
 def late_restart(ctx: Context) -> Entry:
     """The only server restarts with the new version at the last question. The early snapshot undoes that."""
     user = _User(ctx, replicas=1)
@@ -456,6 +469,7 @@ SCENARIOS = [
     Scenario("guided-pending-change", Stage.PATHS, "the guide offers a pending change first", pending_change),
     Scenario("guided-paused", Stage.PATHS, "`pause` stops a guide that waits for the values", paused),
     Scenario("guided-default", Stage.REAL, "one command migrates and upgrades a default install", default_install),
+    Scenario("guided-patch", Stage.REAL, "a patch release also gets a snapshot", patch_release),
     Scenario("guided-shamir", Stage.CI, "one command upgrades three Shamir servers", shamir),
     Scenario("guided-rolling-update", Stage.REAL, "the guide with RollingUpdate and TLS, interrupted", rolling_update),
     Scenario("guided-operator", Stage.REAL, "the guide on an operator cluster with the admission lock", operator),

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
-from fixture.chart import ChartCluster
 from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
 
@@ -38,21 +37,12 @@ def _released_token(cluster: OpenBaoCluster, release: str) -> dict[str, str]:
     return {"BAO_TOKEN": cluster.admin("POST", "auth/token/create", request).body["auth"]["client_token"]}
 
 
-def _raise_chart_label(cluster: ChartCluster) -> None:
-    """Do what a new chart version does to the ConfigMap, which then looks newer than the servers."""
-    config = cluster.object("configmaps", "prod-config")
-    del config["metadata"]["managedFields"]
-    config["metadata"]["labels"]["helm.sh/chart"] = "openbao-0.29.99"
-    cluster.api.apply(cluster.shape.path("configmaps", "prod-config"), config, "helm")
-
-
 def chart(ctx: Context, release: str) -> Entry:
     """An unchanged audit device does not count as new, although the leader's log does not show it."""
     config = 'log_level = "warn"\n' + audit_file("log", "/openbao/data/audit.log")
     cluster = installed(ctx, OLD, NEW, policy="Parallel", http_readiness=True, extra_config=config)
     kubeconfig, environment = released_role(ctx, release, "chart"), _released_token(cluster, release)
-    cluster.helm_upgrade(image_of(NEW))
-    _raise_chart_label(cluster)
+    cluster.helm_upgrade(image_of(NEW), chart_version="0.29.99")
     with served(ctx, cluster, NEW) as beside:
         beside.audit = Audit(ctx.stack, rights.user(_ACCOUNT))
         run = upgrade(ctx, NEW, *IRREVERSIBLE, *access(ctx, cluster), kubeconfig=kubeconfig, environment=environment)
