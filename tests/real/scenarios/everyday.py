@@ -147,8 +147,8 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
 
 
 def _pipeline(ctx: Context, **values: Any) -> Pipeline:
-    common = {"tls": True, "http_readiness": True, "chart_version": "0.28.6", "extra_config": _BASE}
-    return Pipeline(ctx, installed(ctx, **common, **values))
+    values.update(tls=True, http_readiness=True, chart_version="0.28.6", extra_config=_BASE)
+    return Pipeline(ctx, installed(ctx, **values))
 
 
 def history(ctx: Context, commits: Sequence[Commit], **values: Any) -> Entry:
