@@ -428,9 +428,9 @@ fn a_released_fleet_file_produces_the_released_event_stream() {
     assert_fleet_events_kept(&FLEET_RELEASES);
 }
 
-fn assert_fleet_events_kept(releases: &[&str]) {
+fn assert_fleet_events_kept(commits: &[&str]) {
     let schema = schema("fleet-event.json");
-    for release in releases {
+    for release in commits {
         let released = read(&format!("{release}/fleet/events.ndjson"));
         for line in released.lines() {
             fits(&schema, &parse(line), line);
