@@ -93,7 +93,7 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
+          - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record /out/upgrade.ndjson
       volumes: *volumes
       outputs: &events
         artifacts:
@@ -105,6 +105,6 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
+          - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record /out/upgrade.ndjson
       volumes: *volumes
       outputs: *events

@@ -95,10 +95,10 @@ jobs:
           export KUBECONFIG="$RUNNER_TEMP/kubeconfig"
           printenv KUBECONFIG_TEXT > "$KUBECONFIG"
           if [ "$GITHUB_EVENT_NAME" = workflow_dispatch ]; then
-            baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
+            baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson
           else
             # shellcheck disable=SC2086 # UPGRADE holds several flags.
-            baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
+            baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson
           fi
       - name: Keep the events
         if: always()

@@ -80,7 +80,7 @@ upgrade:
       when: manual
       allow_failure: false
   script:
-    - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson
 
 # Run this job after you fix the cause of a halt.
 resume:
@@ -90,4 +90,4 @@ resume:
       when: manual
       allow_failure: true
   script:
-    - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson

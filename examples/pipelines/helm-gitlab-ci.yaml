@@ -49,7 +49,7 @@ upgrade:
     - helm repo add openbao https://openbao.github.io/openbao-helm
     - helm upgrade openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml
     # An irreversible upgrade also requires --accept-one-way.
-    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --yes --timeout 2h --record upgrade.ndjson
   artifacts:
     when: always
     paths: [upgrade.ndjson]
