@@ -29,6 +29,8 @@ pub(super) struct Retry<'a, C> {
     patience: Duration,
     /// When a pod was last seen starting.
     started: Option<Duration>,
+    /// The highest number of pods so far, and when it was reached. A scale-up adds one after another.
+    grown: (usize, Duration),
     refused_logins: u32,
 }
 
@@ -39,6 +41,7 @@ impl<'a, C: Clock> Retry<'a, C> {
             began: clock.monotonic(),
             patience,
             started: None,
+            grown: (0, Duration::ZERO),
             refused_logins: 0,
         }
     }
@@ -66,6 +69,10 @@ impl<'a, C: Clock> Retry<'a, C> {
         if pod_failure::is_any_starting(&survey.observed) {
             self.started = Some(waited);
         }
+        let pods = survey.observed.workloads().map(|it| it.pods.len()).sum();
+        if pods > self.grown.0 {
+            self.grown = (pods, waited.saturating_sub(PAUSE));
+        }
         let is_starting = self.started.is_some_and(|it| waited <= it + CATCH_UP);
         let has_failed = survey
             .observed
@@ -76,7 +83,7 @@ impl<'a, C: Clock> Retry<'a, C> {
         let is_rolling = causes(findings).any(|id| id == check_id::CHART_STRATEGY);
         let again =
             if is_starting && !has_failed && !is_rolling && causes(findings).any(is_about_health) {
-                waited <= self.patience * STARTS
+                waited <= self.grown.1 + self.patience * STARTS
             } else {
                 only_unknown(findings) && !cannot_clear && waited <= self.patience
             };
@@ -101,6 +108,7 @@ fn is_about_health(check: &str) -> bool {
         check_id::WORKLOAD_DISRUPTION_BUDGET,
         check_id::BAO_UNSEALED,
         check_id::RAFT_IN_SYNC,
+        check_id::RAFT_VOTERS_ARE_PODS,
     ]
     .contains(&check)
 }

@@ -95,9 +95,14 @@ pub(crate) const fn has_exited(pod: &Pod) -> bool {
 }
 
 /// Whether a pod is being replaced, or is new and has not failed yet. A sealed server does not
-/// count, because it may never unseal.
+/// count, because it may never unseal. A new member counts until autopilot has given it a vote.
 pub(crate) fn is_any_starting(observed: &Observation) -> bool {
     const NEW: SignedDuration = SignedDuration::from_mins(2);
+    let awaits_vote = |pod: &Pod| {
+        let list = observed.user_managed().and(observed.membership.known());
+        list.and_then(|it| it.peer(&pod.pod.name))
+            .is_some_and(|it| !it.voter)
+    };
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     pods.any(|pod| {
         let health = observed
@@ -106,7 +111,7 @@ pub(crate) fn is_any_starting(observed: &Observation) -> bool {
         let is_new = pod
             .created
             .is_some_and(|it| observed.at.duration_since(it) < NEW)
-            && !pod.ready
+            && (!pod.ready || awaits_vote(pod))
             && !has_exited(pod)
             && health.is_none_or(|it| !it.sealed);
         is_new || pod.terminating && pod.finalizers.is_empty()

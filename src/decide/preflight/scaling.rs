@@ -25,6 +25,12 @@ use crate::{
 };
 
 const ID: &str = check_id::WORKLOAD_STATEFULSET;
+/// The checks of baoctl's own permissions, which the user's steps do not need.
+const OF_WRITES: [&str; 3] = [
+    check_id::KUBE_PERMISSIONS,
+    check_id::KUBE_ADMISSION,
+    check_id::AUTH_CAPABILITIES,
+];
 const APPLY: &str = "Keep these values";
 
 /// Manifests that have another number of replicas than the cluster.
@@ -69,7 +75,7 @@ impl Scaling<'_> {
         let applies = |it: &NextStep| it.description.starts_with(APPLY);
         if let Some(other) = others
             .iter()
-            .find(|it| it.verdict.stops())
+            .find(|it| it.verdict.stops() && !OF_WRITES.contains(&it.id.as_str()))
             .filter(|_| finding.next_steps.iter().any(applies))
         {
             finding = Finding::new(ID, finding.verdict, finding.message).remedy(format!(
