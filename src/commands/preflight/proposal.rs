@@ -274,9 +274,13 @@ impl Proposal {
             Ok(live) => live?,
             Err(error) => return Some(Finding::unknown(ID, error.to_string())),
         };
-        if let Some(field) = objects.immutable_change(&live) {
-            let message = format!("the manifests change {field}, which Kubernetes does not allow");
-            let remedy = match field {
+        let fields = objects.immutable_changes(&live);
+        if !fields.is_empty() {
+            let message = format!(
+                "the manifests change {}, which Kubernetes does not allow",
+                fields.join(" and ")
+            );
+            let remedy = |field| match field {
                 "podManagementPolicy" => format!(
                     "To keep the present policy, set server.podManagementPolicy to {} in your \
                      values",
@@ -291,7 +295,12 @@ impl Proposal {
                     .to_owned(),
                 _ => "Keep the release name and the values that set this field".to_owned(),
             };
-            return Some(Finding::fail(ID, message).remedy(remedy));
+            return Some(
+                fields
+                    .into_iter()
+                    .map(remedy)
+                    .fold(Finding::fail(ID, message), Finding::remedy),
+            );
         }
         let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
         let evidence = session

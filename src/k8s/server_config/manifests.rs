@@ -184,9 +184,11 @@ impl RenderedObjects {
             .is_some_and(|it| !it.is_empty())
     }
 
-    /// A field that differs from the `live` StatefulSet, and that Kubernetes does not let Helm change.
-    pub(crate) fn immutable_change(&self, live: &StatefulSet) -> Option<&'static str> {
-        let (now, next) = (live.spec.as_ref()?, self.set.spec.as_ref()?);
+    /// The fields that differ from the `live` StatefulSet, and that Kubernetes does not let Helm change.
+    pub(crate) fn immutable_changes(&self, live: &StatefulSet) -> Vec<&'static str> {
+        let (Some(now), Some(next)) = (&live.spec, &self.set.spec) else {
+            return Vec::new();
+        };
         let is_parallel =
             |it: &StatefulSetSpec| it.pod_management_policy.as_deref() == Some("Parallel");
         // The API server adds defaults to a claim, and normalizes its size.
@@ -218,7 +220,8 @@ impl RenderedObjects {
             ("volumeClaimTemplates", claims(now) != claims(next)),
         ]
         .into_iter()
-        .find_map(|(field, differs)| differs.then_some(field))
+        .filter_map(|(field, differs)| differs.then_some(field))
+        .collect()
     }
 }
 
@@ -385,9 +388,9 @@ mod tests {
             select(&format!("{SET}  volumeClaimTemplates: [{claim}]")).expect(size)
         };
         let live = &sized("1Gi").set;
-        assert_eq!(sized("1024Mi").immutable_change(live), None);
+        assert_eq!(sized("1024Mi").immutable_changes(live).pop(), None);
         assert_eq!(
-            sized("2Gi").immutable_change(live),
+            sized("2Gi").immutable_changes(live).pop(),
             Some("volumeClaimTemplates")
         );
     }
@@ -400,9 +403,9 @@ mod tests {
             select(&format!("{SET}{claims}")).expect(metadata)
         };
         let live = &with("").set;
-        assert_eq!(with("labels: {}").immutable_change(live), None);
+        assert_eq!(with("labels: {}").immutable_changes(live).pop(), None);
         for metadata in ["labels: {a: b}", "annotations: {a: b}"] {
-            let change = with(metadata).immutable_change(live);
+            let change = with(metadata).immutable_changes(live).pop();
             assert_eq!(change, Some("volumeClaimTemplates"), "{metadata}");
         }
     }
