@@ -268,11 +268,16 @@ impl Halted<'_> {
             HaltReason::ImagePullFailed
             | HaltReason::CrashLoop
             | HaltReason::UnexpectedRevision => {
-                let mut steps = vec![self.to_resume(if halt.reason == HaltReason::CrashLoop {
-                    "When the server starts, run"
-                } else {
-                    "When the image is correct and available, run"
-                })];
+                let changes_settings = run.kind().is_on_chart() && run.from == run.target.version;
+                let mut steps = vec![self.to_resume(
+                    if halt.reason == HaltReason::CrashLoop && changes_settings {
+                        "If the new values are the cause, correct or revert them. Then run"
+                    } else if halt.reason == HaltReason::CrashLoop {
+                        "When the server starts, run"
+                    } else {
+                        "When the image is correct and available, run"
+                    },
+                )];
                 // Suggest another image only if switching to it can help. It cannot in a blue/green
                 // upgrade, which would need a new green StatefulSet, or in a restart or rollback,
                 // whose image is fixed. There must also be a leader: without one, only a rollback

@@ -74,7 +74,7 @@ pub(super) const FAMILIES: &[Family] = &[
         (&["address already in use"], Startup, "its listener's address is already in use"),
         (&[], Startup, "its listener cannot be initialized"),
     ] },
-    Family { markers: &["error loading configuration"], is_fatal: true, rows: &[
+    Family { markers: &["error loading configuration", "unknown log level:", "unknown log format:"], is_fatal: true, rows: &[
         (&[], Startup, "its configuration cannot be loaded"),
     ] },
     Family { markers: &["Error creating KMS plugin catalog"], is_fatal: true, rows: &[
