@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::names::PodRef;
+use super::{names::PodRef, server_details::ChartCopy};
 
 /// The labels that only repeat a version. Any other label may be there to force a restart.
 pub(crate) const DERIVED_LABELS: [&str; 2] = ["app.kubernetes.io/version", "helm.sh/chart"];
@@ -58,8 +58,7 @@ pub(crate) struct Difference {
     pub(crate) config: Result<Vec<String>, Doubt>,
     /// Whether a source of the configuration was written after the pod was created.
     pub(crate) is_config_newer: bool,
-    /// Whether the user may not read the file that the server has started with.
-    pub(crate) is_copy_denied: bool,
+    pub(crate) copy: ChartCopy,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -73,6 +73,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) seal_type: Option<String>,
     /// A setting with which the server exits, although its file can be parsed.
     pub(crate) invalid_setting: Option<&'static str>,
+    /// Whether the last `log_level` of the files is one that the server rejects.
+    pub(crate) has_unknown_log_level: bool,
     /// What the container's copy of the chart's file has shown.
     pub(crate) copy: ChartCopy,
     /// Whether a source of the configuration was written after the pod was created.
@@ -82,9 +84,11 @@ pub(crate) struct ConfigDetails {
 /// The chart's start script copies the configuration, so a running container keeps what it started with.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum ChartCopy {
-    /// The copy was not read, or has the settings of the ConfigMap.
+    /// The copy was not read, or only confirms what the time of the ConfigMap shows.
     #[default]
     Unneeded,
+    /// It has the settings of the ConfigMap, although that was written later.
+    Current,
     Outdated,
     /// The user may not read it.
     Denied,

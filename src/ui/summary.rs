@@ -21,8 +21,17 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         .partition(|case| !is_step(case) && case.suite != "baoctl");
     let mut text = format!("### baoctl: {}\n", title(document));
     // Writing to a String cannot fail.
-    if let Some(command) = rest.iter().find(|case| case.suite == "baoctl") {
+    let has_answer = matches!(document, Document::PreflightReport(it) if it.error.is_none() && remark::answer(&it.findings).next().is_some());
+    if let Some(command) = rest
+        .iter()
+        .find(|case| case.suite == "baoctl" && !has_answer)
+    {
         let _ = writeln!(text, "\n{}", escaped(&command.message));
+    }
+    if let Document::UpgradeResult(result) = document {
+        for warning in &result.warnings {
+            let _ = writeln!(text, "\nWarning: {}", escaped(warning));
+        }
     }
     let mut warnings = Vec::new();
     if let Document::PreflightReport(report) = document {

@@ -274,7 +274,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     ))
     .await;
     if is_optional {
-        review::warn_about_flags(&mut findings);
+        review::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
     }
     check_ids::all_found(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
@@ -342,7 +342,7 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
         if !checks.is_trial_forced {
             review::skip_needless(pending, &mut findings);
         }
-        review::allow_for_revert(pending, &mut findings);
+        review::allow_for_revert(pending, servers, &mut findings);
         let answer = review::answer(
             pending,
             (run, servers),
@@ -350,6 +350,10 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
             &findings,
         );
         trial::update(&mut findings, vec![answer]);
+    } else if let Some(pending) =
+        proposed.filter(|it| it.restarts() == 0 && !it.changes_template() && other_change.is_some())
+    {
+        trial::update(&mut findings, vec![review::without_restart(pending)]);
     }
     let mut is_only_change = true;
     if let Some(change) = other_change

@@ -136,3 +136,17 @@ pub(crate) fn unknown(pending: &Pending, cluster: &ClusterRef) -> Option<(String
     );
     Some((message, restart.into_iter().chain(role).collect()))
 }
+
+/// Marks the pods whose configuration is still current after a write to its ConfigMap, so that a
+/// read-only Role can rely on that ConfigMap again. Without the mark, that Role only knows less.
+pub(crate) async fn record_comparison<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    pending: &Pending,
+) {
+    for pod in pending.newly_compared() {
+        let write = kubernetes.kube.mark_compared(pod, kubernetes.clock.wall());
+        if let Err(error) = within(&kubernetes.clock, kubernetes.request_timeout, write).await {
+            tracing::debug!(%error, "could not record the comparison of the configuration");
+        }
+    }
+}

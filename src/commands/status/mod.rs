@@ -50,6 +50,7 @@ use crate::{
         login_failure::{LoginFailure, NoJwt},
         next_step::NextStep,
         observation::Observation,
+        pending_change::Doubt,
         record::RunRecord,
         repair::Goal,
         run_kind::RunKind,
@@ -365,14 +366,20 @@ async fn report_pending<C: Clock + 'static>(
     // A restart can make an unhealthy cluster worse.
     if is_outdated && assessment.problems.is_empty() {
         let apply = NextStep::run(
-            "To apply the configuration now",
+            if unknown.is_some() {
+                "To compare the configuration, and apply it if it differs"
+            } else {
+                "To apply the configuration now"
+            },
             Command::baoctl("upgrade rolling", cluster),
         );
-        status.advise(vec![if unknown.is_some() {
-            restart_anyway(cluster)
-        } else {
-            apply
-        }]);
+        status.advise(vec![
+            if matches!(pending.doubt(), Some(Doubt::Overwritten(_))) && unknown.is_some() {
+                restart_anyway(cluster)
+            } else {
+                apply
+            },
+        ]);
     }
     if let Some((why, _)) = unknown {
         assessment.notes.extend(all_respond.then_some(why));

@@ -123,6 +123,9 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             otherwise,
         } => (run, resumed, otherwise),
         Selection::Chosen(nothing) => {
+            if !request.dry_run {
+                Box::pin(pending::record_comparison(&session.kubernetes, &pending)).await;
+            }
             let unknown = pending::unknown(&pending, &cluster.reference);
             return Ok(without_run(request, show, cluster, nothing, unknown));
         }
@@ -208,9 +211,10 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     );
     let refused = refused(request, session, &plan, &findings)?;
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
-    if let Some(nothing) = otherwise
-        .filter(|_| (refused.is_some() || !has_consent) && review::lacks_only_flags(&findings))
-    {
+    if let Some(nothing) = otherwise.filter(|_| {
+        (refused.is_some() || !has_consent)
+            && review::lacks_only_flags(&findings, session.nodes.token_source().is_some())
+    }) {
         let unapplied = unapplied(request, session, &plan, &findings);
         return Ok(without_run(
             request,

@@ -8,6 +8,7 @@ use crate::model::{
     next_step::NextStep,
     observation::Observation,
     pending_change::{Difference, Doubt, LabelChanges, PendingChange, TemplateDifference},
+    server_details::ChartCopy,
     workload::Workload,
 };
 
@@ -123,17 +124,28 @@ impl Pending {
         found.map(|(it, _)| &it.pod)
     }
 
-    /// Whether a proposal changes a ConfigMap that the servers are only assumed to run.
+    /// The pods for which only their own file shows that nothing has changed.
+    pub(crate) fn newly_compared(&self) -> impl Iterator<Item = &PodRef> {
+        let found = self.0.iter().filter(|(it, change)| {
+            it.copy == ChartCopy::Current && *change == PendingChange::Nothing
+        });
+        found.map(|(it, _)| &it.pod)
+    }
+
+    /// Whether a proposal changes only a ConfigMap that the servers are merely assumed to run.
     pub(crate) fn may_be_revert(&self) -> bool {
-        self.0
-            .iter()
-            .any(|(it, _)| it.is_copy_denied && it.config.as_ref().is_ok_and(|it| !it.is_empty()))
+        self.0.iter().any(|(it, _)| {
+            it.copy == ChartCopy::Denied
+                && !matches!(it.template, TemplateDifference::Settings(_))
+                && it.config.as_ref().is_ok_and(|it| !it.is_empty())
+        })
     }
 
     /// Whether the user may not read a server's file, or update its labels.
     pub(crate) fn lacks_permission(&self) -> bool {
         self.0.iter().any(|(it, _)| {
-            it.is_copy_denied || matches!(it.template, TemplateDifference::ProtectedLabels(_))
+            it.copy == ChartCopy::Denied
+                || matches!(it.template, TemplateDifference::ProtectedLabels(_))
         })
     }
 }

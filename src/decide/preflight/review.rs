@@ -15,8 +15,9 @@ const ACCEPT_ONE_WAY: &str = "--accept-one-way";
 /// How many settings the answer names.
 const NAMED: usize = 8;
 
-/// Whether only a flag or a login keeps the restart from starting, if anything does.
-pub(crate) fn lacks_only_flags(findings: &[Finding]) -> bool {
+/// Whether only a flag or a login keeps the restart from starting, if anything does. A credential that
+/// does not work is a failure, because the user expects it to apply changes.
+pub(crate) fn lacks_only_flags(findings: &[Finding], has_credential: bool) -> bool {
     let mut causes = reported(findings)
         .into_iter()
         .map(|it| it.0)
@@ -24,13 +25,13 @@ pub(crate) fn lacks_only_flags(findings: &[Finding]) -> bool {
     causes.all(|it| {
         !it.missing_flags.is_empty()
             || it.id == check_id::BACKUP_SNAPSHOT
-            || check_id::OF_TOKEN.contains(&it.id.as_str())
+            || !has_credential && check_id::OF_TOKEN.contains(&it.id.as_str())
     })
 }
 
 /// Preflight must not fail where the upgrade only warns.
-pub(crate) fn warn_about_flags(findings: &mut [Finding]) {
-    if lacks_only_flags(findings) {
+pub(crate) fn warn_about_flags(findings: &mut [Finding], has_credential: bool) {
+    if lacks_only_flags(findings, has_credential) {
         for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
             finding.verdict = Verdict::Warn;
         }
@@ -71,24 +72,37 @@ pub(crate) fn skip_needless(pending: &Pending, findings: &mut [Finding]) {
     }
 }
 
-/// The advice to keep a setting of the live ConfigMap would be harmful if the servers never loaded it.
-pub(crate) fn allow_for_revert(pending: &Pending, findings: &mut [Finding]) {
+/// A difference from a ConfigMap that no upgrade has applied is no failure, because the proposal may
+/// be its revert. The upgrade compares the running files.
+pub(crate) fn allow_for_revert(pending: &Pending, servers: &[Server], findings: &mut [Finding]) {
+    let could_be_running = |it: &Server| {
+        it.seal_change().is_none()
+            && it
+                .reported
+                .as_ref()
+                .is_some_and(|reported| reported.storage == it.next.storage)
+            && it
+                .next
+                .data_location()
+                .is_some_and(|at| at.backing.is_persistent())
+    };
+    if !pending.may_be_revert() || !servers.iter().all(could_be_running) {
+        return;
+    }
     let compare = [
         check_id::WORKLOAD_STORAGE,
         check_id::CONFIG_SEAL,
         check_id::CONFIG_AUDIT,
     ];
-    for finding in findings.iter_mut().filter(|it| {
-        pending.may_be_revert() && it.verdict == Verdict::Fail && compare.contains(&it.id.as_str())
-    }) {
-        *finding = Finding::fail(
+    for finding in findings
+        .iter_mut()
+        .filter(|it| it.verdict == Verdict::Fail && compare.contains(&it.id.as_str()))
+    {
+        *finding = Finding::warn(
             &finding.id,
             format!("if the servers run the live ConfigMap: {}", finding.message),
         )
-        .remedy(
-            "If this change reverts one that the upgrade refused, apply it despite this result. \
-             Otherwise, keep the setting as it is",
-        );
+        .remedy("Apply this change only if it reverts one that the upgrade refused");
     }
 }
 
@@ -128,8 +142,20 @@ pub(crate) fn answer(
     findings: &[Finding],
 ) -> Finding {
     let (restarts, settings) = (pending.restarts(), pending.settings());
+    let warning = |id| {
+        findings
+            .iter()
+            .find(|it| it.id == id && it.verdict == Verdict::Warn)
+    };
+    let unheld = warning(check_id::CHART_STRATEGY).map(|_| {
+        "unless you pause first, Kubernetes restarts every server without checks".to_owned()
+    });
     if restarts == 0 {
-        return without_restart(pending);
+        let parts: Vec<String> = [without_restart(pending).message]
+            .into_iter()
+            .chain(unheld)
+            .collect();
+        return Finding::pass(check_id::CHART_BEHIND, parts.join("; "));
     }
     let mut parts = vec![format!(
         "{} {}, {} downtime",
@@ -159,6 +185,7 @@ pub(crate) fn answer(
     }
     if servers.iter().any(|it| it.next_seal() == Some(SHAMIR)) {
         parts.push("each restarted server needs the unseal keys".to_owned());
+        parts.extend(warning(check_id::SERVICE_NOT_READY_ADDRESSES).map(|it| it.message.clone()));
     }
     if is_irreversible {
         parts.push(format!("only a snapshot can return it to {}", run.from));
@@ -168,14 +195,16 @@ pub(crate) fn answer(
         .flat_map(|it| &it.missing_flags)
         .map(|it| {
             if it.starts_with("--snapshot") {
-                "--snapshot"
+                "--snapshot DIRECTORY"
             } else {
                 it
             }
         })
+        .chain(is_irreversible.then_some(ACCEPT_ONE_WAY))
         .collect();
     flags.sort_unstable();
     flags.dedup();
+    parts.extend(unheld);
     parts.extend((!flags.is_empty()).then(|| format!("the upgrade needs {}", flags.join(" "))));
     Finding::pass(check_id::CHART_BEHIND, parts.join("; "))
 }

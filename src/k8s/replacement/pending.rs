@@ -1,5 +1,6 @@
 //! Reads how each pod of a chart cluster differs from its replacement, and updates labels in place.
 
+use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{Pod, PodTemplateSpec},
@@ -19,7 +20,7 @@ use crate::{
         adapter::Kube,
         client::wire::{self, Patch},
         names::{CONTAINER, core_path},
-        server_config::{RenderedObjects, failed_read},
+        server_config::{COMPARED_AT, RenderedObjects, failed_read},
     },
     model::{
         cluster::Cluster,
@@ -102,10 +103,11 @@ impl<C: Clock + 'static> Kube<C> {
                 pod,
                 template,
                 config: of_config(server, details),
-                is_copy_denied: details
+                copy: details
                     .running
                     .as_ref()
-                    .is_some_and(|it| it.copy == ChartCopy::Denied),
+                    .map(|it| it.copy)
+                    .unwrap_or_default(),
                 is_config_newer: details
                     .running
                     .as_ref()
@@ -147,7 +149,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(specs)
     }
 
-    /// Gives a running pod these labels and this revision. The UID keeps the patch from a new pod.
+    /// Gives a running pod these labels and this revision.
     pub(crate) async fn relabel(
         &self,
         pod: &PodRef,
@@ -155,8 +157,33 @@ impl<C: Clock + 'static> Kube<C> {
         revision: &str,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let mut body = json!({ "metadata": { "uid": pod.uid, "labels": labels } });
-        body["metadata"]["labels"][REVISION] = json!(revision);
+        let mut metadata = json!({ "labels": labels });
+        metadata["labels"][REVISION] = json!(revision);
+        self.patch_pod_metadata(pod, metadata, mode).await
+    }
+
+    pub(crate) async fn mark_compared(
+        &self,
+        pod: &PodRef,
+        now: Timestamp,
+    ) -> Result<(), PortError> {
+        self.patch_pod_metadata(
+            pod,
+            json!({ "annotations": { COMPARED_AT: now } }),
+            WriteMode::Real,
+        )
+        .await
+    }
+
+    /// The UID keeps the patch from a new pod.
+    async fn patch_pod_metadata(
+        &self,
+        pod: &PodRef,
+        mut metadata: Value,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        metadata["uid"] = json!(pod.uid);
+        let body = json!({ "metadata": metadata });
         let path = core_path(&self.reference.namespace, "pods", pod.name.as_str());
         wire::patch::<Value>(
             &self.own,
@@ -262,7 +289,9 @@ fn of_config(server: &Server, details: &ServerDetails) -> Result<Vec<String>, Do
         ChartCopy::Outdated => whole(),
         ChartCopy::Denied => Err(Doubt::Denied(gap)),
         ChartCopy::Failed => Err(Doubt::Failed(gap)),
-        ChartCopy::Unneeded if server.changed_since_start.is_empty() => Err(Doubt::Hidden(gap)),
-        ChartCopy::Unneeded => Err(Doubt::Overwritten(gap)),
+        ChartCopy::Unneeded | ChartCopy::Current if server.changed_since_start.is_empty() => {
+            Err(Doubt::Hidden(gap))
+        }
+        ChartCopy::Unneeded | ChartCopy::Current => Err(Doubt::Overwritten(gap)),
     }
 }

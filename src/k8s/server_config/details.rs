@@ -101,6 +101,14 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
             details.read_timeout = details.read_timeout.max(Some(read_timeout(body)));
         }
     }
+    if let Some(level) = text_of(file, "log_level").filter(|it| !it.is_empty()) {
+        let known = [
+            "trace", "debug", "notice", "info", "warn", "warning", "err", "error",
+        ];
+        // A start script can replace a placeholder.
+        details.has_unknown_log_level =
+            level.bytes().all(|it| it.is_ascii_lowercase()) && !known.contains(&level.as_str());
+    }
     let joins = || labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
     details.joins_itself |= joins().next().is_some();
     let authorities = joins()

@@ -147,6 +147,10 @@ impl Launch<'_> {
                 found.lacks(Gap::Inaccessible(self.replaced(source)));
             }
         }
+        if found.details.has_unknown_log_level && !may_override_log_level(self.container) {
+            found.details.invalid_setting =
+                Some("log_level is not one of trace, debug, info, warn and error");
+        }
         let config = &mut found.config;
         env.override_files(config);
         let seal = config.seal.as_deref().unwrap_or_default();
@@ -302,6 +306,13 @@ impl Launch<'_> {
             _ => replaced,
         }));
     }
+}
+
+fn may_override_log_level(server: &Container) -> bool {
+    let words = server.command.iter().chain(&server.args).flatten();
+    let mut texts = words.chain(server.env.iter().flatten().map(|it| &it.name));
+    server.env_from.iter().flatten().next().is_some()
+        || texts.any(|it| it.contains("-log-level") || it.contains("_LOG_LEVEL"))
 }
 
 /// Returns the value of each `-config` flag, or the chart's default file if there is none. The

@@ -37,6 +37,7 @@ use self::{
 };
 pub(super) use self::{
     launch::{CHART_COPY, CHART_PLACEHOLDERS, Generated, rendered_by_operator},
+    running::COMPARED_AT,
     sources::{Source, failed_read},
     trial::{ConfigInput, RealConfig, chart_inputs},
 };

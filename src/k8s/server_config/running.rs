@@ -14,19 +14,20 @@ use crate::{
     ports::{Clock, Inspection, PortError},
 };
 
-/// When baoctl last gave this pod a revision. It does so only after it has found the configuration
-/// unchanged, which a user who may not read the container's copy cannot find out.
+pub(in crate::k8s) const COMPARED_AT: &str = "baoctl.openbao.org/config-compared-at";
+
+/// When baoctl last gave this pod a revision or [`COMPARED_AT`]. It does so only after it has found
+/// the configuration unchanged, which a user who may not read the container's copy cannot find out.
 pub(super) fn last_compared(pod: &Pod) -> Option<Timestamp> {
     let mut own = pod
         .managed_fields()
         .iter()
         .filter(|it| it.manager.as_deref() == Some(MANAGER));
     own.find_map(|entry| {
-        entry
-            .fields_v1
-            .as_ref()?
-            .0
-            .pointer("/f:metadata/f:labels/f:controller-revision-hash")?;
+        let metadata = &entry.fields_v1.as_ref()?.0["f:metadata"];
+        metadata["f:labels"]
+            .get("f:controller-revision-hash")
+            .or(metadata["f:annotations"].get(format!("f:{COMPARED_AT}")))?;
         Some(entry.time.as_ref()?.0)
     })
 }
@@ -90,6 +91,8 @@ impl<C: Clock + 'static> Kube<C> {
                 found = describe(None, None);
             } else if found.needs_copy && has_failed {
                 found.details.copy = ChartCopy::Failed;
+            } else if !found.needs_copy && describe(server.started, None).needs_copy {
+                found.details.copy = ChartCopy::Current;
             }
             found
         } else {

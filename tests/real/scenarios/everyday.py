@@ -72,7 +72,7 @@ class Pipeline:
         self.snapshots.mkdir()
         text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ")
         text = text.replace("$OPENBAO_CA", str(ca_file(ctx, cluster))).replace("$SNAPSHOTS", str(self.snapshots))
-        self._upgrade, self._check = (shlex.split(it.split(" -o ")[0]) for it in re.findall(r"- baoctl (.*)", text))
+        self._upgrade, self._check = (shlex.split(it) for it in re.findall(r"- baoctl (.*)", text))
         writer, reader = re.findall(r"Role from `baoctl (.*?)`", text)
         policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
         read_only = re.sub(r'path "sys/(step-down|storage/raft/snapshot)" \{.*?\}', "", policy, flags=re.DOTALL)
@@ -122,14 +122,12 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
         error = str(pipeline.upgrade(*flags).finish(3).result["error"])
         for text in (answer, error):
             check(commit.refusal in text and "--ignore-check" not in text.replace(commit.refusal, ""), text)
-        # The read-only Role cannot tell the revert of a Raft path from a move.
-        is_ambiguous = "raft_path" in commit.values
-        revert = pipeline.review(before, expect=3 if is_ambiguous else 0)
-        check(("apply it despite" if is_ambiguous else "The upgrade restarts") in revert, revert)
+        revert = pipeline.review(before)
+        check("The upgrade restarts" in revert, revert)
         cluster.helm_upgrade(**{name: getattr(before, name) for name in commit.values})
     else:
         cost = "needs the unseal keys" if before.shamir else "the only server, with downtime"
-        check((cost if commit.restarts else "restarts no server") in answer, answer)
+        check((cost if commit.restarts else "restarts no server") in answer and "revert" not in answer, answer)
     if commit.is_killed:
         pipeline.upgrade(*flags, kill_at=on("podReplaced")).finish(-9)
     run = pipeline.upgrade(*flags).finish()
@@ -185,18 +183,34 @@ def released_pipeline(ctx: Context) -> Entry:
 
     cluster.helm_upgrade(**_LOG_LEVEL.values)
     complete = _printed(pipeline.upgrade().finish(), "upgrade")
+    Baoctl(ctx, *complete, **{**pipeline.writer, "environment": {"BAO_TOKEN": "s.expired"}}).finish(3)
     check(pod_uids(cluster) == pods, "the server restarted without consent")
     run = Baoctl(ctx, *complete, **pipeline.writer).finish()
     _check_applied(cluster)
     return entry(FROM, FROM, [run], replicas=1)
 
 
+def scale_up(ctx: Context) -> Entry:
+    """A commit that only adds servers passes both jobs, and restarts nothing."""
+    pipeline = _pipeline(ctx, replicas=1, retry_join=(0,))
+    cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
+    answer = pipeline.review(replace(cluster.values, replicas=3))
+    check("restarts no server" in answer and "Fix " not in answer, answer)
+    cluster.helm_upgrade(replicas=3)
+    run = pipeline.upgrade().finish()
+    check(pods.items() <= pod_uids(cluster).items(), "the first server restarted")
+    _check_applied(cluster)
+    return entry(FROM, FROM, [run])
+
+
 def correction(ctx: Context) -> Entry:
     """A setting that only a server rejects halts the run, and the revert replaces only that server."""
     pipeline = _pipeline(ctx, policy="Parallel")
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
-    cluster.helm_upgrade(extra_config=_BASE + 'log_level = "loud"')
-    broken = pipeline.upgrade().finish(5).result["halt"]["pod"]
+    cluster.helm_upgrade(extra_config=_BASE + 'log_format = "loud"')
+    halt = pipeline.upgrade().finish(5).result["halt"]
+    broken = halt["pod"]
+    check("unknown log format" in str(halt) and "correct or revert" in str(halt), f"no cause or remedy: {halt}")
     pipeline.review(replace(cluster.values, extra_config=_BASE))
     cluster.helm_upgrade(extra_config=_BASE)
     run = pipeline.upgrade().finish()
@@ -225,5 +239,6 @@ SCENARIOS = [
     Scenario(
         "everyday-released", Stage.CHART, "a pipeline of 0.5.0 gets the Role and flag that it lacks", released_pipeline
     ),
+    Scenario("everyday-scale-up", Stage.CHART, "one server becomes three", scale_up),
     Scenario("everyday-correction", Stage.CHART, "a fatal setting is reverted", correction),
 ]

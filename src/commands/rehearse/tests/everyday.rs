@@ -186,7 +186,11 @@ fn a_command_without_the_flags_for_a_new_configuration_succeeds_and_prints_them(
 #[test]
 fn a_configuration_that_cannot_start_is_refused_with_its_cause() {
     let url = "listener \"tcp\" { cluster_address = \"https://HOSTNAME:8201\" }";
-    for (line, cause) in [("}", "invalid syntax"), (url, "cluster_address is a URL")] {
+    for (line, cause) in [
+        ("}", "invalid syntax"),
+        (url, "cluster_address is a URL"),
+        ("log_level = \"verbose\"", "log_level"),
+    ] {
         let mut cluster = pipeline(1, "");
         let before = append(&cluster, line);
         assert_eq!(cluster.paste(UPGRADE), REFUSED);
@@ -333,4 +337,22 @@ fn a_directory_gets_a_new_snapshot_for_each_run_that_restarts_a_server() {
         assert_eq!(directory.read_dir().expect("the directory").count(), files);
     }
     fs::remove_dir_all(directory).expect("removed");
+}
+
+#[test]
+fn the_answer_names_the_restarts_of_a_rollout_that_is_not_held() {
+    let mut cluster = installed(3, "");
+    cluster.world.lock().use_rolling_update(None);
+    cluster.wait(Duration::from_secs(5));
+    let bumped = object(&cluster, Kind::StatefulSet, "prod")
+        .to_string()
+        .replace("0.29.2", "0.30.0");
+    for is_held in [false, true] {
+        let findings = cluster.preflight_findings(CHECK, Some(&bumped));
+        assert_eq!(
+            remark::answer(&findings).any(|it| it.contains("Kubernetes restarts")),
+            !is_held
+        );
+        cluster.request_pause();
+    }
 }
