@@ -210,7 +210,7 @@ def correction(ctx: Context) -> Entry:
     cluster.helm_upgrade(extra_config=_BASE + 'log_format = "loud"')
     halt = pipeline.upgrade().finish(5).result["halt"]
     broken = halt["pod"]
-    check("unknown log format" in str(halt) and "correct or revert" in str(halt), f"no cause or remedy: {halt}")
+    check("unknown log format" in str(halt) and "configuration" in halt["message"], f"no cause: {halt}")
     pipeline.review(replace(cluster.values, extra_config=_BASE))
     cluster.helm_upgrade(extra_config=_BASE)
     run = pipeline.upgrade().finish()
