@@ -21,7 +21,12 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         .partition(|case| !is_step(case) && case.suite != "baoctl");
     let mut text = format!("### baoctl: {}\n", title(document));
     // Writing to a String cannot fail.
-    let has_answer = matches!(document, Document::PreflightReport(it) if it.error.is_none() && remark::answer(&it.findings).next().is_some());
+    let has_answer = match document {
+        Document::PreflightReport(it) => {
+            it.error.is_none() && remark::answer(&it.findings).next().is_some()
+        }
+        _ => false,
+    };
     if let Some(command) = rest
         .iter()
         .find(|case| case.suite == "baoctl" && !has_answer)
