@@ -187,10 +187,10 @@ mod tests {
         };
         example.pass(ELECTION);
         let pod = example.voters().pods[2].clone();
-        example
-            .history
-            .stranded
-            .read_failure(&pod, &["unknown log level: verbose".to_owned()]);
+        example.history.stranded.read_failure(
+            &pod,
+            &["Error parsing the environment variable BAO_UI".to_owned()],
+        );
         assert!(
             matches!(decided(&example, &[0, 2]), Some(Decision::Act(Action::Release { pod: it, .. })) if it == pod.pod)
         );

@@ -275,7 +275,7 @@ def corrected_crash(ctx: Context, version: str) -> Entry:
     """The only server exits with an error that baoctl does not know. The corrected values have `version`."""
     cluster = installed(ctx, VERSION, NEWER, replicas=1)
     user, resume = Maintainer(ctx, cluster), ["baoctl", "resume", *ON]
-    cluster.helm_upgrade(image_of(NEWER), environment=(("BAO_LOG_LEVEL", "verbose"),))
+    cluster.helm_upgrade(image_of(NEWER), environment=(("BAO_UI", "maybe"),))
     user.baoctl([*_UPGRADE, "--no-trial", "--allow-downtime", "--accept-one-way", "--snapshot", "s.snap"], UNHEALTHY)
     cluster.helm_upgrade(image_of(version), environment=())
     if version == VERSION:
