@@ -5,7 +5,7 @@ use std::{borrow::Cow, collections::BTreeSet};
 use super::{clusters::joined, pending_change, servers::Context};
 use crate::{
     decide::facts::{
-        leadership,
+        image_version, leadership,
         maintenance::{self, GUIDE},
         unseal,
     },
@@ -81,10 +81,12 @@ pub(super) fn pending_change(context: Context<'_>) -> Option<Problem> {
     let revert = "Unless you are migrating the seal, restart no pod, and revert that change in \
                   the Helm values";
     let trial = (*from == SHAMIR).then(|| {
-        NextStep::run(
-            format!("To migrate, read {GUIDE}, and try the new seal"),
-            Command::baoctl("preflight", cluster).arg("--trial"),
-        )
+        context.upgrade_first().unwrap_or_else(|| {
+            NextStep::run(
+                format!("To migrate, read {GUIDE}, and try the new seal"),
+                Command::baoctl("preflight", cluster).arg("--trial"),
+            )
+        })
     });
     Some(
         Problem::new(ProblemId::SealChange, message)
@@ -127,16 +129,31 @@ impl Context<'_> {
                 "To keep the previous seal, revert its stanza and restart this pod. That works \
                  until a server with the new seal has led",
             ),
-            NextStep::run(
-                "An interrupted migration can make the data unreadable, so keep a snapshot or a \
-                 copy of a volume. To migrate, run this once for each key",
-                command,
-            ),
+            self.upgrade_first().unwrap_or_else(|| {
+                NextStep::run(
+                    "An interrupted migration can make the data unreadable, so keep a snapshot or \
+                     a copy of a volume. To migrate, run this once for each key",
+                    command,
+                )
+            }),
             NextStep::note(format!(
                 "If it rejects your keys, restart no server, and read \"If a migration fails\" in \
                  {GUIDE}"
             )),
         ]))
+    }
+
+    /// The step that replaces those of a migration, if a server's version has no remedy for its failure.
+    fn upgrade_first(self) -> Option<NextStep> {
+        let oldest = maintenance::oldest_for_seal_migration();
+        let pods = self.observed.workloads().flat_map(|it| &it.pods);
+        let version = pods
+            .filter_map(|it| image_version::of_pod(it, self.observed))
+            .find(|it| *it < oldest)?;
+        Some(NextStep::note(format!(
+            "Do not migrate the seal on {version}, where only a snapshot can undo a failure. \
+             Revert the seal stanza, and upgrade to {oldest} or later first"
+        )))
     }
 
     /// Whether a restarted server would have auto-unseal.
@@ -186,6 +203,14 @@ impl Context<'_> {
         let rotation = leadership::followed(self.observed)
             .filter(|it| it != pod)
             .map(|leader| {
+                let oldest = maintenance::oldest_for_seal_migration();
+                let reported = self.observed.node(&leader).and_then(NodeView::version);
+                if reported.is_none_or(|it| *it < oldest) {
+                    return NextStep::note(format!(
+                        "Keep {leader} running, and do not rotate its root key: before OpenBao \
+                         {oldest}, that destroys the unseal keys"
+                    ));
+                }
                 NextStep::run(
                     format!("While {leader} still leads, store a new root key with the old seal"),
                     Command::new("bao", "write -f sys/rotate/root"),
@@ -309,6 +334,7 @@ impl Context<'_> {
                 maintenance::step_down(),
             ),
         };
+        let step = self.upgrade_first().unwrap_or(step);
         old.contains(&leader).then(|| {
             (
                 format!(

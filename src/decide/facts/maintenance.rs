@@ -1,6 +1,6 @@
 //! What the advice for planned maintenance shares.
 
-use crate::model::{command::Command, names::ClusterRef, next_step::NextStep};
+use crate::model::{command::Command, names::ClusterRef, next_step::NextStep, version::Version};
 
 /// The page of the manual that has the procedures.
 pub(crate) const GUIDE: &str = "docs/guides/maintenance.md";
@@ -17,4 +17,10 @@ pub(crate) fn snapshot(cluster: &ClusterRef, change: &str) -> NextStep {
         "In a directory outside your chart and your Git work tree, save a snapshot",
         command,
     )
+}
+
+/// Before this version, the remedy for a failed seal migration also replaces the Shamir key, and
+/// returns no shares (openbao#2613).
+pub(crate) fn oldest_for_seal_migration() -> Version {
+    Version::new(2, 5, 2)
 }

@@ -42,7 +42,17 @@ fn obstacle(
     let is_tried = findings
         .iter()
         .any(|it| it.id == check_id::TRIAL_SERVER && it.verdict == Verdict::Pass);
-    Some(if run.from != run.target.version {
+    let oldest = maintenance::oldest_for_seal_migration();
+    let has_run = findings.iter().any(|it| {
+        it.id == check_id::TRIAL_SERVER && matches!(it.verdict, Verdict::Warn | Verdict::Fail)
+    });
+    Some(if run.from < oldest {
+        format!(
+            "upgrade to {oldest} or later with the present seal. On {}, only a snapshot can undo \
+             a failed migration",
+            run.from
+        )
+    } else if run.from != run.target.version {
         format!("keep the image at {}", run.from)
     } else if survey.observed.voters.known()?.partition().is_some() {
         "set server.updateStrategyType to OnDelete".to_owned()
@@ -54,6 +64,12 @@ fn obstacle(
         "roll out a change that disables the liveness probe, which working servers fail during a \
          migration"
             .to_owned()
+    } else if has_run {
+        format!(
+            "make {} pass. It uses the live ServiceAccount, Secrets and network rules, so apply \
+             those without the seal stanza, and repeat this command",
+            check_id::TRIAL_SERVER
+        )
     } else if let Some(other) = findings
         .iter()
         .find(|it| it.verdict.stops() && it.id != check_id::CONFIG_SEAL)

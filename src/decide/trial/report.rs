@@ -6,6 +6,7 @@ use super::coverage::{self, listed};
 use crate::model::{
     check_id,
     command::Command,
+    destination::Purpose,
     finding::Finding,
     names::ClusterRef,
     next_step::NextStep,
@@ -220,7 +221,16 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
             } else {
                 ""
             };
-            (shown.to_owned(), true)
+            let service = design
+                .destinations
+                .iter()
+                .find(|it| it.destination.purpose == Purpose::Seal);
+            let unproven =
+                service.filter(|_| assignment.leaves_shamir && !coverage::proves_seal(design));
+            untried.extend(unproven.zip(design.restriction.as_ref()).map(|(it, why)| {
+                format!("whether a real server reaches {} ({why})", it.destination)
+            }));
+            (shown.to_owned(), unproven.is_none())
         }
         Data::NotLoaded(why) => {
             untried.push(format!(

@@ -182,3 +182,16 @@ fn a_seal_migration_in_the_wrong_order_is_reverted_without_losing_a_pod() {
         &["migration complete"],
     );
 }
+
+#[test]
+fn neither_a_seal_migration_nor_its_remedy_is_suggested_before_2_5_2() {
+    for (patch, is_suggested) in [(1, false), (2, true)] {
+        let mut case = Case::migrating(&[1, 2], false);
+        case.health(0).version = Some(Version::new(2, 5, patch));
+        assert_eq!(case.problems().1.contains("step-down"), is_suggested);
+        case.evidence
+            .migration_logs
+            .insert(pod(1), vec!["seal migration initiated".to_owned()]);
+        assert_eq!(case.problems().1.contains("sys/rotate/root"), is_suggested);
+    }
+}
