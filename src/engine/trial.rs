@@ -128,7 +128,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             }
         };
         if is_shared {
-            verdict::of_shared(symptom, server, self.assignment.has_spare)
+            verdict::of_shared(symptom, server, self.pod.design(), self.assignment)
         } else {
             Outcome::Failed(symptom)
         }
@@ -280,16 +280,16 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                 pod_failure::class(&pod).map(|_| failing_since.unwrap_or(self.clock.monotonic()));
             let failing = failing_since.map(|it| self.since(it)).unwrap_or_default();
             if let Some(mut outcome) = verdict::of_pod(&pod, design, failing, self.since(began)) {
-                if let (Outcome::NotRun(why), Some((name, _))) =
-                    (&mut outcome, verdict::failed_init_container(&pod))
-                {
+                if let Some((name, _)) = verdict::failed_init_container(&pod) {
                     let lines = self
                         .request(async { Ok(self.pod.init_log(name).await) })
                         .await;
-                    *why = format!(
-                        "{why} ({})",
-                        log::last_messages(&lines.unwrap_or_default()).join(" ")
-                    );
+                    let error = log::last_messages(&lines.unwrap_or_default()).join(" ");
+                    match &mut outcome {
+                        Outcome::NotRun(why) => *why = format!("{why} ({error})"),
+                        Outcome::Failed(symptom) => symptom.evidence.push(error),
+                        Outcome::Passed(_) | Outcome::Outdated(_) => {}
+                    }
                 }
                 return Err(Early::Judged(outcome));
             }

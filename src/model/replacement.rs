@@ -13,6 +13,8 @@ pub(crate) struct Replacement {
     /// Describes a quota that has no room for it, even without the running pod.
     pub(crate) exceeded_quota: Option<String>,
     pub(crate) scheduling: Scheduling,
+    /// A container that gets both `runAsNonRoot` and user 0, which the kubelet always rejects.
+    pub(crate) forbidden_root: Option<String>,
 }
 
 /// The result of a dry run, which baoctl's user sends instead of the StatefulSet controller.

@@ -91,6 +91,10 @@ pub(crate) struct PassedTrial {
 pub(crate) struct Design {
     pub(crate) pod: String,
     pub(crate) init_containers: Vec<String>,
+    /// Those of them that lack a volume's contents or a sidecar that they have in a server's pod.
+    pub(crate) incomplete_init_containers: Vec<String>,
+    /// A container that is left out, although it can write files for the server.
+    pub(crate) omitted_supplier: Option<String>,
     /// The paths of the audit devices that send their entries to another program.
     pub(crate) audit_sinks: Vec<String>,
     /// The outcome, if it is already known.

@@ -92,7 +92,22 @@ pub(crate) fn worst(all: &[Replacement], situation: Situation) -> Option<(&PodNa
             )
             .remedy("Raise the quota, or lower the pod's requests and limits")
         });
+        let root = it.forbidden_root.as_ref().map(|name| {
+            Finding::fail(
+                ID,
+                format!(
+                    "the replacement of {} would not start: container {name} has runAsUser 0, and \
+                     runAsNonRoot applies to it",
+                    it.pod
+                ),
+            )
+            .remedy(
+                "Set runAsNonRoot to false in that container's securityContext, or use another \
+                 user",
+            )
+        });
         [
+            root,
             admission(it, situation),
             quota,
             scheduling(it, situation),
@@ -260,6 +275,7 @@ mod tests {
             changes: Vec::new(),
             probes: Vec::new(),
             exceeded_quota: None,
+            forbidden_root: None,
             admission,
             scheduling,
         }];

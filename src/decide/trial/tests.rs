@@ -184,7 +184,15 @@ fn a_control_counts_only_if_it_fails_for_the_same_reason() {
 fn without_a_spare_server_a_shared_failure_needs_evidence_from_the_running_one() {
     let is_refused = |server, has_spare| {
         matches!(
-            verdict::of_shared(symptom("denied"), server, has_spare),
+            verdict::of_shared(
+                symptom("denied"),
+                server,
+                &Design::default(),
+                &Assignment {
+                    has_spare,
+                    ..Assignment::new(Reason::Requested)
+                }
+            ),
             Outcome::Failed(_)
         )
     };
@@ -376,4 +384,24 @@ fn a_trial_passes_only_for_what_it_has_tried() {
     assert_eq!(verdicts(&not_run, &design, &assignment), [Warn, Fail]);
     design.unchecked_devices.insert("log/".to_owned());
     assert_eq!(verdicts(&loaded, &design, &assignment).last(), Some(&Fail));
+}
+
+#[test]
+fn without_a_change_only_a_known_difference_excuses_a_failure() {
+    let mut design = Design {
+        omitted_supplier: Some("ca".to_owned()),
+        ..Design::default()
+    };
+    design.unchanged.image = true;
+    let assignment = Assignment {
+        has_spare: true,
+        ..Assignment::new(Reason::Requested)
+    };
+    for (error, fails) in [
+        ("Code: 403", true),
+        ("x509: certificate signed by unknown authority", false),
+    ] {
+        let outcome = verdict::of_shared(symptom(error), Witness::Unknown, &design, &assignment);
+        assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
+    }
 }

@@ -10,7 +10,10 @@ use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
         change::Aspect,
-        trial::{Control, Design, Outcome, Route, Stage, Symptom, Witness, is_only_occupied},
+        trial::{
+            Assignment, Control, Design, Outcome, Reason, Route, Stage, Symptom, Witness,
+            is_only_occupied,
+        },
         workload::{ContainerState, Pod},
     },
 };
@@ -126,9 +129,28 @@ pub(crate) fn is_same(trial: &Symptom, control: &Symptom, kind: Control) -> bool
 }
 
 /// Judges a failure that the running image and configuration have too.
-pub(crate) fn of_shared(mut symptom: Symptom, server: Witness, has_spare: bool) -> Outcome {
+pub(crate) fn of_shared(
+    mut symptom: Symptom,
+    server: Witness,
+    design: &Design,
+    assignment: &Assignment,
+) -> Outcome {
     const SHARED: &str = "with the running image and configuration too";
-    if has_spare || server == Witness::Has {
+    let error = symptom.evidence.join(" ");
+    if let Some(name) = design
+        .omitted_supplier
+        .as_ref()
+        .filter(|_| error.contains("signed by unknown authority"))
+    {
+        return Outcome::NotRun(format!(
+            "it lacks container {name}, which can supply a CA, and fails {SHARED} ({error})"
+        ));
+    }
+    // Such a trial asks whether any server can restart, which a spare one does not change.
+    let tries_restart = assignment.reason == Reason::Requested
+        && design.unchanged.image
+        && design.changes.is_empty();
+    if assignment.has_spare && !tries_restart || server == Witness::Has {
         return Outcome::NotRun(format!(
             "it fails {SHARED}, so the change is not the cause ({})",
             symptom.evidence.join(" ")
@@ -180,10 +202,27 @@ pub(crate) fn of_pod(
 ) -> Option<Outcome> {
     let limit = |why: String| Some(Outcome::NotRun(why));
     if let Some((name, code)) = failed_init_container(pod) {
-        return limit(format!(
-            "init container {name} exits with code {code}, possibly because the pod has no claims \
-             or sidecars"
-        ));
+        let what = format!("init container {name} exits with code {code}");
+        let is_incomplete = design
+            .incomplete_init_containers
+            .iter()
+            .any(|it| it == name);
+        let route = if design.is_fenced {
+            Route::Network
+        } else {
+            Route::Any
+        };
+        let excuse = is_incomplete
+            .then_some("the pod has no claims or sidecars")
+            .or_else(|| difference(design, route));
+        return Some(match excuse {
+            Some(why) => Outcome::NotRun(format!("{what}, possibly because {why}")),
+            None => Outcome::Failed(Symptom {
+                stage: Stage::Pod,
+                what,
+                evidence: Vec::new(),
+            }),
+        });
     }
     let state = pod_failure::to_blame(pod).map_or(&pod.container, |it| &it.state);
     let message = match (state, &pod.unschedulable, pod_failure::from_events(pod)) {

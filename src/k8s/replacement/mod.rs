@@ -32,6 +32,7 @@ use super::{
     server_config::RenderedObjects,
 };
 use crate::{
+    k8s::client::errors::clean,
     model::{
         change::Change,
         evidence::PodDetails,
@@ -73,6 +74,21 @@ fn revision(pod: &Pod) -> &str {
     pod.labels()
         .get(manifest::REVISION)
         .map_or("", String::as_str)
+}
+
+fn forbidden_root(pod: &Pod) -> Option<String> {
+    let spec = pod.spec.as_ref()?;
+    let shared = spec.security_context.clone().unwrap_or_default();
+    spec.init_containers
+        .iter()
+        .flatten()
+        .chain(&spec.containers)
+        .find_map(|it| {
+            let own = it.security_context.clone().unwrap_or_default();
+            (own.run_as_non_root.or(shared.run_as_non_root)?
+                && own.run_as_user.or(shared.run_as_user)? == 0)
+                .then(|| clean(&it.name))
+        })
 }
 
 /// Returns `None` if the user may not send the request.
@@ -146,6 +162,9 @@ impl<C: Clock + 'static> Kube<C> {
                     &quotas,
                 )?,
                 scheduling: Box::pin(self.scheduling(&pair, node)).await?,
+                // If the running template has that pair too, admission corrects it.
+                forbidden_root: forbidden_root(&after)
+                    .filter(|_| forbidden_root(&before).is_none()),
                 admission: dry_run.admission,
                 changes: compared.changes,
                 probes: compared.probes,

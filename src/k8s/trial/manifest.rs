@@ -187,6 +187,26 @@ impl<'a> Selection<'a> {
         all.map(|it| clean(&it.mount_path)).collect()
     }
 
+    /// Whether an init container lacks something that it has in a server's pod.
+    fn is_incomplete(&self, container: &Container) -> bool {
+        let earlier = self
+            .spec
+            .init_containers
+            .iter()
+            .flatten()
+            .take_while(|it| *it != container);
+        let mut omitted = earlier.filter(|it| !self.init_containers.contains(it));
+        self.replaced_volumes()
+            .any(|it| mounts(container, &it.name))
+            || omitted.any(|it| is_sidecar(it) || self.share_directory(it, container))
+    }
+
+    fn share_directory(&self, one: &Container, other: &Container) -> bool {
+        self.volumes
+            .iter()
+            .any(|it| it.empty_dir.is_some() && mounts(one, &it.name) && mounts(other, &it.name))
+    }
+
     fn omitted(&self) -> Vec<String> {
         let containers = self
             .omitted_containers()
@@ -223,6 +243,16 @@ impl<'a> Selection<'a> {
                 .iter()
                 .map(|it| clean(&it.name))
                 .collect(),
+            incomplete_init_containers: self
+                .init_containers
+                .iter()
+                .filter(|it| self.is_incomplete(it))
+                .map(|it| clean(&it.name))
+                .collect(),
+            omitted_supplier: self
+                .omitted_containers()
+                .find(|it| self.share_directory(it, self.server))
+                .map(|it| clean(&it.name)),
             empty_directories: self.empty_directories(),
             isolation: self.isolation(),
             omitted: self.omitted(),

@@ -10,18 +10,19 @@ from fixture.pod_webhook import like_openshift, mutating_pods
 from fixture.transit import transit_seal
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Scenario, Stage, entry, image_of
+from .base import NAMESPACE, Scenario, Stage, check, entry, image_of
 from .chart import served
 from .chart_case import Entry, check_secret
 from .rest import pod_uids
 from .restarted import renewed
 from .seals import stanza
-from .service_case import check_mentions
+from .service_case import check_mentions, serves_every_request
 from .trial_case import (
     DOWNTIME,
     IRREVERSIBLE,
     NEW,
     OLD,
+    REPLACEMENT,
     RESTART,
     Tried,
     enforce_pod_security,
@@ -119,7 +120,28 @@ def lost_dependencies(ctx: Context) -> Entry:
     return entry(OLD, OLD, replicas=1, exit_code=0)
 
 
+def init_containers(ctx: Context) -> Entry:
+    """The only server keeps running until its new init container can succeed."""
+    config = f'plugin_directory = "{PLUGIN_DIRECTORY}"\n'
+    user = Tried(ctx, to=OLD, replicas=1, plugin_volume=True, extra_config=config)
+    cluster, before = user.cluster, pod_uids(user.cluster)
+    mount = {"name": "plugins", "mountPath": PLUGIN_DIRECTORY}
+    working = {"name": "download", "image": image_of(OLD), "command": ["true"], "volumeMounts": [mount]}
+    with untouched(cluster):
+        cluster.helm_upgrade(init_containers=({**working, "command": ["sh", "-c", "echo 404 Not Found; exit 1"]},))
+        user.refused("trial.server", "404 Not Found", DOWNTIME)
+        cluster.helm_upgrade(init_containers=({**working, "securityContext": {"runAsUser": 0}},))
+        user.refused(REPLACEMENT, "runAsNonRoot", DOWNTIME)
+        check(all(serves_every_request(cluster, it) for it in ("prod", "prod-active")), "a Service fails requests")
+    cluster.helm_upgrade(init_containers=({**working, "securityContext": {"runAsUser": 0, "runAsNonRoot": False}},))
+    user.upgrade(DOWNTIME)
+    renewed(before, cluster)
+    check_secret(cluster)
+    return entry(OLD, OLD, replicas=1, exit_code=0)
+
+
 SCENARIOS = [
+    Scenario("trial-init-containers", Stage.TRIAL, "a new init container fails, or may not run", init_containers),
     Scenario("trial-blocked", Stage.TRIAL, "NetworkPolicies block only the trial", blocked, nodes=3),
     Scenario("trial-firewall", Stage.TRIAL, "a plugin registry blocks only the trial", firewall, needs_plugins=True),
     Scenario("trial-openshift", Stage.TRIAL, "admission treats the trial and the server differently", openshift),
