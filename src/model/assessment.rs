@@ -26,7 +26,7 @@ pub(crate) struct Assessment {
     pub(crate) before_drain: Option<NextStep>,
     /// Why the servers of lost nodes may have nowhere to start.
     #[serde(skip)]
-    pub(crate) node_shortage: Option<String>,
+    pub(crate) node_shortage: Option<NodeShortage>,
     /// The leader and the quorum, counting only the voters that replicate.
     #[serde(skip)]
     pub(crate) health: ClusterHealth,
@@ -42,6 +42,13 @@ pub(crate) struct Assessment {
     /// Whether a server would lose its volume if its pod stopped, because its claim is being deleted.
     #[serde(skip)]
     pub(crate) has_endangered_volume: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct NodeShortage {
+    pub(crate) advice: String,
+    /// How many pods would stay Pending, if every node was read.
+    pub(crate) pending: Option<usize>,
 }
 
 /// The logs show that a newer version has led.

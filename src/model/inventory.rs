@@ -68,6 +68,13 @@ impl Inventory {
         all.min().unwrap_or(Reach::Unknown)
     }
 
+    /// Whether a new claim on another node is certain not to get the files of this volume.
+    pub(crate) fn cannot_return(&self, volume: Option<&String>) -> bool {
+        volume
+            .and_then(|it| self.volumes.get(it))
+            .is_some_and(|it| it.reach == Reach::OneNode || it.is_dedicated)
+    }
+
     /// Whether it is known that no claim uses the storage of this volume.
     pub(crate) fn is_unused(&self, volume: &str) -> bool {
         let differs = |claim: &Claim, old: &PersistentVolume| {
@@ -98,6 +105,8 @@ pub(crate) struct PersistentVolume {
     pub(crate) reach: Reach,
     /// Identifies the storage, as a path. Two volumes can have the same directory.
     pub(crate) source: String,
+    /// Whether the storage was created for this volume alone, so that no later claim is given it.
+    pub(crate) is_dedicated: bool,
     pub(crate) is_retained: bool,
     /// Whether the object disappears once it is no longer bound.
     pub(crate) is_deleting: bool,

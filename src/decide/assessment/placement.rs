@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{clusters::joined, servers::Context};
 use crate::model::{
-    assessment::{ProblemId, Role, Server},
+    assessment::{NodeShortage, ProblemId, Role, Server},
     names::PodName,
     placement::NodeDetails,
     raft::quorum,
@@ -60,7 +60,7 @@ pub(super) fn majority(servers: &[Server], context: Context<'_>) -> Option<Strin
 }
 
 /// Says that the servers of lost nodes need another node, unless enough free ones are known.
-pub(super) fn shortage(servers: &[Server], context: Context<'_>) -> Option<String> {
+pub(super) fn shortage(servers: &[Server], context: Context<'_>) -> Option<NodeShortage> {
     let lost = servers
         .iter()
         .filter(|it| it.condition == Some(ProblemId::NodeLost));
@@ -84,8 +84,15 @@ pub(super) fn shortage(servers: &[Server], context: Context<'_>) -> Option<Strin
     } else {
         ""
     };
-    Some(format!(
-        "To move or replace {}, each pod needs another node{kind}. {remedy}",
-        joined(&lost)
-    ))
+    Some(NodeShortage {
+        pending: context
+            .evidence
+            .nodes
+            .is_complete
+            .then(|| lost.len() - free.len()),
+        advice: format!(
+            "To move or replace {}, each pod needs another node{kind}. {remedy}",
+            joined(&lost)
+        ),
+    })
 }

@@ -30,7 +30,10 @@ pub(crate) fn remedies(
         .filter(|_| needs_absent_voters(assessment, observed) && !members::are_changing(observed));
     let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
     let warning = pending_change::of_image(observed).filter(|_| scale.is_some() || moves.is_some());
-    let shortage = assessment.node_shortage.as_ref().map(NextStep::note);
+    let shortage = assessment
+        .node_shortage
+        .as_ref()
+        .map(|it| NextStep::note(&it.advice));
     let steps: Vec<NextStep> = warning
         .into_iter()
         .chain(scale)

@@ -102,6 +102,7 @@ fn request(template: &core::PersistentVolumeClaim) -> Capacity {
 
 fn parse(volume: core::PersistentVolume, namespace: &str) -> PersistentVolume {
     let (name, spec) = (volume.name_any(), volume.spec.unwrap_or_default());
+    let is_dedicated = is_dedicated(&name, &spec);
     let binding = match &spec.claim_ref {
         None => Binding::Free,
         Some(claim)
@@ -116,6 +117,7 @@ fn parse(volume: core::PersistentVolume, namespace: &str) -> PersistentVolume {
         name,
         binding,
         is_deleting: volume.metadata.deletion_timestamp.is_some(),
+        is_dedicated,
         reach: reach(&spec),
         source: source(&spec),
         is_retained: spec.persistent_volume_reclaim_policy.as_deref() == Some("Retain"),
@@ -125,6 +127,16 @@ fn parse(volume: core::PersistentVolume, namespace: &str) -> PersistentVolume {
             access_modes: spec.access_modes.unwrap_or_default(),
         },
     }
+}
+
+/// A provisioned volume is named after its claim's UID. A disk is new for each volume, but a directory
+/// of a shared file system is only known to be new if it has that name.
+fn is_dedicated(name: &str, spec: &core::PersistentVolumeSpec) -> bool {
+    let format = spec.csi.as_ref().and_then(|it| it.fs_type.as_deref());
+    // A provisioner can set a default format even for a shared file system.
+    let is_disk =
+        matches!(format, Some("ext3" | "ext4" | "xfs" | "btrfs")) && spec.node_affinity.is_some();
+    name.starts_with("pvc-") && (is_disk || source(spec).ends_with(name))
 }
 
 /// Each CSI driver names its own topology keys, such as `topology.topolvm.io/node`.
@@ -219,6 +231,26 @@ mod tests {
         };
         assert_eq!(nfs("a", "data-prod-1"), nfs("b", "data-prod-1"));
         assert_ne!(nfs("a", "data-prod-1"), nfs("b", "data-prod-2"));
+    }
+
+    #[test]
+    fn only_a_disk_or_a_directory_with_the_name_of_its_volume_is_dedicated() {
+        let csi = json!({ "driver": "any", "volumeHandle": "vol-9", "fsType": "ext4" });
+        for (spec, expected) in [
+            (
+                json!({ "nfs": { "server": "nas", "path": "/data-prod-1-pvc-7" } }),
+                true,
+            ),
+            (
+                json!({ "nfs": { "server": "nas", "path": "/data-prod-1" } }),
+                false,
+            ),
+            (json!({ "csi": csi, "nodeAffinity": {} }), true),
+            (json!({ "csi": csi }), false),
+        ] {
+            let parsed = serde_json::from_value(spec.clone()).expect("a spec");
+            assert_eq!(is_dedicated("pvc-7", &parsed), expected, "{spec}");
+        }
     }
 
     #[test]

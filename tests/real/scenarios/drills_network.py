@@ -62,9 +62,9 @@ def leader_node_lost(ctx: Context, fault: Callable[[Worker], None]) -> Entry:
     return result
 
 
-def two_nodes_killed(ctx: Context) -> Entry:
-    """Both standbys are lost with their local volumes. Their nodes are replaced only after the first write."""
-    case, cluster = serving(ctx, storage_class="node-local", leader=0)
+def two_nodes_killed(ctx: Context, storage_class: str) -> Entry:
+    """Both standbys are lost with their volumes. Their nodes are replaced only after the first write."""
+    case, cluster = serving(ctx, storage_class=storage_class, leader=0)
     lost = ["prod-1", "prod-2"]
 
     def writes() -> bool:
@@ -77,11 +77,14 @@ def two_nodes_killed(ctx: Context) -> Entry:
         incident, command = Incident(case), first_command({"nextSteps": remedies(printed)}, "repair quorum")
         while "--survivor" not in command:
             incident.run(command)
-            command = incident.chosen(incident.result)
+            command = first_command({"nextSteps": remedies(incident.result)}, "repair quorum")
         check("--node-off" in command, f"{command} does not state that the nodes are off")
         repair = case.start(*command[1:], "--yes", output="ndjson")
         until(lambda: not repair.running or writes(), 240, "the survivor accepts a write", every=0.2)
         figures["first_write_s"] = round(time.monotonic() - repair.began, 1)
+        check(repair.running, "the repair ended without a node for the other servers")
+        for service in ("prod", "prod-active"):
+            until(partial(serves_every_request, cluster, service), 45, f"{service} serves its clients", every=1)
     repair.finish(seconds=180)
     check(cluster.admin("GET", "kv/data/first").data["data"] == {"n": 1}, "the first write is lost")
     return {**healthy(case), "lost_nodes": figures}
@@ -139,8 +142,15 @@ SCENARIOS = [
         "drill-two-nodes-killed",
         Stage.NODES,
         "a quorum recovery beside two silent nodes",
-        two_nodes_killed,
+        partial(two_nodes_killed, storage_class="node-local"),
         alone=True,
+        nodes=3,
+    ),
+    Scenario(
+        "drill-two-nodes-killed-network",
+        Stage.NODES,
+        "the same with network volumes",
+        partial(two_nodes_killed, storage_class="standard"),
         nodes=3,
     ),
     Scenario("drill-audit-blocked", Stage.NODES, "a NetworkPolicy blocks a new audit device", audit_blocked, nodes=3),

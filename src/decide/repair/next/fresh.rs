@@ -9,7 +9,6 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
-        inventory::Reach,
         names::PodName,
         raft::quorum,
         repair::{Goal, Step},
@@ -162,14 +161,10 @@ impl Pass<'_> {
         }
     }
 
-    /// Whether a server only lacks a node, and its old volumes are tied to the node that is off. The
+    /// Whether a server only lacks a node, and its new claims cannot get its old files. The
     /// outage must not last until the user has added nodes.
     pub(super) fn has_left_its_volume(self, name: &PodName) -> bool {
         let view = self.view;
-        let is_tied = |volume: &String| {
-            let found = view.inventory.volumes.get(volume);
-            found.is_some_and(|it| it.reach == Reach::OneNode)
-        };
         let mut old = self
             .repair
             .retired()
@@ -182,6 +177,6 @@ impl Pass<'_> {
         lacks_node
             && !view.nodes_off.is_empty()
             && old.peek().is_some()
-            && old.all(|(_, it)| it.volume.as_ref().is_some_and(is_tied))
+            && old.all(|(_, it)| view.inventory.cannot_return(it.volume.as_ref()))
     }
 }

@@ -11,11 +11,11 @@ pub(super) use self::restore::may_upload;
 use crate::{
     decide::{
         facts::{cluster_ids, image_version, members},
-        repair::steps::consequences,
         repair::{
             View, checks, joined,
             last_image::{self, LastImage},
             new_volume, pins, resume,
+            steps::consequences,
         },
         run_choice::Refusal,
     },
@@ -328,7 +328,7 @@ impl Draft<'_> {
         };
         let (step, warning) = new_volume::step(&volume, why, self.view)?;
         self.warnings.push(warning);
-        let shortage = self.view.whole.node_shortage.clone();
+        let shortage = self.view.whole.node_shortage.clone().map(|it| it.advice);
         let shortage =
             shortage.filter(|it| self.view.lost_node(pod).is_some() && !self.warnings.contains(it));
         self.warnings.extend(shortage);

@@ -4,8 +4,7 @@ use super::Draft;
 use crate::{
     decide::{
         facts::{absent_servers, held_back, image_version, members, versions},
-        repair::loss::Loss,
-        repair::{View, checks, joined, loss, survivor, uncompared},
+        repair::{View, checks, joined, loss, loss::Loss, survivor, uncompared},
         run_choice::Refusal,
         safety::irreversible,
     },
@@ -14,6 +13,7 @@ use crate::{
         command::Command,
         fact::Fact,
         names::PodName,
+        raft::quorum,
         repair::{Restart, Step},
         server_config::ServerConfig,
         workload::Pod,
@@ -95,6 +95,7 @@ impl<'a> Draft<'a> {
                 step => renewals.push(step),
             }
         }
+        self.check_new_volumes_can_be_read(name, &others);
         let fence = self.fence_absent(name)?;
         let address = raft_address(survivor, view).ok_or_else(|| {
             Refusal::new(format!("the Raft address of {name} is unknown")).hint(
@@ -126,6 +127,28 @@ impl<'a> Draft<'a> {
         steps.extend(fence.release);
         steps.push(Step::Verify);
         Ok(steps)
+    }
+
+    /// The survivor leads only once the former voters cannot return on their old files. If only their
+    /// new pods can show that, they need nodes before the old claims are given up.
+    fn check_new_volumes_can_be_read(&mut self, survivor: &PodName, others: &[PodName]) {
+        let view = self.view;
+        let lost = others.iter().filter(|it| view.lost_node(it).is_some());
+        let mut claims = lost.filter_map(|it| view.claims_of(it)).flatten();
+        let reusable = claims.find(|it| !view.inventory.cannot_return(it.volume.as_ref()));
+        let Some((shortage, claim)) = view.whole.node_shortage.as_ref().zip(reusable) else {
+            return;
+        };
+        let why = format!(
+            "{survivor} cannot lead until a replaced server has started, because the provisioner \
+             could give the new claim {} its old files",
+            claim.name
+        );
+        match shortage.pending {
+            Some(pending) if pending < quorum(1 + others.len()) => {}
+            Some(_) => self.check(Err(Refusal::new(why).steps(view.remedies()))),
+            None => self.warnings.push(why),
+        }
     }
 
     /// Changes the address of the only server, for which Raft has no other way than a recovery.

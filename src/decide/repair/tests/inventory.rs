@@ -1,17 +1,21 @@
 //! Tests of the rules for voters and volumes that the current StatefulSet does not show.
 
 use super::*;
-use crate::decide::{facts::absent_servers, repair::next::Grace};
-use crate::model::{
-    inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
-    next_step,
-    repair::{FileOperation, OldClaim},
+use crate::{
+    decide::{facts::absent_servers, repair::next::Grace},
+    model::{
+        assessment::NodeShortage,
+        inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
+        next_step,
+        repair::{FileOperation, OldClaim},
+    },
 };
 
 fn volume(name: &str, source: &str) -> PersistentVolume {
     PersistentVolume {
         name: name.to_owned(),
         reach: Reach::Network,
+        is_dedicated: false,
         source: source.to_owned(),
         is_retained: false,
         is_deleting: false,
@@ -488,4 +492,38 @@ fn another_snapshot_is_not_told_to_continue_an_unfinished_restore() {
         .filter_map(|it| it.command.clone());
     let cancel = Goal::Cancel.command(&case.world.cluster().reference, "");
     assert_eq!(commands.collect::<Vec<_>>(), [cancel]);
+}
+
+#[test]
+fn a_recovery_keeps_reusable_directories_until_a_new_pod_could_check_them() {
+    for (is_dedicated, pending, is_refused) in [
+        (false, Some(2), true),
+        (false, Some(1), false),
+        (false, None, false),
+        (true, Some(2), false),
+    ] {
+        let mut case = quorum();
+        case.loses_node(0);
+        case.loses_node(1);
+        case.request.options.accepts_data_loss = true;
+        for volume in case.inventory.volumes.values_mut() {
+            volume.is_dedicated = is_dedicated;
+        }
+        let (mut view, id) = case.view();
+        view.whole.node_shortage = Some(NodeShortage {
+            advice: "Add a node".to_owned(),
+            pending,
+        });
+        let refusal = plan(&case.request, None, id, &view).err();
+        let advice = refusal.map(|it| {
+            next_step::lines(&it.next_steps)
+                .concat()
+                .contains("Add a node")
+        });
+        assert_eq!(
+            advice,
+            is_refused.then_some(true),
+            "{is_dedicated} {pending:?}"
+        );
+    }
 }
