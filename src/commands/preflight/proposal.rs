@@ -13,7 +13,7 @@ use crate::{
     commands::connect::session::Session,
     decide::{
         facts::{image_version, storage_advice::Release},
-        preflight::scaling::Scaling,
+        preflight::{scaling, scaling::Scaling},
         run_choice::swap_tag,
     },
     engine::examine::{Examine as _, Occasion},
@@ -301,6 +301,12 @@ impl Proposal {
                     .map(remedy)
                     .fold(Finding::fail(ID, message), Finding::remedy),
             );
+        }
+        if let Some(refusal) = objects
+            .active_route
+            .and_then(|it| scaling::route_without_endpoint(it, survey))
+        {
+            return Some(refusal);
         }
         let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
         let evidence = session

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::{clusters::joined, servers::Context};
 use crate::{
-    decide::facts::{leadership, members},
+    decide::facts::{leadership, maintenance, members},
     model::{
         assessment::{Assessment, Problem, ProblemId},
         names::PodName,
@@ -52,6 +52,7 @@ pub(super) fn add_problems(assessment: &mut Assessment, context: Context<'_>) {
             || !pod.terminating && routes.reaching(&[pod]).iter().any(|it| it.follows_leader())
     });
     assessment.notes.extend(routes.failure(&refusing));
+    let is_healthy = assessment.problems.is_empty();
     let working = assessment
         .servers
         .iter()
@@ -61,7 +62,7 @@ pub(super) fn add_problems(assessment: &mut Assessment, context: Context<'_>) {
         unready
             .chain(routes.dead(&dead))
             .chain(routes.wrong_labels(&dead))
-            .chain(routes.without_endpoint()),
+            .chain(routes.without_endpoint(is_healthy)),
     );
 }
 
@@ -230,9 +231,9 @@ impl<'a> Routes<'a> {
         listeners.first().filter(|_| !is_reached).map(|it| it.port)
     }
 
-    /// Only its name ties a Service with a wrong selector to the cluster. Without service
-    /// registration, the active Service has never had an endpoint, and no client uses it.
-    fn without_endpoint(&self) -> Option<Problem> {
+    /// Only its name ties a Service with a wrong selector to the cluster. If no server
+    /// registers, the active Service has never had an endpoint, and no client uses it.
+    fn without_endpoint(&self, is_healthy: bool) -> Option<Problem> {
         let (observed, pod) = (self.context.observed, self.leader);
         let cluster = &observed.cluster.known()?.reference.name;
         let is_settled = pod.ready
@@ -248,13 +249,15 @@ impl<'a> Routes<'a> {
         let registers = is_labelled_active(pod).is_some()
             || own.and_then(|it| it.running.as_ref()?.service_registration.as_deref())
                 == Some("kubernetes");
+        let only_others_register =
+            !registers && self.pods().any(|it| is_labelled_active(it).is_some());
         let empty = self.services.iter().filter(|it| {
             matches!(
                 it.name.strip_prefix(cluster),
                 Some("" | "-active" | "-public")
             ) && (it.endpoints.is_empty() || self.missed_listener(it).is_some())
                 && !it.selector.is_empty()
-                && (!it.follows_leader() || registers)
+                && (!it.follows_leader() || registers || only_others_register)
         });
         let empty: Vec<&&Service> = empty.collect();
         empty.first().filter(|_| is_settled)?;
@@ -283,19 +286,31 @@ impl<'a> Routes<'a> {
             "clients reach no server through Service {}",
             services.join(", ")
         );
+        let lacks_label =
+            empty.iter().all(|it| it.follows_leader()) && is_labelled_active(pod) != Some(true);
+        // The election of a newer server can be irreversible.
+        let may_step_down = is_healthy && self.pods().all(|it| it.image == pod.image);
+        let step = match (lacks_label, only_others_register) {
+            (true, true) if may_step_down => NextStep::run(
+                "The leader has no service registration, so let another server lead",
+                maintenance::step_down(),
+            ),
+            (true, true) => NextStep::note(
+                "The leader has no service registration. Send clients to another Service until \
+                 every server is healthy and has the same image",
+            ),
+            (true, false) => NextStep::note(
+                "Each server sets that label itself. Check that its service account may get and \
+                 patch its pod",
+            ),
+            (false, _) => {
+                NextStep::note("Correct the Service, or roll out the pod template that matches it")
+            }
+        };
         Some(
             Problem::new(ProblemId::NoEndpoint, message)
                 .evidence(empty.iter().map(why))
-                .steps([NextStep::note(
-                    if empty.iter().all(|it| it.follows_leader())
-                        && is_labelled_active(pod) != Some(true)
-                    {
-                        "Each server sets that label itself. Check that its service account may \
-                         get and patch its pod"
-                    } else {
-                        "Correct the Service, or roll out the pod template that matches it"
-                    },
-                )]),
+                .steps([step]),
         )
     }
 }

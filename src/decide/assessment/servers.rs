@@ -522,21 +522,15 @@ impl<'a> Context<'a> {
             members::is_removed(name, self.observed) && !members::are_changing(self.observed);
         is_removed.then(|| {
             let message = format!("{name} was removed from Raft, and no longer receives writes");
-            let last = self
-                .observed
-                .voters
-                .known()
-                .and_then(|it| it.pod_names().last());
-            let scaling = last.filter(|it| {
-                self.observed.user_managed().is_some() && members::is_removed(it, self.observed)
+            // Only preflight knows the wanted size, and so whether the remaining voters keep a quorum.
+            let scaling = self.observed.user_managed().map(|_| {
+                NextStep::note(
+                    "If you are scaling down, repair nothing, and do not apply the values yet. \
+                     Repeat baoctl preflight -f with them, and follow its steps",
+                )
             });
             Problem::new(ProblemId::Removed, message)
-                .steps(scaling.map(|_| {
-                    NextStep::note(
-                        "If you are scaling down, apply the values with fewer replicas, and \
-                         repair nothing",
-                    )
-                }))
+                .steps(scaling)
                 .steps([NextStep::note(RAISE_THRESHOLD)])
         })
     }

@@ -20,6 +20,8 @@ use crate::{
         observation::Observation,
         raft::Peer,
         server_details::ConfigDetails,
+        service::ACTIVE_LABEL,
+        survey::Survey,
         workload::Workload,
     },
 };
@@ -56,6 +58,32 @@ pub(super) fn omit_restart(findings: &mut [Finding]) {
     {
         *finding = Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
     }
+}
+
+/// Enabling HA moves the chart's routes to a new active Service at once, but a standalone server gets
+/// that Service's label only after a restart. `kind` is that of the route.
+pub(crate) fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
+    let observed = &survey.observed;
+    let leader = leadership::sole_claimant(observed)?;
+    let service = format!("{}-active", observed.user_managed()?.reference.name);
+    let exists = survey
+        .services
+        .known()
+        .is_some_and(|all| all.iter().any(|it| it.name == service));
+    (!exists && leader.labels.get(ACTIVE_LABEL).is_none()).then(|| {
+        Finding::fail(
+            ID,
+            format!(
+                "the {kind} would send clients to Service {service}, which does not select the \
+                 leader {}",
+                leader.pod.name
+            ),
+        )
+        .remedy(format!(
+            "Set activeService to false in the values of the {kind}, until every server has \
+             restarted with service registration"
+        ))
+    })
 }
 
 impl Scaling<'_> {

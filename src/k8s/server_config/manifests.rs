@@ -24,6 +24,8 @@ use crate::{
     model::{image, names::ClusterRef, workload::Workload},
 };
 
+const ROUTES: [&str; 4] = ["Ingress", "Route", "HTTPRoute", "TLSRoute"];
+
 /// The objects in the input. Not `Debug`, because of the Secrets.
 #[derive(Default)]
 pub(crate) struct Manifests {
@@ -76,6 +78,8 @@ pub(crate) struct RenderedObjects {
     pub(in crate::k8s) set: StatefulSet,
     pub(in crate::k8s) sources: BTreeMap<Source, BTreeMap<String, String>>,
     pub(crate) workload: Workload,
+    /// The kind of an object that sends clients to the active Service.
+    pub(crate) active_route: Option<&'static str>,
 }
 
 impl Manifests {
@@ -93,6 +97,7 @@ impl Manifests {
             let is_used = |it: &Value| {
                 ["StatefulSet", "ConfigMap", "Secret"]
                     .iter()
+                    .chain(&ROUTES)
                     .any(|kind| it["kind"] == *kind)
             };
             for object in objects.into_iter().filter(is_used) {
@@ -165,7 +170,11 @@ impl Manifests {
                 Err(_) => {}
             }
         }
+        let active = format!("\"{}-active\"", cluster.name);
         Ok(Rc::new(RenderedObjects {
+            active_route: ROUTES
+                .into_iter()
+                .find(|kind| local(kind).any(|it| it["spec"].to_string().contains(&active))),
             set,
             sources,
             workload,

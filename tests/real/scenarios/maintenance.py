@@ -6,7 +6,7 @@ import contextlib
 import json
 import secrets
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from fixture import KeyHolder
@@ -36,7 +36,7 @@ from .migrate_case import REFUSED, Command, Migration, suggested
 from .repair_case import HALTED
 from .rest import pod_uids
 from .restarted import renewed
-from .service_case import check_mentions, commands
+from .service_case import check_mentions, check_services, commands, serves_every_request
 
 _SAFE, _UNSAFE = "is safe to drain", "do not drain"
 _STEP_DOWN = "bao operator step-down"
@@ -115,7 +115,12 @@ def _scale_down(user: Maintainer, replicas: int, *removals: str) -> None:
         user.run(step)
         if "remove-peer" in step or "step-down" in step:
             until(partial(_check_remaining, user, steps[number + 1 :]), 30, "preflight keeps its steps", every=2)
+            status = user.baoctl(["baoctl", "status", *ON], (0, *UNHEALTHY)).result
+            removed = [it["nextSteps"][0] for it in status["assessment"]["problems"] if it["id"] == "removed"]
+            check(removed and all("preflight -f" in str(it) for it in removed), f"status advises {removed}")
     cluster.until_gone(departing, 90)
+    for service in ("prod", "prod-active"):
+        until(partial(serves_every_request, cluster, service), 30, f"{service} serves its clients", every=1)
 
     user.edit(replicas=before)
     failed = [it for it in user.preflight(SCALE, REFUSED)["findings"] if it["verdict"] == "fail"]
@@ -125,17 +130,16 @@ def _scale_down(user: Maintainer, replicas: int, *removals: str) -> None:
     check(claims == [f"data-{it}" for it in cluster.shape.pods()], f"the claims are {claims}")
 
 
-def scale(ctx: Context) -> Entry:
-    """One Shamir server without `retry_join` becomes three, and then one again while a departing server leads."""
+def scale(ctx: Context, leader: int) -> Entry:
+    """One Shamir server without `retry_join` becomes three, and then one again while this ordinal leads."""
     user, cluster = _maintainer(ctx, replicas=1, shamir=True)
     with writing(cluster) as writes:
         user.edit(replicas=3)
         check_order(user.scale_up(), "repair member prod-1", "repair member prod-2")
-        leader = cluster.step_down()
+        cluster.place_leader(leader)
         cluster.settle()
-        (standby,) = {"prod-1", "prod-2"} - {leader}
-        first, last = (f"remove-peer {cluster.server_id(it)}" for it in (standby, leader))
-        _scale_down(user, 1, first, "step-down", last)
+        first, last = (f"remove-peer {cluster.server_id(f'prod-{it}')}" for it in ((2, 1) if leader == 1 else (1, 2)))
+        _scale_down(user, 1, first, *(["step-down"] if leader else []), last)
     return _finished(user, writes)
 
 
@@ -233,9 +237,15 @@ def journey(ctx: Context) -> Entry:
         cluster.values = single.values
         cluster.use_token(single.token())
         user.values = _documented_values(ctx, single.values, stanza)
+        user.values = replace(user.values, ingress_to_active=True)
+        check_mentions(user.preflight(SCALE, REFUSED)["error"], "Set activeService to false")
+        user.values = replace(user.values, ingress_to_active=False)
         with writing(cluster):
-            user.scale_up()
+            check_order(user.scale_up()[-1:], "step-down")
+            check_services(cluster)
             user.run(_UPGRADE)
+            user.edit(ingress_to_active=True)
+            user.preflight(SCALE, 0)
             cluster.helm_upgrade(image_of(NEWER))
             user.run([*_UPGRADE, "--accept-one-way", "--snapshot", "before-upgrade.snap"])
     with contextlib.closing(cluster):
@@ -307,7 +317,15 @@ SCENARIOS = [
     Scenario(
         "maintenance-seal", Stage.MAINTENANCE, "a move to auto-unseal, and a restore of the earlier snapshot", seal
     ),
-    Scenario("maintenance-scale", Stage.MAINTENANCE, "one Shamir server becomes three, and then one", scale),
+    *(
+        Scenario(
+            f"maintenance-scale-{it}",
+            Stage.MAINTENANCE,
+            f"one Shamir server becomes three, and then one while prod-{it} leads",
+            partial(scale, leader=it),
+        )
+        for it in range(3)
+    ),
     Scenario(
         "maintenance-scale-five", Stage.MAINTENANCE, "three Shamir servers become five, and then three", scale_five
     ),
