@@ -28,6 +28,7 @@ use crate::{
 /// The size of the request that measures the upload speed. A smaller snapshot is not measured.
 const SAMPLE_BYTES: u32 = 4 << 20;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
+const PROBE_ATTEMPTS: u32 = 3;
 
 /// What the checks found.
 #[derive(Default)]
@@ -111,24 +112,40 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
     }
 
-    pub(super) async fn blank_servers(&self, view: &View) -> Vec<PodName> {
-        let probes = self
+    /// Fails if a probe keeps timing out, because the plan depends on its result. A server that cannot
+    /// run the probe at all has its files set aside.
+    pub(super) async fn blank_servers(&self, view: &View) -> Result<Vec<PodName>, PortError> {
+        let volumes = self
             .settings
             .request
             .goal
             .replaced()
             .iter()
-            .map(async |pod| {
-                let volume = view.empty_volume(pod)?;
-                let output = self
+            .filter_map(|it| view.empty_volume(it));
+        let probes = volumes.map(async |volume| {
+            let mut attempts = 1;
+            loop {
+                let result = self
                     .api(
                         self.kube
                             .run_in_server(&volume, "unused", &FileOperation::ProbeLog),
                     )
-                    .await
-                    .ok()?;
-                (output == "blank").then_some(volume.pod)
-            });
+                    .await;
+                match result {
+                    Ok(output) => return (output == "blank").then_some(Ok(volume.pod)),
+                    Err(error) if error.is_transient() && attempts < PROBE_ATTEMPTS => {
+                        attempts += 1;
+                    }
+                    Err(PortError::NoAnswer(why)) => {
+                        return Some(Err(PortError::NoAnswer(format!(
+                            "cannot tell whether {} has Raft data: {why}",
+                            volume.pod
+                        ))));
+                    }
+                    Err(_) => return None,
+                }
+            }
+        });
         join_all(probes).await.into_iter().flatten().collect()
     }
 

@@ -102,7 +102,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         // After `helm upgrade`, only a server's container has the configuration that it runs.
         let (mut view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
         if stored.is_none() {
-            view.blank = self.blank_servers(&view).await;
+            view.blank = self.blank_servers(&view).await?;
             // The first probe can have failed. Setting a blank server's files aside does no harm.
             view.blank
                 .retain(|pod| confirmed.is_none_or(|it| it.ignores_files_of(pod)));

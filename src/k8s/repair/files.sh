@@ -27,7 +27,8 @@ probe-node)
 	;;
 probe-log)
 	[ -f "$path/vault.db" ]
-	grep -q CurrentTerm "$path/raft/raft.db" || [ $? -ne 1 ] || report blank
+	# BusyBox's grep is slow on zeros. A file that cannot be read is not blank.
+	{ tr -d '\0' <"$path/raft/raft.db" || echo CurrentTerm; } | grep -q CurrentTerm || [ $? -ne 1 ] || report blank
 	exit
 	;;
 inspect)
