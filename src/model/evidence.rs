@@ -185,3 +185,10 @@ pub(crate) struct LastExit {
     /// What its liveness probe does, if it has one.
     pub(crate) probe: Option<String>,
 }
+
+impl LastExit {
+    /// The container runtime reports this code for the containers that it has lost in a reboot.
+    pub(crate) const fn is_by_reboot(&self) -> bool {
+        self.code == 255
+    }
+}

@@ -83,8 +83,7 @@ impl<'a> Context<'a> {
             None if exit.is_out_of_memory => Some(Killer::MemoryLimit),
             // Some sidecars finish their work and start again.
             None if exit.code == 0 && exit.probe.is_none() => None,
-            // A rebooted node leaves code 255.
-            None => (exit.count > 2 && !is_failed_start(exit) && exit.code != 255)
+            None => (exit.count > 2 && !is_failed_start(exit) && !exit.is_by_reboot())
                 .then_some(Killer::Unknown { code: exit.code }),
         }
     }

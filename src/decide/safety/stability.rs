@@ -88,11 +88,14 @@ impl FirstSeen {
             exit.container,
             ran.as_secs()
         );
-        if self
+        // A program can exit with the code of a reboot too, so that excuses only one exit.
+        let expected = self
             .counts
             .get(&exit.container)
-            .is_none_or(|it| *it < exit.count)
-        {
+            .copied()
+            .unwrap_or_default()
+            + u32::from(exit.is_by_reboot());
+        if exit.count > expected {
             let message = format!("the new pod {pod} does not stay up: {what}");
             return Some(Decision::Halt(
                 Halt::new(HaltReason::CrashLoop, message).about(pod),
@@ -142,6 +145,14 @@ mod tests {
         let (seen, pod) = (FirstSeen::new(&[], at(0).0), PodName::of("prod", 2));
         for (exit, halts) in [
             (exit(true, 0, 60), true),
+            (exit(true, 255, 60), false),
+            (
+                LastExit {
+                    count: 2,
+                    ..exit(true, 255, 60)
+                },
+                true,
+            ),
             (exit(false, 0, 0), true),
             (exit(false, 2, 60), true),
             (exit(false, 0, 60), false),
