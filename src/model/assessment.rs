@@ -79,7 +79,16 @@ impl Assessment {
 
     /// Whether data or availability is at risk.
     pub(crate) fn is_at_risk(&self) -> bool {
-        let is_critical = |problem: &Problem| problem.severity == Severity::Critical;
+        // Every write goes through the leader's audit devices.
+        let is_critical = |it: &Problem| {
+            it.severity == Severity::Critical
+                || it.id == ProblemId::AuditFailing
+                    && self
+                        .health
+                        .leader
+                        .iter()
+                        .any(|leader| it.pods.contains(leader))
+        };
         self.health.at_risk() || self.problems.iter().any(is_critical)
     }
 }

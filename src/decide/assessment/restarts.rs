@@ -69,7 +69,14 @@ impl<'a> Context<'a> {
     }
 
     /// Explains why a server waits for its keys again.
-    pub(super) fn probe_kill(self, name: &PodName) -> Option<String> {
+    pub(super) fn last_kill(self, name: &PodName) -> Option<String> {
+        let exits = &self.evidence.pods.get(name)?.exits;
+        if let Some(exit) = exits.iter().find(|it| it.is_server && it.is_out_of_memory) {
+            return Some(format!(
+                "it ran out of memory (OOMKilled) at {}, so check its memory limit",
+                exit.ended
+            ));
+        }
         let event = self
             .recent_exits(name)
             .find_map(|it| self.failed_probe(name, it))?;

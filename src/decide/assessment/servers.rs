@@ -4,15 +4,17 @@
 use jiff::SignedDuration;
 
 use crate::{
-    decide::facts::{
-        absence, leadership, members,
-        pod_failure::{self, Class},
-        pod_state,
-        server_log::{self, Logged},
-        storage_advice::Release,
-        unseal,
+    decide::{
+        facts::{
+            absence, leadership, members,
+            pod_failure::{self, Class},
+            pod_state,
+            server_log::{self, Logged},
+            storage_advice::Release,
+            unseal,
+        },
+        safety::seal::stall_message,
     },
-    decide::safety::seal::stall_message,
     model::{
         assessment::{Problem, ProblemId},
         command::Command,
@@ -111,7 +113,7 @@ impl<'a> Context<'a> {
             let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
             problem.evidence.extend(evidence);
         } else if awaits_keys {
-            problem.evidence.extend(self.probe_kill(name));
+            problem.evidence.extend(self.last_kill(name));
         }
         Some(problem)
     }

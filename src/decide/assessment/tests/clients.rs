@@ -9,6 +9,7 @@ use crate::{
     decide::facts::members,
     model::{
         evidence::{LastExit, PodDetails},
+        http_status::HttpStatus,
         kube_node::KubeNode,
         placement::NodeDetails,
         service::{ACTIVE_LABEL, Service},
@@ -273,4 +274,47 @@ fn a_remedy_asks_for_another_node_unless_one_is_free() {
         case.loses_last_node();
         assert_eq!(case.problems().1.contains("add a node first"), is_asked);
     }
+}
+
+#[test]
+fn a_failing_audit_device_is_an_outage_only_on_the_leader() {
+    for ordinal in [0, 1] {
+        let mut case = Case::healthy();
+        case.evidence
+            .reads
+            .insert(pod(ordinal), TestRead::Failed(HttpStatus(500).to_string()));
+        case.evidence
+            .logs
+            .insert(pod(ordinal), vec![AUDIT_FULL.to_owned()]);
+        case.expect(&["audit-failing"], &[], &[]);
+        assert_eq!(case.assessed().is_at_risk(), ordinal == 0);
+    }
+}
+
+#[test]
+fn a_server_that_waits_for_its_keys_shows_that_it_ran_out_of_memory() {
+    let mut case = Case::healthy();
+    case.health(2).sealed = true;
+    case.health(2).keys = Some(UnsealKeys {
+        given: 0,
+        needed: 3,
+    });
+    let ended = case.world.observed.at;
+    case.evidence
+        .pods
+        .entry(pod(2))
+        .or_default()
+        .exits
+        .push(LastExit {
+            container: "openbao".to_owned(),
+            is_server: true,
+            count: 1,
+            code: 137,
+            is_out_of_memory: true,
+            started: ended - SignedDuration::from_hours(24),
+            ended,
+            running_since: Some(ended),
+            probe: None,
+        });
+    case.expect(&["sealed"], &["OOMKilled"], &[]);
 }
