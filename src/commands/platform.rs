@@ -63,6 +63,7 @@ pub(crate) struct Pause {
     pub(crate) is_acknowledged: fn(&Cluster) -> bool,
     pub(crate) during_run: &'static str,
     pub(crate) without_run: &'static str,
+    /// Follows the state of the run.
     pub(crate) acknowledged: &'static str,
     pub(crate) ended: &'static str,
 }
@@ -85,7 +86,7 @@ pub(crate) const OPERATOR: &Conventions = &Conventions {
         during_run: "paused: a running upgrade stops at its next safe point, and the operator \
                      stays paused until you resume. Do not edit spec.paused to end the pause",
         without_run: "paused: the operator does not reconcile the cluster until you end the pause",
-        acknowledged: "paused: no upgrade is running, and the operator has acknowledged the pause",
+        acknowledged: ". The operator has acknowledged the pause",
         ended: "the pause has ended, and the operator resumes reconciling the cluster",
     },
 };
@@ -107,7 +108,7 @@ pub(crate) const CHART: &Conventions = &Conventions {
         is_acknowledged: |_| true,
         during_run: "paused: a running upgrade stops at its next safe point until you resume it",
         without_run: "paused: other users cannot start an upgrade until you end the pause",
-        acknowledged: "paused: no upgrade is running",
+        acknowledged: "",
         ended: "the pause has ended",
     },
 };

@@ -37,13 +37,7 @@ pub(crate) struct Recovery {
 
 /// Diagnoses the unfinished upgrade. The result is empty if no upgrade is unfinished or declared.
 pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessment) -> Recovery {
-    let beginning = Beginning {
-        cluster,
-        observed,
-        user: "",
-        now: observed.at,
-        id: "",
-    };
+    let beginning = anonymous(cluster, observed);
     if let Some(run) = cluster.run.known().and_then(Option::as_ref) {
         let problems = missing_green(run, &beginning).into_iter();
         return Recovery {
@@ -100,6 +94,26 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessm
     Recovery {
         problems,
         next: commands(&run, &beginning),
+    }
+}
+
+/// The commands that `status` prints for the recorded run, if the cluster could be observed.
+pub(crate) fn of_recorded(observed: &Observation) -> Option<Vec<NextStep>> {
+    observed.voters.known()?;
+    let cluster = observed.cluster.known()?;
+    Some(commands(
+        observed.recorded_run()?,
+        &anonymous(cluster, observed),
+    ))
+}
+
+const fn anonymous<'a>(cluster: &'a Cluster, observed: &'a Observation) -> Beginning<'a> {
+    Beginning {
+        cluster,
+        observed,
+        user: "",
+        now: observed.at,
+        id: "",
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;
 pub use stop::{Stop, StopReason, Stopper};
 pub use upgrade::{End, Engine, Outcome, catch_up, survey};
-pub(crate) use upgrade::{Inspectors, Verifier, is_locked_by_admission};
+pub(crate) use upgrade::{Inspectors, OutcomeSupplement, Verifier, is_locked_by_admission};
 pub use with_deadlines::WithDeadlines;
 
 use std::time::Duration;

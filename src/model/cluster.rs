@@ -127,6 +127,14 @@ impl Cluster {
         Revision::of(&self.spec.version, image, self.spec.replicas)
     }
 
+    /// Whether two reads have the same spec, run record, pause request and holder of the lock.
+    pub(crate) fn has_same_control(&self, other: &Self) -> bool {
+        let holder = |it: &Self| Some(it.status.operation_lock.as_ref()?.holder.clone());
+        (&self.uid, self.generation) == (&other.uid, other.generation)
+            && (&self.run, &self.pause_requested) == (&other.run, &other.pause_requested)
+            && holder(self) == holder(other)
+    }
+
     /// Whether the operator holds the operation lock for an upgrade.
     pub(crate) fn is_locked_for_upgrade(&self) -> bool {
         let lock = self.status.operation_lock.as_ref();

@@ -19,6 +19,7 @@ use super::{
     process::{clock::SystemClock, signals},
     request::Request,
     shown,
+    status::admission,
 };
 use crate::{
     cli::{PauseArgs, target::TargetArgs},
@@ -60,7 +61,7 @@ pub(super) async fn run(
         let stop = signals::listen(arguments.timeout)?;
         let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
         let waited = match select(rest, asked).await {
-            Either::Left((Ok(seen), _)) => seen.to_owned(),
+            Either::Left((Ok(seen), _)) => seen,
             // The pause is already recorded. Report the failure in the result, because a plain
             // error would suggest that nothing was changed.
             Either::Left((Err(error), _)) => {
@@ -175,7 +176,17 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
             Err(error) => return Err(error.into()),
         }
     };
-    if is_own_pause {
+    if let Fact::Known(Some(run)) = &cluster.run
+        && is_own_pause
+    {
+        // `cluster` can be older than this user's pause, and have the request that it replaced.
+        let current = Cluster {
+            pause_requested: None,
+            ..cluster.clone()
+        };
+        let resume = Box::pin(admission::resume_command(kubernetes, &current, run, &by)).await;
+        result.advise(vec![NextStep::run("To continue the upgrade", resume)]);
+    } else if is_own_pause {
         let resume = Command::baoctl("resume", &cluster.reference);
         result.advise(vec![NextStep::run("To end the pause", resume)]);
     }

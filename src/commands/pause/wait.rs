@@ -25,7 +25,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// acknowledges the pause. Returns the message to print.
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
-) -> Result<&'static str, Error> {
+) -> Result<String, Error> {
     let (kube, clock) = (kubernetes.with_deadlines(), &kubernetes.clock);
     let (mut idle_since, mut silence) = (None, Silence::default());
     loop {
@@ -40,14 +40,22 @@ pub(super) async fn at_rest<C: Clock + Clone + 'static>(
         match (cluster, idle && holder == Fact::Known(None)) {
             (Ok(cluster), true) => {
                 let pause = &Conventions::of(&cluster).pause;
+                let state = match &cluster.run {
+                    Fact::Known(Some(run)) => format!(
+                        "the run to {} has stopped, and is unfinished",
+                        run.target.version
+                    ),
+                    _ => "no upgrade is running".to_owned(),
+                };
                 if (pause.is_acknowledged)(&cluster) {
-                    return Ok(pause.acknowledged);
+                    return Ok(format!("paused: {state}{}", pause.acknowledged));
                 }
                 let since = *idle_since.get_or_insert(clock.monotonic());
                 if clock.monotonic().saturating_sub(since) >= PATIENCE {
-                    return Ok("paused: no upgrade is running, but the operator did not \
-                               acknowledge the pause within 60 s, so it is either not running \
-                               or stuck");
+                    return Ok(format!(
+                        "paused: {state}. The operator did not acknowledge the pause within 60 s, \
+                         so it is either not running or stuck"
+                    ));
                 }
             }
             _ => idle_since = None,

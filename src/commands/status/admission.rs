@@ -1,4 +1,4 @@
-//! Passes each command that `status` prints through the rules that would admit it.
+//! Passes each command that `status`, `pause` or a stopped run prints through the rules that would admit it.
 
 use std::ffi::OsString;
 
@@ -6,22 +6,23 @@ use crate::{
     bao::Transport,
     cli::{self, Cli, output::Format, typed},
     commands::{
-        connect::session::Session,
+        connect::session::{KubeSession, Session},
         output::{screen::machine, suggestions::Suggestions},
         request,
     },
     decide::run_choice::{
         Beginning,
         admission::{Obstacle, obstacle, required_flags},
+        declared,
     },
     engine, k8s,
     model::{
         assessment::{Assessment, NewerLeader},
+        cluster::Cluster,
         command::Command,
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
-        run_kind::RunKind,
     },
     ports::{Clock, within},
     ui::document::UpgradeStatus,
@@ -55,9 +56,7 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         return;
     };
     let kubernetes = &session.kubernetes;
-    let is_locked = cluster.platform().has_admission_lock()
-        && status.run.as_ref().map(RunRecord::kind) != Some(RunKind::CrOnly)
-        && engine::is_locked_by_admission(session.ports(), observed).await;
+    let is_locked = engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster).await;
     let mut operator = None;
     if is_locked && writes.iter().any(|it| it.writes_managed_object()) {
         let found = k8s::find_operator(&kubernetes.own);
@@ -76,23 +75,20 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         now: observed.at,
         id: "",
     };
-    let uses_job = kubernetes.kube.supplement.borrow().uses_step_down_job == Some(true);
-    let flags = [
-        is_locked.then_some("--as-operator"),
-        cluster.spec.plain_http.then_some("--allow-plain-http"),
-        session
-            .nodes
-            .has_refused_root_token()
-            .then_some("--allow-root-token"),
-        uses_job.then_some("--step-down-via job"),
-    ];
+    let root = session
+        .nodes
+        .has_refused_root_token()
+        .then_some("--allow-root-token");
     let admission = Admission {
         beginning,
         newer_leader: assessment.newer_leader.clone(),
-        flags: flags
-            .into_iter()
-            .flatten()
-            .chain(required_flags(&beginning))
+        flags: access_flags(kubernetes, cluster, is_locked)
+            .chain(root)
+            .chain(required_flags(
+                cluster,
+                declared::stage(cluster, observed),
+                &user,
+            ))
             .collect(),
         kubectl: Suggestions::default().running(&cluster.reference.namespace, operator.as_ref()),
     };
@@ -100,6 +96,54 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         problem.next_steps = admission.steps(&problem.next_steps);
     }
     status.advise(admission.steps(&status.next_steps));
+}
+
+/// The flags without which a run cannot reach or change this cluster.
+fn access_flags<C>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+    is_locked: bool,
+) -> impl Iterator<Item = &'static str> {
+    let uses_job = kubernetes.kube.supplement.borrow().uses_step_down_job == Some(true);
+    let flags = [
+        is_locked.then_some("--as-operator"),
+        cluster.spec.plain_http.then_some("--allow-plain-http"),
+        uses_job.then_some("--step-down-via job"),
+    ];
+    flags.into_iter().flatten()
+}
+
+/// The command that continues a recorded run, for a command that contacts no server.
+pub(crate) async fn resume_command<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+    run: &RunRecord,
+    user: &str,
+) -> Command {
+    let is_locked = engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster).await;
+    let load = kubernetes.kube.load_supplement(cluster);
+    if let Err(error) = within(&kubernetes.clock, kubernetes.request_timeout, load).await {
+        tracing::debug!(%error, "could not read how the run moves the leader");
+    }
+    let flags =
+        access_flags(kubernetes, cluster, is_locked).chain(required_flags(cluster, None, user));
+    typed::with_flags(run.resume_command(&cluster.reference), flags)
+}
+
+/// Completes the next steps of a run that has ended. They already get the flags of its own command.
+pub(crate) fn after_run(steps: &[NextStep], observed: &Observation, user: &str) -> Vec<NextStep> {
+    let complete = |command: Command| match observed.cluster.known() {
+        Some(cluster) if typed::accepts(&command, "--end-pause") && changes_cluster(&command) => {
+            let stage = declared::stage(cluster, observed);
+            typed::with_flags(command, required_flags(cluster, stage, user))
+        }
+        _ => command,
+    };
+    let step = |it: &NextStep| NextStep {
+        description: it.description.clone(),
+        command: it.command.clone().map(complete),
+    };
+    steps.iter().map(step).collect()
 }
 
 /// Only the commands that change a cluster ask for confirmation.

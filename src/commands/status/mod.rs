@@ -1,6 +1,6 @@
 //! `baoctl status`: shows the state of a cluster, as each server reports it.
 
-mod admission;
+pub(super) mod admission;
 pub(super) mod all_namespaces;
 mod watch;
 

@@ -1,21 +1,94 @@
-//! The next steps to suggest after a run has stopped or halted.
+//! The state and the next steps to report after a run has stopped or halted.
 
+use super::confirm::stopped;
 use crate::{
-    decide::{diagnosis::another_target, facts::versions::is_one_way},
-    engine::StopReason,
+    commands::status::admission,
+    decide::{
+        diagnosis::{another_target, stall},
+        facts::versions::is_one_way,
+        stuck_upgrade,
+    },
+    engine::{End, Outcome, OutcomeSupplement, StopReason},
     model::{
+        assessment::Problem,
         blue_green_run::Until,
         cluster::Cluster,
         command::Command,
         halt::{Halt, HaltReason},
         names::ClusterRef,
         next_step::NextStep,
+        observation::Observation,
         record::RunRecord,
+        upgrade_line::UpgradeLine,
     },
+    ui::document::UpgradeResult,
 };
 
-/// The next steps after a requested stop.
-pub(super) fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster) -> Vec<NextStep> {
+/// Completes the result from the cluster as the run left it. `before` is the cluster at the start.
+pub(super) fn report(
+    result: &mut UpgradeResult,
+    (outcome, supplement): (&Outcome, &OutcomeSupplement),
+    before: &Cluster,
+    user: &str,
+) {
+    let (run, last) = (&outcome.run, &*supplement.last);
+    let stored = last.cluster.known().and_then(|it| it.run.known());
+    if let Some(stored) = stored {
+        result.recorded = stored.as_ref().is_some_and(|it| it.id == run.id);
+    }
+    let steps = match &outcome.end {
+        End::Finished => return,
+        End::Halted(halt) => {
+            if let Some(halt) = &mut result.halt {
+                let steps = std::mem::take(&mut halt.next_steps);
+                halt.advise(admission::after_run(&steps, last, user));
+            }
+            unadvised(halt, run, &before.reference)
+        }
+        End::Stopped { why, .. } if !outcome.begun => {
+            result.message = Some(format!("{}: nothing was changed", why.text()));
+            return;
+        }
+        End::Stopped { why, .. } if stored == Some(&None) && *why != StopReason::HandedOver => {
+            result.message = Some(format!("{}: no run is recorded", why.text()));
+            let again = UpgradeLine::to_start(run, &before.reference);
+            vec![NextStep::run("To finish the upgrade", again)]
+        }
+        &End::Stopped { why, safe } => {
+            let mut messages = vec![if run.cr_only {
+                format!(
+                    "{}: the operator may be running again; the command below finishes the upgrade",
+                    why.text()
+                )
+            } else {
+                stopped(why, safe, run)
+            }];
+            let pause = last
+                .cluster
+                .known()
+                .and_then(|it| it.pause_requested.as_ref());
+            messages.extend(
+                pause
+                    .filter(|it| it.by != user)
+                    .map(|it| format!("paused by {it}")),
+            );
+            let causes = supplement
+                .problems
+                .iter()
+                .filter(|it| why == StopReason::TimedOut && stall::is_cause(it));
+            messages.extend(causes.clone().map(|it| it.message.clone()));
+            result.message = Some(messages.join("; "));
+            causes
+                .flat_map(Problem::advice)
+                .chain(next_of(why, run, before, last))
+                .collect()
+        }
+    };
+    result.advise(admission::after_run(&steps, last, user));
+}
+
+/// The next steps after a requested stop. Only the run itself knows that it has reached a gate.
+fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster, last: &Observation) -> Vec<NextStep> {
     let cluster = &seen.reference;
     let undo = |step| another_target::after_revert(step, run, Some(seen));
     let command = |subcommand| Command::baoctl(subcommand, cluster);
@@ -45,7 +118,7 @@ pub(super) fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster) -> Vec<N
                 command("status").arg("--wait"),
             )];
         }
-        _ => vec![resume],
+        _ => stuck_upgrade::of_recorded(last).unwrap_or_else(|| vec![resume]),
     };
     next.push(NextStep::run(
         "To see the cluster's state",
@@ -56,7 +129,7 @@ pub(super) fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster) -> Vec<N
 
 /// Returns default next steps for a halt that has none. That happens if the cluster could not be
 /// read.
-pub(super) fn unadvised(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+fn unadvised(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     if !halt.next.is_empty() || halt.reason == HaltReason::ClusterGone {
         return Vec::new();
     }

@@ -11,11 +11,7 @@ use std::{pin::pin, sync::Arc};
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::{
-    after_stop::{next_of, unadvised},
-    confirm::stopped,
-    prepare::{Prepared, prepare},
-};
+use self::prepare::{Prepared, prepare};
 use super::{
     connect::{
         Destinations, GivenToken, Tls, Use,
@@ -32,14 +28,12 @@ use super::{
 use crate::{
     bao::Transport,
     decide::{
-        assessment::sealed_namespaces,
-        diagnosis::{restore_path::restorable, stall},
-        operator::rendering,
+        assessment::sealed_namespaces, diagnosis::restore_path::restorable, operator::rendering,
     },
     engine,
-    engine::{End, Engine, Events, Inspectors, Outcome, Stop, StopReason, Verifier},
+    engine::{End, Engine, Events, Inspectors, Outcome, OutcomeSupplement, Stop, Verifier},
     error::Error,
-    model::{assessment::Problem, exit_code::ExitCode, halt_cause::SharedCause},
+    model::{exit_code::ExitCode, halt_cause::SharedCause},
     ports::{Clock, Freshness},
     ui::{Renderer, audience::Audience, background::Background, document::Document},
 };
@@ -275,13 +269,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             .warnings
             .extend(sealed.map(|problem| problem.message));
     }
-    ended(
-        show,
-        session,
-        outcome,
-        supplement.exit_code,
-        &supplement.problems,
-    )
+    ended(show, session, outcome, &supplement, &ready.user)
 }
 
 /// Presents how a run ended.
@@ -289,40 +277,16 @@ fn ended<T: Transport, C: Clock + 'static>(
     mut show: Show,
     session: &Session<T, C>,
     outcome: Outcome,
-    code: ExitCode,
-    problems: &[Problem],
+    supplement: &OutcomeSupplement,
+    user: &str,
 ) -> Result<Document, Error> {
-    let cluster = session.kubernetes.kube.reference();
-    if let End::Stopped { why, safe } = outcome.end {
-        if outcome.begun {
-            let ending = if outcome.run.cr_only {
-                format!(
-                    "{}: the operator may be running again; the command below finishes the upgrade",
-                    why.text()
-                )
-            } else {
-                stopped(why, safe, &outcome.run)
-            };
-            let causes = problems
-                .iter()
-                .filter(|it| why == StopReason::TimedOut && stall::is_cause(it));
-            let messages = [&ending]
-                .into_iter()
-                .chain(causes.clone().map(|it| &it.message));
-            show.result.message = Some(messages.map(String::as_str).collect::<Vec<_>>().join("; "));
-            let remedies = causes.flat_map(Problem::advice);
-            show.result.advise(
-                remedies
-                    .chain(next_of(why, &outcome.run, &session.cluster))
-                    .collect(),
-            );
-        } else {
-            show.result.message = Some(format!("{}: nothing was changed", why.text()));
-        }
-    }
-    if let End::Halted(halt) = &outcome.end {
-        show.result.advise(unadvised(halt, &outcome.run, cluster));
-    }
+    let code = supplement.exit_code;
+    after_stop::report(
+        &mut show.result,
+        (&outcome, supplement),
+        &session.cluster,
+        user,
+    );
     if code == ExitCode::Ok {
         let chart = session.cluster.chart.as_ref();
         let to_change = chart.and_then(|chart| chart.values_to_change(&outcome.run));

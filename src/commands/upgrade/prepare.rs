@@ -89,6 +89,7 @@ pub(super) struct Ready {
     pub(super) resumed: bool,
     /// The pause, if any, that ends when this run starts.
     pub(super) answers: Option<PauseRequest>,
+    pub(super) user: String,
 }
 
 /// Chooses the run, evaluates preflight and asks for confirmation. It does not start the run, so it
@@ -259,6 +260,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         record_before: cluster.run,
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
+        user,
     })))
 }
 

@@ -59,10 +59,15 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             None => Decision::Halt(record_removed()),
         });
     }
-    if let Some(decision) = lock(world, cluster) {
+    let paused = cluster.spec.paused == Some(true);
+    // A running operator writes its lock back at each reconciliation, so a takeover pauses it first.
+    let pauses_first = world.driver_change.takes_over()
+        && cluster.is_locked_for_upgrade()
+        && !paused
+        && !world.history.begun;
+    if let Some(decision) = lock(world, cluster).filter(|_| !pauses_first) {
         return Some(decision);
     }
-    let paused = cluster.spec.paused == Some(true);
     if world.history.begun {
         return unpaused(world, paused);
     }

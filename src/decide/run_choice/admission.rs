@@ -1,15 +1,11 @@
 //! Whether a command that `status` is about to print would be refused, and what to print instead.
 
-use super::{
-    Beginning, Goal, RunChoice, choose_with,
-    declared::{self, Stage},
-    upgrade_subcommand,
-};
+use super::{Beginning, Goal, RunChoice, choose_with, declared::Stage, upgrade_subcommand};
 use crate::{
     decide::{facts::versions::is_one_way, safety::irreversible},
     model::{
-        assessment::NewerLeader, intent::DriverChange, next_step::NextStep, record::RunRecord,
-        version::Version,
+        assessment::NewerLeader, cluster::Cluster, intent::DriverChange, next_step::NextStep,
+        record::RunRecord, version::Version,
     },
 };
 
@@ -23,11 +19,15 @@ pub(crate) enum Obstacle {
 }
 
 /// The flags without which an upgrade or a resume would be refused because of who controls the cluster.
-pub(crate) fn required_flags(beginning: &Beginning<'_>) -> impl Iterator<Item = &'static str> {
-    let is_operators =
-        declared::stage(beginning.cluster, beginning.observed) == Some(Stage::Started);
-    let pause = beginning.cluster.pause_requested.as_ref();
-    let is_anothers = pause.is_some_and(|it| !it.is_for(beginning.user, false));
+/// `stage` is that of an unrecorded upgrade.
+pub(crate) fn required_flags(
+    cluster: &Cluster,
+    stage: Option<Stage>,
+    user: &str,
+) -> impl Iterator<Item = &'static str> + use<> {
+    let is_operators = stage == Some(Stage::Started) || cluster.is_locked_for_upgrade();
+    let pause = cluster.pause_requested.as_ref();
+    let is_anothers = pause.is_some_and(|it| !it.is_for(user, false));
     [
         is_operators.then_some("--take-over"),
         is_anothers.then_some("--end-pause"),

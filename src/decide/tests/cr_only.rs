@@ -62,7 +62,7 @@ fn a_paused_operator_halts_the_run() {
 }
 
 #[test]
-fn the_leader_steps_down_before_the_operator_is_unblocked_and_the_lock_is_taken_last() {
+fn the_leader_steps_down_before_the_operator_is_unblocked_and_paused() {
     let mut world = recorded();
     let Decision::Act(step_down @ Action::StepDown { .. }) = world.decide() else {
         panic!("a step-down: {:?}", world.decide())
@@ -81,7 +81,7 @@ fn the_leader_steps_down_before_the_operator_is_unblocked_and_the_lock_is_taken_
     world.settle();
     assert!(matches!(
         world.decide(),
-        Decision::Act(Action::TakeLock { displaced: Some(_) })
+        Decision::Act(Action::Begin { .. })
     ));
 }
 

@@ -68,6 +68,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                     .await?;
             }
             Action::Begin { record } => {
+                // A stuck operator can rewrite its status faster than a whole observation takes.
+                let latest = if cluster.is_locked_for_upgrade() {
+                    Some(Box::pin(kube.cluster(Freshness::Fresh)).await?)
+                } else {
+                    None
+                };
+                let latest = latest.filter(|it| it.has_same_control(cluster));
+                let cluster = latest.as_ref().unwrap_or(cluster);
                 kube.begin(cluster, record, self.answers, mode).await?;
                 return Ok(Some((**record).clone()));
             }

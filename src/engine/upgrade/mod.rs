@@ -33,6 +33,7 @@ mod survey;
 mod unpaused;
 mod verification;
 
+pub(crate) use outcome::OutcomeSupplement;
 pub use outcome::{End, Outcome};
 pub use reconcile::Engine;
 pub(crate) use reconcile::Inspectors;

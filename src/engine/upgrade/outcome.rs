@@ -7,7 +7,7 @@ use crate::{
     event::PodTimings,
     model::{
         assessment::Problem, cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt,
-        halt_cause::HaltCause, names::PodName, record::RunRecord,
+        halt_cause::HaltCause, names::PodName, observation::Observation, record::RunRecord,
     },
 };
 
@@ -39,6 +39,8 @@ pub(crate) struct OutcomeSupplement {
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,
     pub(crate) problems: Vec<Problem>,
+    /// The cluster as the run left it.
+    pub(crate) last: Box<Observation>,
 }
 
 /// The ways in which a run can end.

@@ -33,7 +33,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         };
         let quiet = {
             let world = self.world(run_state, observed);
-            operation_lock::unquiet(&world, cluster).is_none()
+            // A takeover may take the operator's lock only until the operator counts as quiet.
+            !cluster.is_locked_for_upgrade() && operation_lock::unquiet(&world, cluster).is_none()
         };
         if quiet {
             run_state.history.operator_quiet = true;

@@ -105,6 +105,27 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         .await;
     }
 
+    async fn emit_end(&self, outcome: &Outcome) {
+        match &outcome.end {
+            End::Finished => {
+                self.emit(EventKind::Finished {
+                    health: outcome.health.clone(),
+                    leader_moves: outcome.leader_moves,
+                    seconds: outcome.seconds,
+                })
+                .await;
+            }
+            End::Halted(halt) => {
+                self.emit(EventKind::Halted {
+                    halt: halt.clone(),
+                    health: outcome.health.clone(),
+                })
+                .await;
+            }
+            End::Stopped { .. } => {}
+        }
+    }
+
     /// Like `run`, with extra inputs. They are parameters because adding fields to the public
     /// [`Engine`] struct would break code that constructs it.
     pub(crate) async fn run_with(
@@ -178,7 +199,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
             cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
-            advise(halt, on, last, &run, self.start_timeout);
+            advise(halt, on, last.clone(), &run, self.start_timeout);
         }
         let exit_code = end.exit_code(assessment.is_at_risk());
         let outcome = Outcome {
@@ -191,30 +212,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             warnings: run_state.warnings,
             run: self.run.clone(),
         };
-        match &outcome.end {
-            End::Finished => {
-                self.emit(EventKind::Finished {
-                    health: outcome.health.clone(),
-                    leader_moves: outcome.leader_moves,
-                    seconds: outcome.seconds,
-                })
-                .await;
-            }
-            End::Halted(halt) => {
-                self.emit(EventKind::Halted {
-                    halt: halt.clone(),
-                    health: outcome.health.clone(),
-                })
-                .await;
-            }
-            End::Stopped { .. } => {}
-        }
+        self.emit_end(&outcome).await;
         (
             outcome,
             OutcomeSupplement {
                 cause,
                 exit_code,
                 problems: assessment.problems,
+                last: Box::new(last),
             },
         )
     }

@@ -19,6 +19,7 @@ use crate::{
         action::Hold,
         backends::Backends,
         certificate::ServerCertificate,
+        cluster::Cluster,
         fact::Fact,
         intent::StepDownVia,
         names::PodName,
@@ -29,6 +30,7 @@ use crate::{
         record_supplement::SharedSupplement,
         rights::{PATHS, PathNeed, Purpose},
         room::Room,
+        run_kind::RunKind,
         server_config::Server,
         survey::{DryRun, Login, Survey},
         version_data::VersionData,
@@ -289,17 +291,15 @@ async fn forwards<B: BaoNodes>(
 
 /// Whether an admission policy denies a dry-run write to the voters' StatefulSet. The operator's
 /// policy does so to lock the resources that it manages.
-pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
-    ports: Ports<'_, K, B, C>,
-    observed: &Observation,
-) -> bool {
-    let Some(voters) = observed.voters.known() else {
+pub(crate) async fn is_locked_by_admission(kube: &impl Kube, cluster: &Cluster) -> bool {
+    let kind = cluster.run.known().and_then(|it| Some(it.as_ref()?.kind()));
+    if !cluster.platform().has_admission_lock() || kind == Some(RunKind::CrOnly) {
+        return false;
+    }
+    let Ok(Some(voters)) = blue_green::voters(kube, cluster, Freshness::Watched).await else {
         return false;
     };
-    let tried = ports
-        .kube
-        .hold(voters, Hold::OnDelete, WriteMode::DryRun)
-        .await;
+    let tried = kube.hold(&voters, Hold::OnDelete, WriteMode::DryRun).await;
     matches!(tried, Err(PortError::Denied { .. }))
 }
 

@@ -81,7 +81,7 @@ def at_the_door(ctx):
         resumable(cluster, second)
         Baoctl(ctx, "status", *ON, "--wait", "--timeout", "60s").finish(expect=5)
         asking = Baoctl(ctx, "pause", *ON, "--wait", "--timeout", "90s").finish()
-        check("no upgrade is running" in asking.result["message"], asking.result["message"])
+        check("has stopped, and is unfinished" in asking.result["message"], asking.result["message"])
         last = resume(ctx).finish()
         Baoctl(ctx, "status", *ON, "--wait", "--timeout", "60s").finish()
     return entry(FROM, TO, [first, second, last], beside)

@@ -112,7 +112,8 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
         killed.kill()
         paused = _start(ctx, cluster, "resume", *_UNATTENDED)
         paused.until(done("release"))
-        _start(ctx, cluster, "pause").finish()
+        pause = _start(ctx, cluster, "pause", "--wait").finish().result
+        check("is unfinished" in pause["message"], pause["message"])
         printed = [it["pod"] for it in paused.finish(_PAUSED).result["pods"]]
         at_exit = _Reported.of(cluster.resource())
         # The operator's reaction to the last write can arrive after the exit.
@@ -121,7 +122,7 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
             stored = {f"{cluster.name}-{it}" for it in reported.completed}
             check(printed and stored.issuperset(printed), f"baoctl completed {printed}, but the status is {reported}")
             check(reported.shows_upgrade, f"after the pause, the status is {reported}")
-        last = _start(ctx, cluster, "resume", "--end-pause", *_UNATTENDED).finish()
+        last = Baoctl(ctx, *pause["nextSteps"][0]["command"]["args"], "--yes").finish()
     return entry(FROM, TO, [killed, paused, last])
 
 
@@ -157,7 +158,8 @@ def printed_take_over(ctx: Context, is_real: bool) -> Entry:
         status = terminal(f"baoctl status -n {cluster.namespace}").finish()
         printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
         check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
-        terminal(f"{printed.pop()} --yes").finish()
+        run = terminal(f"{printed.pop()} --yes -v").finish()
+        check(run.index("operator paused") < run.rindex("operation lock"), f"the lock came before the pause: {run}")
         _check_finished(cluster)
     return entry(FROM, TO, replicas=1, exit_code=0)
 

@@ -4,6 +4,7 @@ mod declared;
 mod earlier_claims;
 mod interference;
 mod rollback_checks;
+mod stops;
 mod stuck;
 mod sweep;
 
