@@ -140,6 +140,8 @@ impl Design {
 pub(crate) struct Reach {
     pub(crate) destination: Destination,
     pub(crate) is_new: bool,
+    /// Whether the proxy of a service mesh accepted a server's connection, as it accepts any.
+    pub(crate) is_proxied: bool,
     pub(crate) server: Witness,
 }
 

@@ -230,7 +230,8 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
             untried.extend(unproven.zip(design.restriction.as_ref()).map(|(it, why)| {
                 format!("whether a real server reaches {} ({why})", it.destination)
             }));
-            (shown.to_owned(), unproven.is_none())
+            // No test can show more behind a mesh, and [`coverage::finding`] warns about it.
+            (shown.to_owned(), unproven.is_none_or(|it| it.is_proxied))
         }
         Data::NotLoaded(why) => {
             untried.push(format!(

@@ -276,6 +276,7 @@ fn a_connection_of_the_trial_proves_nothing_about_restricted_servers() {
         let design = Design {
             restriction: restriction.map(str::to_owned),
             destinations: vec![Reach {
+                is_proxied: false,
                 destination,
                 is_new: true,
                 server,
@@ -403,5 +404,37 @@ fn without_a_change_only_a_known_difference_excuses_a_failure() {
     ] {
         let outcome = verdict::of_shared(symptom(error), Witness::Unknown, &design, &assignment);
         assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
+    }
+}
+
+#[test]
+fn a_new_seal_passes_only_if_a_server_or_its_proxy_has_connected() {
+    let assignment = Assignment {
+        leaves_shamir: true,
+        ..Assignment::new(Reason::Requested)
+    };
+    for (server, is_proxied, expected) in [
+        (Witness::Unknown, false, Warn),
+        (Witness::Unknown, true, Pass),
+        (Witness::Has, false, Pass),
+    ] {
+        let destination = Destination {
+            purpose: Purpose::Seal,
+            address: Address::parse("kms:8200").expect("an address"),
+        };
+        let design = Design {
+            restriction: Some("policy".to_owned()),
+            destinations: vec![Reach {
+                destination,
+                is_new: true,
+                is_proxied,
+                server,
+            }],
+            ..Design::default()
+        };
+        assert_eq!(
+            verdicts(&passed(Data::Shamir), &design, &assignment),
+            [expected]
+        );
     }
 }

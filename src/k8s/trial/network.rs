@@ -63,7 +63,9 @@ pub(super) async fn connects<C: Clock + 'static>(
 pub(super) struct Vantage {
     /// Empty if no server runs.
     pod: String,
-    proves_success: bool,
+    /// The sidecar of a service mesh, which accepts every connection.
+    mesh: Option<String>,
+    keeps_route: bool,
     proves_failure: bool,
     /// A new or changed container can listen on the pod's own addresses.
     may_gain_listener: bool,
@@ -80,7 +82,7 @@ impl Vantage {
 
     fn judge(&self, address: &Address, has_connected: Option<bool>) -> Witness {
         match has_connected {
-            Some(true) if self.proves_success => Witness::Has,
+            Some(true) if self.keeps_route && self.mesh.is_none() => Witness::Has,
             Some(false)
                 if self.proves_failure && !(self.may_gain_listener && address.is_local()) =>
             {
@@ -129,6 +131,7 @@ impl Vantage {
             design.destinations.push(Reach {
                 destination: destination.clone(),
                 is_new: is_new(destination),
+                is_proxied: self.mesh.is_some() && has_connected == Some(true),
                 server,
             });
             match (server, &destination.purpose) {
@@ -214,8 +217,8 @@ pub(super) async fn compare<C: Clock + 'static>(
     let may_gain_access = design.is_proposal || design.alters(&Aspect::Identity) && !has_policy;
     Vantage {
         pod: running.name_any(),
-        // The proxy of a mesh accepts every connection.
-        proves_success: keeps_route && mesh.is_none(),
+        mesh,
+        keeps_route,
         proves_failure: keeps_route && !may_gain_access,
         may_gain_listener: design
             .changes
