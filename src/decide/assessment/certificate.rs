@@ -1,13 +1,16 @@
 //! Diagnoses servers that present an expired certificate.
 
 use super::{clusters::joined, servers::Context};
-use crate::model::{
-    assessment::{Problem, ProblemId},
-    command::Command,
-    connection_failure::ConnectionFailure,
-    names::PodName,
-    next_step::NextStep,
-    workload::Workload,
+use crate::{
+    decide::facts::image_version,
+    model::{
+        assessment::{Problem, ProblemId},
+        command::Command,
+        connection_failure::ConnectionFailure,
+        names::PodName,
+        next_step::NextStep,
+        workload::Workload,
+    },
 };
 
 /// PID 1 is a shell or a wrapper, so this finds the server by name, as the chart's `preStop` does.
@@ -33,14 +36,22 @@ impl Context<'_> {
                 .words("-c openbao -- sh -c")
                 .arg(RELOAD)
         });
+        let may_crash = pods.iter().any(|it| {
+            let image = self.observed.pod(it).and_then(|it| it.image.as_deref());
+            let version = image.and_then(|it| image_version::by_tag(it, self.observed));
+            version.is_some_and(|it| it.line() == (2, 5))
+        });
+        let description = if may_crash {
+            "Then reload it. In 2.5.0 to 2.5.4, that can crash a former leader, so have any unseal \
+             keys ready"
+        } else {
+            "Then reload it without a restart"
+        };
         let message = format!("the TLS certificate of {} has expired", joined(&pods));
         Some(
             Problem::new(ProblemId::CertificateExpired, message)
                 .evidence([evidence])
-                .steps([
-                    NextStep::note(RENEW),
-                    NextStep::run("Then reload it without a restart", reload),
-                ]),
+                .steps([NextStep::note(RENEW), NextStep::run(description, reload)]),
         )
     }
 }
