@@ -21,6 +21,8 @@ pub(crate) struct Inventory {
     pub(crate) volumes: BTreeMap<String, PersistentVolume>,
     /// The servers that have a claim that is being deleted, and a helper pod that keeps it.
     pub(crate) helpers: Vec<PodName>,
+    /// What precedes the pod's name in the claim that has its data, if that is known.
+    pub(crate) data_prefix: Option<String>,
 }
 
 impl Default for Inventory {
@@ -30,6 +32,7 @@ impl Default for Inventory {
             unused: Vec::new(),
             volumes: BTreeMap::new(),
             helpers: Vec::new(),
+            data_prefix: None,
         }
     }
 }
@@ -52,8 +55,19 @@ impl Inventory {
             .filter(|(_, it)| it.state == ClaimState::Deleting && it.volume.is_some())
     }
 
+    /// Like `claims_of`, but without those that are known to hold other files, such as audit logs.
+    pub(crate) fn data_claims_of(&self, pod: &PodName) -> Option<Vec<&Claim>> {
+        let prefix = self.data_prefix.as_deref();
+        let claims = self.claims_of(pod)?.iter();
+        Some(
+            claims
+                .filter(|it| prefix.is_none() || it.name.strip_suffix(pod.as_str()) == prefix)
+                .collect(),
+        )
+    }
+
     pub(crate) fn may_have_volume(&self, pod: &PodName) -> bool {
-        self.claims_of(pod)
+        self.data_claims_of(pod)
             .is_none_or(|claims| claims.iter().any(|it| it.volume.is_some()))
     }
 

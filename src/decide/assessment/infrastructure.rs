@@ -98,7 +98,7 @@ impl Context<'_> {
         let why = held_back::reason(name, self.observed)
             .filter(|_| leadership::followed(self.observed).is_none())?;
         let inventory = &self.evidence.inventory;
-        let evidence = match inventory.claims_of(name) {
+        let evidence = match inventory.data_claims_of(name).as_deref() {
             Some([]) => return None,
             Some(claims) => claims
                 .iter()

@@ -96,6 +96,18 @@ fn leader_last(observed: &Observation) -> Vec<NextStep> {
     steps
 }
 
+/// What precedes the pod's name in each server's data claim, if every configuration agrees.
+pub(crate) fn data_prefix(servers: &[Server]) -> Option<String> {
+    let mut prefixes = servers.iter().flat_map(|server| {
+        let configs = server.running.iter().chain([&server.next]);
+        configs.map(|it| data_mount(it)?.1.strip_suffix(server.pod.as_str()))
+    });
+    let first = prefixes.next()??;
+    prefixes
+        .all(|it| it == Some(first))
+        .then(|| first.to_owned())
+}
+
 /// The mount of the claim that holds the configured storage, and the claim's name.
 pub(crate) fn data_mount(config: &ServerConfig) -> Option<(&Mount, &String)> {
     let mounts = config.mounts.iter().map(|it| (it, it.path.as_str(), ""));

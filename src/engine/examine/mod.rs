@@ -12,7 +12,7 @@ use futures::{FutureExt as _, future::LocalBoxFuture};
 
 use super::{Kube, Ports};
 use crate::{
-    decide::assessment::Context,
+    decide::{assessment::Context, facts::storage_advice},
     model::{
         evidence::Evidence, fact::Fact, names::PodName, observation::Observation, repair::Repair,
         survey::Survey,
@@ -108,6 +108,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
             repair,
             ..tested
         };
+        evidence.inventory.data_prefix = storage_advice::data_prefix(evidence.servers());
         Box::pin(servers::read_logs(
             self.ports,
             observed,
