@@ -599,8 +599,30 @@ impl<'a> Context<'a> {
             );
             Problem::new(ProblemId::NotReplicating, message)
                 .evidence(self.errors_of(&leader))
-                .steps([logs])
+                .steps([self.outdated_tls_key(name, &leader).unwrap_or(logs)])
         })
+    }
+
+    /// A server loads the Raft TLS key of a restored snapshot only when it starts.
+    fn outdated_tls_key(self, standby: &PodName, leader: &PodName) -> Option<NextStep> {
+        self.errors_of(leader)
+            .find(|it| it.contains(server_log::OTHER_TLS_KEY))?;
+        let started = |name| match self.observed.pod(name)?.container {
+            ContainerState::Running { since } => since,
+            _ => None,
+        };
+        let (older, cost) = if started(leader)? < started(standby)? {
+            (leader, ", which interrupts writes until it is unsealed")
+        } else {
+            (standby, "")
+        };
+        Some(NextStep::run(
+            format!(
+                "If you have restored another cluster's snapshot, {older} still has its earlier \
+                 Raft TLS key. Restart it{cost}. Then run baoctl status again"
+            ),
+            self.kubectl("delete pod").arg(older),
+        ))
     }
 
     fn non_voter(self, name: &PodName) -> Option<Problem> {

@@ -6,7 +6,7 @@ use super::Repairer;
 use crate::{
     decide::{
         assessment::{assess, without},
-        facts::{cluster_ids, leadership, members, storage_type},
+        facts::{cluster_ids, leadership, members, server_log::OTHER_TLS_KEY, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
@@ -226,7 +226,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             return false;
         }
         let kube = self.ports().kube;
-        let logs = join_all(pods().map(|pod| kube.log_lines(pod, "tls: unrecognized name"))).await;
+        let logs = join_all(pods().map(|pod| kube.log_lines(pod, OTHER_TLS_KEY))).await;
         logs.iter().any(|lines| !lines.is_empty())
     }
 

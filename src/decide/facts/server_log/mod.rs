@@ -331,15 +331,21 @@ pub(crate) fn quotable<'a>(log: &'a [String], logged: Logged<'a>) -> Vec<&'a str
         .collect()
 }
 
+/// A server warns once, at its start, about each setting that it ignores.
+pub(crate) const IGNORED_FIELD: &str = "unknown or unsupported field";
+/// A server logs this if a peer has another Raft TLS key, as after the restore of another cluster's data.
+pub(crate) const OTHER_TLS_KEY: &str = "tls: unrecognized name";
+
 /// The latest distinct errors, oldest first. The last lines are included if the process is silent
 /// or has exited, because it prints a fatal error without a level.
 pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> {
     const ERRORS: usize = 3;
     const LAST_LINES: usize = 4;
+    let shape = |line: &str| line.replace(|it: char| it.is_ascii_digit(), "");
     let mut shapes = BTreeSet::new();
     let is_new = |at: &usize| {
         let line = log[*at].strip_prefix(PREVIOUS).unwrap_or(&log[*at]);
-        is_error(line) && shapes.insert(line.replace(|it: char| it.is_ascii_digit(), ""))
+        is_error(line) && shapes.insert(shape(line))
     };
     // Healthy servers log Raft errors whenever a peer restarts, so those must not hide the others.
     let (raft, own): (Vec<usize>, Vec<usize>) =
@@ -356,7 +362,16 @@ pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> 
         let last = (0..log.len())
             .rev()
             .filter(|at| !log[*at].contains("Suffrage:"));
-        shown.extend(last.take(LAST_LINES));
+        let mut seen = BTreeSet::new();
+        shown.extend(
+            last.take(LAST_LINES)
+                .filter(|at| seen.insert(shape(&log[*at]))),
+        );
+        shown.extend(
+            (0..log.len())
+                .filter(|at| log[*at].contains(IGNORED_FIELD))
+                .take(ERRORS),
+        );
     }
     shown.into_iter().map(|at| log[at].as_str()).collect()
 }
