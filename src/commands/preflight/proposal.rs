@@ -12,6 +12,7 @@ use crate::{
     cli::preflight::PreflightArgs,
     commands::connect::session::Session,
     decide::{
+        assessment::logged_members,
         facts::{image_version, storage_advice::Release},
         preflight::{scaling, scaling::Scaling},
         run_choice::swap_tag,
@@ -333,6 +334,7 @@ impl Proposal {
             },
             details: &details.next,
             inventory: &evidence.inventory,
+            logged_members: logged_members(observed, &evidence),
             changes_version: run.from != run.target.version,
             may_create_directory: objects.has_init_container()
                 || run.target.version.line() >= (2, 7),

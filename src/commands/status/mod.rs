@@ -23,7 +23,7 @@ use crate::{
     bao::Transport,
     cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        assessment::assess,
+        assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
         facts::{
             absence::nobody_answers, absent_servers, image_version, leadership,
@@ -243,6 +243,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         .examine(&observed, Occasion::Report)
         .await;
     let mut assessment = assess(&observed, &evidence);
+    withdraw_outage(&mut assessment, &observed);
     let storage = storage_type::in_use(&observed, evidence.servers());
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);

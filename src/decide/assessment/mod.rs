@@ -22,6 +22,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod too_old;
+mod unconfirmed;
 mod unexplained;
 
 pub(crate) use self::{
@@ -31,6 +32,7 @@ pub(crate) use self::{
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
     servers::{Context, lagging, shows_symptom},
+    unconfirmed::withdraw_outage,
 };
 use super::{
     facts::{absent_servers, cluster_ids, leadership, storage_type},
@@ -108,7 +110,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     ));
     problems.extend(template::downgrade(own));
     problems.extend(seal::pending_change(context));
-    problems.extend(restarts::problems(context, &health, &problems));
+    restarts::add_problems(context, &health, &mut problems);
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
     let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
         && cluster_ids::recorded(observed).is_none_or(is_recorded);
@@ -231,7 +233,7 @@ fn add(problems: &mut Vec<Problem>, problem: Problem, pod: PodName) {
 
 /// The newest member list in the logs of the unsealed servers. If one of them claims to lead, only
 /// its log counts.
-fn logged_members(observed: &Observation, evidence: &Evidence) -> Option<Membership> {
+pub(crate) fn logged_members(observed: &Observation, evidence: &Evidence) -> Option<Membership> {
     let claimant = leadership::sole_claimant(observed).map(|it| &it.pod.name);
     let logs = evidence.member_lists.iter().filter(|(pod, _)| {
         claimant.is_none_or(|it| it == *pod)

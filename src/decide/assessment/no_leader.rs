@@ -2,7 +2,7 @@
 
 use jiff::SignedDuration;
 
-use super::servers::Context;
+use super::{servers::Context, unconfirmed};
 use crate::{
     decide::facts::{held_back, members, server_log, unreached},
     model::{
@@ -30,9 +30,14 @@ impl Context<'_> {
     pub(super) fn no_leader(self, assessment: &Assessment) -> Option<Problem> {
         let health = Some(&assessment.health).filter(|it| it.is_down())?;
         let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
-        let message = format!(
-            "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum \
-             requires {quorum}"
+        let message = unconfirmed::doubt(assessment, self.observed).map_or_else(
+            || {
+                format!(
+                    "no leader has a majority, so writes fail: {up} of {voters} voters are up, \
+                     and quorum requires {quorum}"
+                )
+            },
+            |why| format!("baoctl cannot confirm a leader: {why}"),
         );
         let problem = Problem::new(ProblemId::NoLeader, message);
         // No server can return until one of these is fixed, so advice about the servers would mislead.

@@ -5,17 +5,20 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 
 use super::{clusters::joined, pending_change, servers::Context};
-use crate::model::{
-    assessment::{Problem, ProblemId, Severity},
-    cluster_health::ClusterHealth,
-    command::Command,
-    evidence::LastExit,
-    fact::Fact,
-    names::PodName,
-    next_step::NextStep,
-    node::NodeView,
-    warning::Warning,
-    workload::Pod,
+use crate::{
+    decide::facts::pod_failure,
+    model::{
+        assessment::{Problem, ProblemId, Severity},
+        cluster_health::ClusterHealth,
+        command::Command,
+        evidence::LastExit,
+        fact::Fact,
+        names::PodName,
+        next_step::NextStep,
+        node::NodeView,
+        warning::Warning,
+        workload::Pod,
+    },
 };
 
 /// A container that exits sooner has failed to start. If it runs now, that fault has ended.
@@ -104,6 +107,13 @@ impl<'a> Context<'a> {
             let status = Command::baoctl("status", &cluster.reference);
             return is_idle.then(|| NextStep::run("Then see how to roll that change out", status));
         }
+        if is_idle && pod_failure::with_curable_sidecar(self.observed).is_some() {
+            let upgrade = Command::baoctl("upgrade rolling", &cluster.reference);
+            return Some(NextStep::run(
+                "If the template has the correction, roll it out",
+                upgrade.args((set.replicas <= 2).then_some("--allow-downtime")),
+            ));
+        }
         let serves = |pod: &Pod| {
             pod.ready
                 || self
@@ -154,11 +164,11 @@ impl<'a> Context<'a> {
     }
 }
 
-pub(super) fn problems(
+pub(super) fn add_problems(
     context: Context<'_>,
     health: &ClusterHealth,
-    others: &[Problem],
-) -> Vec<Problem> {
+    others: &mut Vec<Problem>,
+) {
     // Another lasting problem, such as a pending change of the storage, can make a new pod harmful.
     let may_replace = others.iter().all(|it| {
         it.may_clear
@@ -175,6 +185,9 @@ pub(super) fn problems(
                     .push((name, exit));
             }
         }
+    }
+    if groups.is_empty() && may_replace {
+        add_sidecar_steps(context, health, others);
     }
     let problems = groups.into_iter().map(|((container, killer), exits)| {
         let pods: Vec<PodName> = exits.iter().map(|it| it.0.clone()).collect();
@@ -221,5 +234,28 @@ pub(super) fn problems(
             .steps(context.roll_out(&pods, health).filter(|_| may_replace))
             .on(pods)
     });
-    problems.collect()
+    others.extend(problems);
+}
+
+/// A sidecar that exits at once is reported as a failed start, but has the same remedy.
+fn add_sidecar_steps(context: Context<'_>, health: &ClusterHealth, problems: &mut [Problem]) {
+    let observed = context.observed;
+    let sidecar = |name: &PodName| pod_failure::failing_sidecar(observed.pod(name)?, observed);
+    let pods: Vec<PodName> = observed
+        .possible_voters()
+        .filter(|it| sidecar(it).is_some())
+        .collect();
+    let mut failing = problems
+        .iter_mut()
+        .filter(|it| it.id == ProblemId::StartFailing);
+    if let Some((container, problem)) =
+        failing.find_map(|it| Some((sidecar(it.pods.first()?)?, it)))
+        && let Some(step) = context.roll_out(&pods, health)
+    {
+        let fix = format!(
+            "Correct or remove container {} in your values",
+            container.name
+        );
+        problem.next_steps.extend([NextStep::note(fix), step]);
+    }
 }

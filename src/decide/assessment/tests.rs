@@ -3,6 +3,7 @@
 
 mod clients;
 mod maintenance;
+mod uncertain;
 
 use std::time::Duration;
 

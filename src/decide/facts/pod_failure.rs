@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use jiff::SignedDuration;
 
+use super::leadership;
 use crate::model::{
     halt::HaltReason,
+    node::NodeView,
     observation::Observation,
     other_container::OtherContainer,
     warning::Warning,
@@ -167,6 +169,35 @@ pub fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
             );
             others().find(|other| (waits || pod.container_ready) && started(other))
         })
+}
+
+/// The sidecar that alone keeps the pod of a working server from being Ready.
+pub(crate) fn failing_sidecar<'a>(
+    pod: &'a Pod,
+    observed: &Observation,
+) -> Option<&'a OtherContainer> {
+    let is_unsealed = observed
+        .node(&pod.pod.name)
+        .is_some_and(NodeView::is_unsealed);
+    to_blame(pod).filter(|it| {
+        pod.container_ready && is_unsealed && (it.restarts > 0 || of_other(it).is_some())
+    })
+}
+
+/// The only pod that is not Ready, if a run may replace it first because the new template can correct
+/// its sidecar. A run does not move a leader while a pod is not Ready.
+pub(crate) fn with_curable_sidecar(observed: &Observation) -> Option<&Pod> {
+    let set = observed.user_managed().and(observed.voters.known())?;
+    let pod = set
+        .outdated()
+        .find(|it| failing_sidecar(it, observed).is_some())?;
+    let ready = set
+        .pods
+        .iter()
+        .filter(|it| it.ready && !it.terminating)
+        .count();
+    let may_stop = set.replicas == 1 || leadership::followed(observed)? != pod.pod.name;
+    (ready + 1 == set.replicas as usize && pod.image == set.image && may_stop).then_some(pod)
 }
 
 fn of_other(other: &OtherContainer) -> Option<Class> {

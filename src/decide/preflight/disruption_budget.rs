@@ -43,7 +43,10 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
         let message = format!("{message}; {}", remark::DELETES_PODS);
         return Finding::warn(ID, message);
     }
-    if preflight.resuming || run.order != Order::LeaderLast {
+    // Kubernetes evicts a pod that is not Ready without using the budget.
+    let is_cured = super::problems::cured_pod(preflight).is_some()
+        && observed.budget.as_ref().is_some_and(|it| !it.never_allows);
+    if is_cured || preflight.resuming || run.order != Order::LeaderLast {
         return Finding::warn(ID, message);
     }
     let finding = Finding::fail(ID, message);

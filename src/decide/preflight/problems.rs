@@ -4,11 +4,15 @@ use std::collections::BTreeMap;
 
 use super::Preflight;
 use crate::{
-    decide::assessment::{Gate, gate},
+    decide::{
+        assessment::{Gate, gate},
+        facts::pod_failure,
+    },
     model::{
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
         finding::{Finding, Verdict},
+        workload::Pod,
     },
 };
 
@@ -44,6 +48,12 @@ pub(crate) fn without_change(assessment: &Assessment) -> Vec<Finding> {
     findings.collect()
 }
 
+/// The pod that is not Ready, and that this run replaces first.
+pub(super) fn cured_pod<'a>(preflight: &Preflight<'a>) -> Option<&'a Pod> {
+    pod_failure::with_curable_sidecar(&preflight.survey.observed)
+        .filter(|_| preflight.run.from == preflight.run.target.version)
+}
+
 /// The assessed problems, by the check that reports them. A check describes a symptom itself only
 /// if it has no problem to report, for example because another check reports the cause.
 pub(super) struct Problems {
@@ -52,7 +62,12 @@ pub(super) struct Problems {
 }
 
 impl Problems {
-    pub(super) fn new(preflight: &Preflight<'_>, assessment: Assessment) -> Self {
+    pub(super) fn new(preflight: &Preflight<'_>, mut assessment: Assessment) -> Self {
+        if let Some(pod) = cured_pod(preflight) {
+            assessment
+                .problems
+                .retain(|it| it.id != ProblemId::StartFailing || it.pods != [pod.pod.name.clone()]);
+        }
         Self {
             all: assessment.problems,
             is_unfinished: preflight.resuming || preflight.intent.take_over,

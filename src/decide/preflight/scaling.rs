@@ -8,6 +8,7 @@ use crate::{
         maintenance::{self, GUIDE},
         members,
         storage_advice::{self, Release},
+        unreached,
     },
     model::{
         check_id,
@@ -18,7 +19,7 @@ use crate::{
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
-        raft::Peer,
+        raft::{Membership, Peer},
         server_details::ConfigDetails,
         service::ACTIVE_LABEL,
         survey::Survey,
@@ -44,6 +45,8 @@ pub(crate) struct Scaling<'a> {
     pub(crate) release: Release<'a>,
     pub(crate) details: &'a ConfigDetails,
     pub(crate) inventory: &'a Inventory,
+    /// The members in the log of a leader that too few pods confirm.
+    pub(crate) logged_members: Option<Membership>,
     pub(crate) changes_version: bool,
     /// Whether an init container or the server could create the Raft directory on a new volume.
     pub(crate) may_create_directory: bool,
@@ -96,6 +99,8 @@ impl Scaling<'_> {
         omit_restart(others);
         let mut finding = if self.replicas > self.set.replicas {
             self.up(&what)
+        } else if self.undoes_scale_up() {
+            self.back(&what, others)
         } else {
             self.down(&what, others)
         };
@@ -135,6 +140,16 @@ impl Scaling<'_> {
             "delete pvc --ignore-not-found",
         );
         (!claims.is_empty()).then(|| command.args(claims))
+    }
+
+    fn cleanup(&self) -> Option<NextStep> {
+        self.deletion(self.pods()).map(|it| {
+            NextStep::run(
+                "Once the pods are gone and the cluster works, delete their data, which a \
+                 scale-up must not reuse",
+                it,
+            )
+        })
     }
 
     fn up(&self, what: &str) -> Finding {
@@ -214,6 +229,69 @@ impl Scaling<'_> {
             Command::baoctl("status", cluster).arg("--check"),
         )
         .remedy("If it then shows outdated pods, roll the change out to them")
+    }
+
+    /// Whether the servers that stay work, and the others have neither started to work nor joined.
+    fn undoes_scale_up(&self) -> bool {
+        let observed = self.observed;
+        let is_unsealed = |pod: &PodName| observed.node(pod).is_some_and(NodeView::is_unsealed);
+        let list = observed
+            .membership
+            .known()
+            .filter(|it| !it.assumed)
+            .or(self.logged_members.as_ref());
+        let has_not_joined = |pod: PodName| {
+            !is_unsealed(&pod)
+                && observed
+                    .pod(&pod)
+                    .is_none_or(|it| !it.ready || !unreached::may_run(it, observed))
+                && match list {
+                    Some(list) => {
+                        list.peer(&pod).is_none() && list.peers.iter().all(|it| it.pod.is_some())
+                    }
+                    // A server can lead alone only if it is the only voter.
+                    None => self.replicas == 1,
+                }
+        };
+        !self.changes_version
+            && leadership::sole_claimant(observed).is_some()
+            && self
+                .set
+                .pod_names()
+                .take(self.replicas as usize)
+                .all(|it| is_unsealed(&it))
+            && self.pods().all(has_not_joined)
+    }
+
+    fn back(&self, what: &str, others: &mut [Finding]) -> Finding {
+        let of_pods = [
+            check_id::WORKLOAD_REPLICAS_READY,
+            check_id::WORKLOAD_DISRUPTION_BUDGET,
+            check_id::SERVICE_NOT_READY_ADDRESSES,
+        ];
+        let of_health = [
+            check_id::OF_RAFT,
+            check_id::OF_SERVERS,
+            check_id::OF_TOKEN,
+            &of_pods,
+        ]
+        .concat();
+        for finding in others
+            .iter_mut()
+            .filter(|it| it.verdict.stops() && of_health.contains(&it.id.as_str()))
+        {
+            *finding = Finding::skipped(
+                &finding.id,
+                "this change stops only servers that do not work",
+            );
+        }
+        Finding::warn(
+            ID,
+            format!("{what}, and the servers that stop are not Raft members"),
+        )
+        .steps([self.release.apply(APPLY)])
+        // Beside an unconfirmed leader, those claims may have the original cluster.
+        .steps(leadership::followed(self.observed).and_then(|_| self.cleanup()))
     }
 
     fn down(&self, what: &str, others: &mut [Finding]) -> Finding {
@@ -301,18 +379,11 @@ impl Scaling<'_> {
             }
             finding = finding.run(description, members::removal(&peer.id));
         }
-        let claims = self.deletion(self.pods()).map(|it| {
-            NextStep::run(
-                "Once the pods are gone and the cluster works, delete their data, which a \
-                 scale-up must not reuse",
-                it,
-            )
-        });
         finding
             .steps([self.release.apply(&format!(
                 "{APPLY} ready, because a removed server serves outdated reads"
             ))])
-            .steps(claims)
+            .steps(self.cleanup())
     }
 }
 
@@ -348,6 +419,7 @@ mod tests {
             changed_since_start: [].into(),
         };
         let scaling = Scaling {
+            logged_members: None,
             observed: &example.observed,
             set: example.voters(),
             replicas,

@@ -1,10 +1,8 @@
 //! Checks of the StatefulSets.
 
 use super::{Preflight, Problems, disruption_budget, evaluate_fact, if_applicable, print_role};
-use crate::decide::steps::chart_partition;
 use crate::{
-    decide::run_choice::declared,
-    decide::safety::gates,
+    decide::{run_choice::declared, safety::gates, steps::chart_partition},
     model::{
         check_id,
         fact::Fact,
@@ -214,6 +212,11 @@ fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Wor
         problems
             .permanent(ID)
             .unwrap_or_else(|| Finding::pass(ID, format!("{total} of {total}")))
+    } else if super::problems::cured_pod(preflight).is_some() {
+        Finding::warn(
+            ID,
+            format!("{}; the run replaces this pod first", waiting.join(", ")),
+        )
     } else if let Some(finding) = problems.finding(ID, verdict) {
         finding
     } else if preflight.resuming {

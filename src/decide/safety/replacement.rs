@@ -126,9 +126,9 @@ pub(crate) fn finding(all: &[Replacement], situation: Situation) -> Finding {
         None if all.is_empty() => Finding::skipped(ID, "no running pod is to be replaced"),
         None if all.iter().any(|it| it.admission != Admission::Accepted) => Finding::pass(
             ID,
-            "a node accepts each new pod; admission cannot be tested as your user",
+            "a node accepts each replacement pod; admission cannot be tested as your user",
         ),
-        None => Finding::pass(ID, "admission and a node accept each new pod"),
+        None => Finding::pass(ID, "admission and a node accept each replacement pod"),
     }
 }
 

@@ -164,8 +164,12 @@ fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
 }
 
 /// Whether the run gave a pod a template or a configuration that has been corrected since, and with which
-/// the pod runs but is not Ready, as with a wrong probe, seal or listener.
+/// the pod runs but is not Ready, as with a wrong probe, seal or listener. A failing sidecar can be
+/// older than the run.
 fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
+    if pod_failure::with_curable_sidecar(world.observed) == Some(pod) {
+        return true;
+    }
     let may_stop = match leadership::followed(world.observed) {
         Some(leader) if leader != pod.pod.name => {
             matches!(pod.container, ContainerState::Running { .. }) && !pod.has_silent_kubelet()

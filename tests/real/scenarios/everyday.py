@@ -203,6 +203,46 @@ def scale_up(ctx: Context) -> Entry:
     return entry(FROM, FROM, [run])
 
 
+def scale_back(ctx: Context) -> Entry:
+    """No node accepts the added server. That is no outage, and the revert passes both jobs."""
+    pipeline = _pipeline(ctx, replicas=1, anti_affinity=True)
+    cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
+    cluster.helm_upgrade(replicas=3)
+    until(lambda: "Unschedulable" in str(cluster.object("pods", "prod-1")["status"]), 60, "prod-1 is Pending")
+    flags = (*ON, "--ca-cert", ca_file(ctx, cluster), "--check")
+    status = Baoctl(ctx, "status", *flags, output="human", **pipeline.reader).finish(5).stdout
+    check("leader prod-0" in status and "writes fail" not in status and "repair" not in status, status)
+    pipeline.review(replace(cluster.values, replicas=1))
+    cluster.helm_upgrade(replicas=1)
+    run = pipeline.upgrade().finish()
+    cluster.until_gone(["prod-1"])
+    Baoctl(ctx, "status", *flags, **pipeline.reader).finish()
+    check(pod_uids(cluster) == pods, "the first server restarted")
+    return entry(FROM, FROM, [run], replicas=1)
+
+
+def sidecar(ctx: Context, replicas: int) -> Entry:
+    """A sidecar of the last server starts to crash, and a commit removes it."""
+    script = "until [ -e /home/openbao/broken ]; do sleep 1; done; exit 1"
+    container = {"name": "shipper", "image": image_of(FROM), "command": ["sh", "-c", f"trap exit TERM; {script}"]}
+    mounts = {"volumeMounts": [{"name": "home", "mountPath": "/home/openbao"}]}
+    pipeline = _pipeline(ctx, replicas=replicas, extra_containers=({**container, **mounts},))
+    cluster, pod = pipeline.cluster, f"prod-{replicas - 1}"
+    ctx.stack.kubectl("exec", "-n", NAMESPACE, pod, "-c", "openbao", "--", "touch", "/home/openbao/broken")
+    until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", pod)["status"]), 120, "the sidecar crashes")
+    pipeline.review(replace(cluster.values, extra_containers=()))
+    cluster.helm_upgrade(extra_containers=())
+
+    def printed() -> list[str]:
+        status = Baoctl(ctx, "status", *ON, "--ca-cert", ca_file(ctx, cluster), **pipeline.writer).finish().result
+        steps = (step for it in status["assessment"]["problems"] for step in it["nextSteps"])
+        return next((it["command"]["args"] for it in steps if "rolling" in str(it.get("command"))), [])
+
+    run = Baoctl(ctx, *until(printed, 30, "status prints the upgrade"), "--yes", **pipeline.writer).finish()
+    _check_applied(cluster)
+    return entry(FROM, FROM, [run], replicas=replicas)
+
+
 def correction(ctx: Context) -> Entry:
     """A setting that only a server rejects halts the run, and the revert replaces only that server."""
     pipeline = _pipeline(ctx, policy="Parallel")
@@ -240,5 +280,8 @@ SCENARIOS = [
         "everyday-released", Stage.CHART, "a pipeline of 0.5.0 gets the Role and flag that it lacks", released_pipeline
     ),
     Scenario("everyday-scale-up", Stage.CHART, "one server becomes three", scale_up),
+    Scenario("everyday-scale-back", Stage.CHART, "a scale-up that cannot start is reverted", scale_back),
+    Scenario("everyday-sidecar-1", Stage.CHART, "a crashing sidecar is removed", partial(sidecar, replicas=1)),
+    Scenario("everyday-sidecar-3", Stage.CHART, "a standby's sidecar crashes", partial(sidecar, replicas=3)),
     Scenario("everyday-correction", Stage.CHART, "a fatal setting is reverted", correction),
 ]
