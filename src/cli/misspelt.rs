@@ -8,14 +8,45 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
+use super::typed;
+use crate::model::command::Command;
+
 /// The subcommands of `upgrade`, which users may try as top-level commands.
 const OF_UPGRADE: [&str; 5] = ["rolling", "bluegreen", "promote", "abort", "rollback"];
 
 /// The subcommands that start an upgrade. They ask for confirmation, so they are safe to suggest.
 const BEGINS: [&str; 2] = ["rolling", "bluegreen"];
 
+/// Tasks whose commands have other names.
+const TASKS: [(&str, &str); 2] = [
+    ("restart", "upgrade rolling --restart"),
+    ("backup", "snapshot save"),
+];
+
+/// Whether `upgrade` has no subcommand, and `upgrade rolling` would accept this flag.
+fn lacks_subcommand(flag: &str, arguments: &[OsString]) -> bool {
+    let has = |word: &str| arguments.iter().any(|it| it == word);
+    let rolling = Command::new(Command::BAOCTL, "upgrade rolling");
+    has("upgrade")
+        && !has("fleet")
+        && !OF_UPGRADE.into_iter().any(has)
+        && (flag == "-y" || typed::accepts(&rolling, flag))
+}
+
 /// Returns the error with a better suggestion, if there is one.
 pub(super) fn corrected(mut error: Error, arguments: &[OsString]) -> Error {
+    if let Some(ContextValue::String(flag)) = error.get(ContextKind::InvalidArg)
+        && error.kind() == ErrorKind::UnknownArgument
+        && lacks_subcommand(flag, arguments)
+    {
+        let tip = "these flags need a subcommand, such as 'upgrade rolling'";
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+        error.remove(ContextKind::SuggestedArg);
+        return error;
+    }
     let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
         return error;
     };
@@ -34,6 +65,8 @@ pub(super) fn corrected(mut error: Error, arguments: &[OsString]) -> Error {
         format!("rolling {word}")
     } else if OF_UPGRADE.contains(&word.as_str()) {
         format!("upgrade {word}")
+    } else if let Some((_, command)) = TASKS.iter().find(|it| it.0 == word) {
+        (*command).to_owned()
     } else {
         return error;
     };
@@ -62,6 +95,13 @@ mod tests {
             ("baoctl rollback prod", "'upgrade rollback'"),
             ("baoctl abort prod -n vault", "'upgrade abort'"),
             ("baoctl upgrade rolinng prod", "'rolling'"),
+            ("baoctl restart prod", "'upgrade rolling --restart'"),
+            ("baoctl backup", "'snapshot save'"),
+            ("baoctl upgrade --dry-run", "'upgrade rolling'"),
+            (
+                "baoctl upgrade -n vault --to 2.7.2 --yes",
+                "'upgrade rolling'",
+            ),
             ("baoctl statsu prod", "'status'"),
         ] {
             let tip = tip(typed);
