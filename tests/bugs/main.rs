@@ -1,5 +1,5 @@
 //! Injects known bugs into baoctl, and checks that a rehearsal detects each one. The bugs reproduce
-//! weaknesses of the operator's upgrade code, or ignore facts that are easy to miss (B and K in
+//! weaknesses of the operator's upgrade code, or ignore facts that are easy to miss (see
 //! `added/src/bugs.rs`).
 //!
 //! `cargo test --test bugs [-- NAME...]` applies `wrong_rules.yaml` to a copy of the sources and

@@ -104,21 +104,21 @@ pub enum Bug {
     StepsDownAmongBlue,
     /// G5: removes a peer that is still a voter.
     RemovesVoters,
-    /// K2: allows a standby to forward a step-down request to the leader.
+    /// B45: allows a standby to forward a step-down request to the leader.
     ForwardsStepDown,
-    /// K3: replaces a server immediately after its step-down.
+    /// B46: replaces a server immediately after its step-down.
     TakesTheResting,
-    /// K3: replaces the leader's pod without a step-down.
+    /// B46: replaces the leader's pod without a step-down.
     TakesTheLeader,
-    /// K11: assumes that every Ready, in-sync voter is able to lead.
+    /// B47: assumes that every Ready, in-sync voter is able to lead.
     TrustsTheReady,
-    /// K11: steps down the leader while other voters still run the old version.
+    /// B47: steps down the leader while other voters still run the old version.
     StepsDownEarly,
-    /// K13: does not restore the StatefulSet's update strategy after the run.
+    /// B48: does not restore the StatefulSet's update strategy after the run.
     LeavesTheHold,
-    /// K17: leaves the operator paused after the run.
+    /// B49: leaves the operator paused after the run.
     LeavesPaused,
-    /// K18: leaves baoctl's `managedFields` entries in place after the run.
+    /// B50: leaves baoctl's `managedFields` entries in place after the run.
     LeavesOwnership,
     /// S2: evicts a pod although it was suspended after its last observation.
     ActsOnOldObservation,
