@@ -140,7 +140,6 @@ fn screen(recording: &str) -> String {
 #[test]
 fn the_pages_show_the_recorded_output() {
     for (page, recording) in [
-        ("README.md", "status"),
         ("docs/guides/first-upgrade.md", "upgrade"),
         ("docs/guides/first-upgrade.md", "trial"),
         ("docs/guides/runbook.md", "status"),

@@ -164,6 +164,6 @@ def restore_from_s3(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("manual-recordings", Stage.MANUAL, "the commands whose output the manual shows", recordings),
+    Scenario("manual-recordings", Stage.MANUAL, "the commands whose output the manual shows", recordings, nodes=3),
     Scenario("manual-s3", Stage.MANUAL, "the manual's recipe for a snapshot in an S3 bucket", restore_from_s3),
 ]

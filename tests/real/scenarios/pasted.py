@@ -6,6 +6,7 @@ import re
 import subprocess
 import time
 from functools import partial
+from pathlib import Path
 
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -62,11 +63,11 @@ def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
     return entry(OLDER, FROM, replicas=1, exit_code=0)
 
 
-def _run_without_terminal(ctx: Context, paragraph: str, **variables: str) -> None:
+def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], paragraph: str, **variables: str) -> None:
     """Run the first upgrade that follows this text in the README."""
     lines = readme.console_lines(readme.README.read_text().split(f"**{paragraph}**")[1])
     line = next(it for it in lines if it.startswith("baoctl upgrade rolling"))
-    folder, environment = shell(ctx)
+    folder, environment = place
     ctx.say(f"  $ {line}")
     run = subprocess.run(
         ["bash", "-c", line],
@@ -84,15 +85,21 @@ def _run_without_terminal(ctx: Context, paragraph: str, **variables: str) -> Non
 def chart_pipeline(ctx: Context) -> Entry:
     cluster = installed(ctx, FROM, TO, tls=True, http_readiness=True)
     cluster.helm_upgrade(image_of(TO))
+    place = shell(ctx)
     with served(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, "With the Helm chart", **token(cluster))
+        _run_without_terminal(ctx, place, "The upgrade from 2.6 to 2.7", **token(cluster))
+    cluster.helm_upgrade(extra_config='log_level = "debug"')
+    snapshots = place[0] / "snapshots"
+    snapshots.mkdir()
+    _run_without_terminal(ctx, place, "With the Helm chart", **token(cluster))
+    check(len(list(snapshots.iterdir())) == 1, "the new configuration got no snapshot")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
 def operator_pipeline(ctx: Context) -> Entry:
     cluster, _ = built(ctx, FROM, TO)
     with watched(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, "With the operator")
+        _run_without_terminal(ctx, shell(ctx), "With the operator")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
