@@ -41,6 +41,8 @@ pub struct Plain<W> {
     /// The start time of the current wait, and the text that reports it. The text is printed only
     /// once the wait has lasted for `SHORT`.
     wait: Option<(Timestamp, String)>,
+    /// The last such text that was printed. The stages of a pod's start share one.
+    last_wait: Option<String>,
     /// Filters out routine events. `None` with `-v`.
     worth: Option<EventFilter>,
     audience: Audience,
@@ -65,6 +67,7 @@ impl<W: Write> Plain<W> {
             shown: Vec::new(),
             troubles: BTreeSet::new(),
             wait: None,
+            last_wait: None,
             worth: (!wordy).then(EventFilter::default),
             audience: Audience::Anyone,
             warnings: BTreeSet::new(),
@@ -141,14 +144,18 @@ impl<W: Write> Plain<W> {
             // means that a new process has started, so any wait belonged to the previous process.
             EventKind::ActionStarted { .. }
             | EventKind::PreflightDone { .. }
-            | EventKind::PodDone { .. } => (self.wait, self.download) = (None, None),
+            | EventKind::PodDone { .. } => {
+                (self.wait, self.last_wait, self.download) = (None, None, None);
+            }
             EventKind::SnapshotProgress { bytes } => self.download(&mut lines, event.at, *bytes)?,
             EventKind::WaitGoesOn { .. }
             | EventKind::Waiting { .. }
             | EventKind::Heartbeat { .. } => {
                 let long =
                     |(since, _): &mut (Timestamp, String)| event.at.duration_since(*since) >= SHORT;
-                if let Some((_, text)) = self.wait.take_if(long) {
+                if let Some((_, text)) = self.wait.take_if(long)
+                    && self.last_wait.replace(text.clone()).as_ref() != Some(&text)
+                {
                     let line = look.line(&self.stamp(event.at), Tone::Faint, &text);
                     writeln!(lines, "{line}")?;
                 }

@@ -151,10 +151,12 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             timings,
         } => {
             let time = match timings.total_ms() {
-                ms if ms > 0 && !verbose => seconds(ms),
-                _ => spent(timings),
+                // The run has not replaced this pod: it is green, or was already new.
+                0 => String::new(),
+                ms if !verbose => format!(", {}", seconds(ms)),
+                _ => format!(", {}", spent(timings)),
             };
-            (Tone::Good, format!("{pod} done, {done} of {of}, {time}"))
+            (Tone::Good, format!("{pod} done, {done} of {of}{time}"))
         }
         EventKind::SnapshotVerified { snapshot } => (
             Tone::Good,

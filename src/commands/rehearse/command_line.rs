@@ -26,20 +26,6 @@ pub(super) fn command_line(scenario: &Scenario, purpose: Purpose) -> Vec<String>
     with_waivers(scenario, purpose, &waivers(scenario))
 }
 
-/// Returns the command that runs this upgrade on a real cluster, with every required flag.
-///
-/// A rehearsal of an irreversible upgrade can skip the snapshot. The real command includes
-/// `--snapshot` unless the user explicitly waived it.
-pub(super) fn in_life(scenario: &Scenario) -> Command {
-    let mut real = scenario.clone();
-    let mut given = scenario.waivers.iter().flatten();
-    let is_waived = given.any(|waiver| *waiver == Waiver::AllowNoSnapshot);
-    if real.snapshot.is_none() && !is_waived && is_one_way(&real.cluster.version, &real.to) {
-        real.snapshot = Some(format!("{}.snap", real.cluster.name).into());
-    }
-    printed(&command_line(&real, Purpose::Upgrade))
-}
-
 /// Converts a command line, which starts with the program's name, to a printable command.
 pub(super) fn printed(words: &[String]) -> Command {
     Command::new(Command::BAOCTL, "").args(words.iter().skip(1))
@@ -197,30 +183,6 @@ mod tests {
         assert_eq!(
             line(&scenario, Purpose::Upgrade),
             "baoctl upgrade rolling prod -n vault --to 2.6.3 --allow-downtime"
-        );
-    }
-
-    #[test]
-    fn the_suggested_command_has_the_flags_that_the_upgrade_requires() {
-        let suggested = |scenario: &Scenario| in_life(scenario).to_string();
-        let plain = "baoctl upgrade rolling prod -n vault --to";
-        let mut scenario = Scenario::undisturbed(Version::new(2, 6, 3));
-        assert_eq!(suggested(&scenario), format!("{plain} 2.6.3"));
-        scenario.to = Version::new(2, 7, 2);
-        assert_eq!(
-            suggested(&scenario),
-            format!("{plain} 2.7.2 --snapshot prod.snap --accept-one-way")
-        );
-        scenario.snapshot = Some("my backups/prod.snap".into());
-        assert_eq!(
-            suggested(&scenario),
-            format!("{plain} 2.7.2 --snapshot 'my backups/prod.snap' --accept-one-way")
-        );
-        scenario.snapshot = None;
-        scenario.waivers = Some(vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot]);
-        assert_eq!(
-            suggested(&scenario),
-            format!("{plain} 2.7.2 --accept-one-way --allow-no-snapshot")
         );
     }
 

@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     calls,
-    command_line::{in_life, with_faults},
+    command_line::with_faults,
     event_tap::OutputState,
     play::{Performance, Rehearsed, play},
     repeat::repeat,
@@ -19,7 +19,7 @@ use crate::{
     commands::{output::suggestions::Suggestions, shown},
     engine::Stop,
     error::Error,
-    model::{exit_code::ExitCode, next_step::NextStep},
+    model::{command::Command, exit_code::ExitCode, next_step::NextStep},
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,
@@ -67,7 +67,10 @@ pub(super) fn run(
         present(result, &rehearsed, &drawn, code);
         if succeeded {
             result.advise(vec![
-                NextStep::run("To run this on a real cluster", in_life(&drawn)),
+                NextStep::run(
+                    "To upgrade a real cluster",
+                    Command::new(Command::BAOCTL, "upgrade"),
+                ),
                 NextStep::run("To rehearse with random faults", with_faults(&drawn)),
             ]);
         }

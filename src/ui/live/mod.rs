@@ -147,7 +147,32 @@ impl LiveView {
     /// routine recheck. A longer one means that the pod has fallen behind.
     pub(super) fn describe(&self, blockers: &[Blocker], for_s: u64) -> String {
         const ROUTINE_S: u64 = 10;
-        super::wording::blockers_after(blockers, |pod| for_s < ROUTINE_S && self.is_finished(pod))
+        let is_routine = for_s < ROUTINE_S;
+        let pod = blockers.first().and_then(Blocker::pod);
+        match pod.filter(|pod| is_routine && blockers.iter().all(|it| self.is_start_of(pod, it))) {
+            Some(pod) => format!("{pod} is starting"),
+            None => {
+                super::wording::blockers_after(blockers, |pod| is_routine && self.is_finished(pod))
+            }
+        }
+    }
+
+    /// Whether every pod that a run creates passes through this state. Only a green one starts empty.
+    fn is_start_of(&self, pod: &PodName, blocker: &Blocker) -> bool {
+        let is_green = self.colour(pod) == Some(Colour::Green)
+            && matches!(
+                self.phase,
+                Some(BlueGreenPhase::DeployingGreen | BlueGreenPhase::JoiningMesh)
+            );
+        let is_new = is_green || self.released.as_ref().is_some_and(|(it, _)| it == pod);
+        blocker.pod() == Some(pod)
+            && match blocker {
+                Blocker::NodeEmpty { .. } => is_green,
+                Blocker::PodNotReady { trouble: None, .. }
+                | Blocker::NodeSealed { keys: None, .. }
+                | Blocker::NodeSilent { .. } => is_new,
+                _ => false,
+            }
     }
 
     /// Whether a pod is done, and has not been released again or returned on another version.
