@@ -438,3 +438,22 @@ fn a_new_seal_passes_only_if_a_server_or_its_proxy_has_connected() {
         );
     }
 }
+
+#[test]
+fn a_spare_server_does_not_excuse_a_seal_that_rejects_every_new_pod() {
+    let assignment = Assignment {
+        has_spare: true,
+        ..Assignment::new(Reason::Requested)
+    };
+    let design = Design {
+        changes: vec![change(Aspect::Server)],
+        ..Design::default()
+    };
+    for (error, fails) in [
+        ("Error configuring seal \"transit\": Code: 403", true),
+        ("something else", false),
+    ] {
+        let outcome = verdict::of_shared(symptom(error), Witness::Unknown, &design, &assignment);
+        assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
+    }
+}

@@ -150,7 +150,9 @@ pub(crate) fn of_shared(
     let tries_restart = assignment.reason == Reason::Requested
         && design.unchanged.image
         && design.changes.is_empty();
-    if assignment.has_spare && !tries_restart || server == Witness::Has {
+    let is_rejected =
+        lack::of(&symptom) == Some(Lack::SealAccess) && difference(design, Route::Any).is_none();
+    if assignment.has_spare && !tries_restart && !is_rejected || server == Witness::Has {
         return Outcome::NotRun(format!(
             "it fails {SHARED}, so the change is not the cause ({})",
             symptom.evidence.join(" ")
