@@ -296,6 +296,13 @@ impl<C: Clock + 'static> Kube<C> {
             match self.read_source(source).await {
                 Ok(Some(live)) if is_supplied || live.data == *data => {}
                 Err(_) if is_supplied => {}
+                // The trial could pass with contents that the manifests replace.
+                Err(_) => {
+                    return Some(Outcome::NotRun(format!(
+                        "it needs {source} as the manifests have it. Once that is applied, repeat \
+                         this command as a user who may read it"
+                    )));
+                }
                 _ => {
                     return Some(Outcome::NotRun(format!(
                         "it needs {source} as the manifests have it, and that is not known to be \
