@@ -34,12 +34,13 @@ pub(crate) use self::{
         to_continue, to_end,
     },
     cancel::after_withdrawal,
-    checks::{REMOVE_PEER, check_claim, check_token, token_paths},
+    checks::{REMOVE_PEER, check_claim, check_token, gets_template, token_paths},
     limits::{check_space, check_upload},
     migration::{after_migration, check_same_source, volume_to_scan},
     mirrors::resolve_mirrors,
     new_volume::role_for,
     next::{Act, Attempt, Decision, Memory, next},
+    pins::check_unchanged,
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,
     supply::check_supply,
@@ -47,7 +48,6 @@ pub(crate) use self::{
     temporary::containment,
     uncompared::has_restarting_voter,
 };
-pub(crate) use self::{checks::gets_template, pins::check_unchanged};
 use super::{
     assessment::remedies,
     facts::{held_back, leadership, unreached},
@@ -187,7 +187,13 @@ impl View {
 
     /// Whether a pod that may have a claim is missing because a lower one is not Ready.
     fn is_withheld(&self, pod: &PodName) -> bool {
-        held_back::holder(pod, &self.observed).is_some() && self.claims_of(pod) != Some(&[])
+        held_back::holder(pod, &self.observed).is_some() && !self.lacks_data_claim(pod)
+    }
+
+    fn lacks_data_claim(&self, pod: &PodName) -> bool {
+        self.inventory
+            .data_claims_of(pod)
+            .is_some_and(|it| it.is_empty())
     }
 
     fn index(&self, pod: &PodName) -> Option<u64> {

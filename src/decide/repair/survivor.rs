@@ -210,7 +210,7 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
             view.condition(pod),
             Some(ProblemId::Empty | ProblemId::CorruptData | ProblemId::Blocked)
         ) || view.has_temporary_shares(pod)
-            || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
+            || view.observed.pod(pod).is_none() && view.lacks_data_claim(pod)
     };
     let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
         if !refusal.next_steps.is_empty() {
