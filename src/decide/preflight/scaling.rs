@@ -34,6 +34,12 @@ const OF_WRITES: [&str; 3] = [
     check_id::KUBE_ADMISSION,
     check_id::AUTH_CAPABILITIES,
 ];
+/// The checks that fail for a pod that is not Ready.
+const OF_PODS: [&str; 3] = [
+    check_id::WORKLOAD_REPLICAS_READY,
+    check_id::WORKLOAD_DISRUPTION_BUDGET,
+    check_id::SERVICE_NOT_READY_ADDRESSES,
+];
 const APPLY: &str = "Keep these values";
 
 /// Manifests that have another number of replicas than the cluster.
@@ -264,16 +270,11 @@ impl Scaling<'_> {
     }
 
     fn back(&self, what: &str, others: &mut [Finding]) -> Finding {
-        let of_pods = [
-            check_id::WORKLOAD_REPLICAS_READY,
-            check_id::WORKLOAD_DISRUPTION_BUDGET,
-            check_id::SERVICE_NOT_READY_ADDRESSES,
-        ];
         let of_health = [
             check_id::OF_RAFT,
             check_id::OF_SERVERS,
             check_id::OF_TOKEN,
-            &of_pods,
+            &OF_PODS,
         ]
         .concat();
         for finding in others
@@ -334,9 +335,15 @@ impl Scaling<'_> {
         let is_expected = |it: &Finding| {
             let names = |pod: &PodName| it.message.contains(pod.as_str());
             (check_id::OF_RAFT.contains(&it.id.as_str())
+                || OF_PODS.contains(&it.id.as_str())
                 || check_id::OF_SERVERS.contains(&it.id.as_str()))
                 && (removed.iter().any(names)
-                    || !removed.is_empty() && it.id == check_id::RAFT_QUORUM_MARGIN)
+                    || !removed.is_empty()
+                        && [
+                            check_id::RAFT_QUORUM_MARGIN,
+                            check_id::WORKLOAD_DISRUPTION_BUDGET,
+                        ]
+                        .contains(&it.id.as_str()))
                 && !self
                     .set
                     .pod_names()
@@ -349,7 +356,7 @@ impl Scaling<'_> {
             *finding = Finding::new(
                 &finding.id,
                 Verdict::Skipped,
-                "it concerns servers that have left Raft",
+                "it concerns servers that are not Raft members",
             );
         }
         // The leader cannot choose its successor, so the others leave first.
@@ -432,7 +439,11 @@ mod tests {
             changes_version: false,
             may_create_directory: false,
         };
-        let finding = scaling.check(&mut []);
+        let unready = example.voters().pods.iter().filter(|it| !it.ready);
+        let mut others: Vec<Finding> = unready
+            .map(|it| Finding::fail(OF_PODS[0], it.pod.name.as_str()))
+            .collect();
+        let finding = scaling.check(&mut others);
         let words: Vec<String> = finding
             .next_steps
             .into_iter()
@@ -467,6 +478,22 @@ mod tests {
         assert_eq!(
             checked(&example, 3, "/data"),
             (Verdict::Warn, "data-prod-4".to_owned())
+        );
+    }
+
+    #[test]
+    fn a_pod_that_never_joined_does_not_withhold_the_steps() {
+        let mut example = Example::three("2.7.2");
+        example.down(2);
+        example.voters_mut().pods[2].ready = false;
+        let Fact::Known(list) = &mut example.observed.membership else {
+            panic!("no list")
+        };
+        list.peers.truncate(2);
+        let steps = "prod-before-scaling-to-1.snap prod-1 data-prod-2";
+        assert_eq!(
+            checked(&example, 1, "/data"),
+            (Verdict::Fail, steps.to_owned())
         );
     }
 
