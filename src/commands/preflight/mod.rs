@@ -314,6 +314,7 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     let (mut findings, survey) = (evaluation.findings, &evaluation.survey);
     if proposed.is_some() {
         review::waive_restart_flags(&mut findings);
+        review::allow_for_correction(&survey.observed, &mut findings);
     }
     let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
     let leaves_shamir = !extras.is_guided

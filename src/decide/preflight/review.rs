@@ -1,10 +1,13 @@
 //! Adapts the findings to a change that is only proposed, or that an earlier release did not apply.
 
 use crate::{
-    decide::facts::{downtime, pending::Pending},
+    decide::facts::{downtime, pending::Pending, pod_failure},
     model::{
         check_id,
+        command::Command,
         finding::{Finding, Verdict, reported},
+        next_step::NextStep,
+        observation::Observation,
         record::RunRecord,
         remark,
         server_config::{SHAMIR, Server},
@@ -46,6 +49,46 @@ pub(crate) fn waive_restart_flags(findings: &mut [Finding]) {
             && finding.missing_flags.iter().all(|it| it != ACCEPT_ONE_WAY)
         {
             finding.verdict = Verdict::Skipped;
+        }
+    }
+}
+
+/// The remedy for a failing container assumes that its correction is applied, but a proposal is not.
+/// If only sidecars fail, a proposal that changes their pods may be that correction.
+pub(crate) fn allow_for_correction(observed: &Observation, findings: &mut [Finding]) {
+    let (Some(cluster), Some(set)) = (observed.user_managed(), observed.voters.known()) else {
+        return;
+    };
+    let unready = || set.pods.iter().filter(|it| !it.ready);
+    let may_correct = unready().next().is_some()
+        && set.pods.len() == set.replicas as usize
+        && unready().all(|it| {
+            pod_failure::failing_sidecar(it, observed).is_some()
+                && it.revision != set.update_revision
+                && it.image == set.image
+        });
+    let is_early = |it: &NextStep| {
+        it.description
+            .starts_with("If the template has the correction")
+    };
+    for finding in findings {
+        let is_excused = may_correct
+            && finding.verdict == Verdict::Fail
+            && [
+                check_id::WORKLOAD_REPLICAS_READY,
+                check_id::WORKLOAD_DISRUPTION_BUDGET,
+            ]
+            .contains(&finding.id.as_str());
+        if is_excused || finding.next_steps.iter().any(is_early) {
+            let verdict = if is_excused {
+                Verdict::Warn
+            } else {
+                finding.verdict
+            };
+            *finding = Finding::new(&finding.id, verdict, &finding.message).run(
+                "If these values correct that, apply them, and then follow",
+                Command::baoctl("status", &cluster.reference),
+            );
         }
     }
 }

@@ -193,7 +193,7 @@ def liveness_one_pod(ctx: Context) -> Entry:
 
 
 def sidecar_exits(ctx: Context) -> Entry:
-    """A standby's sidecar keeps failing. Its server works, but no run accepts a pod that is not Ready."""
+    """A standby's sidecar keeps failing. Its server works, and its pod is Ready between two exits."""
     case, cluster = serving(ctx, leader=0)
     containers = "/spec/template/spec/containers"
     sidecar = {"name": "shipper", "image": cluster.values.image, "command": ["sh", "-c", "sleep 5; exit 1"]}
