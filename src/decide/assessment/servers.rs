@@ -261,13 +261,15 @@ impl<'a> Context<'a> {
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
-                let seal =
-                    (self.is_starting(name) && !leadership::is_claimed(self.observed)).then(|| {
-                        NextStep::note(
-                            "If this lasts, check the seal's key service. A server does not \
-                             listen until that has responded",
-                        )
-                    });
+                let seal = (self.is_starting(name)
+                    && !leadership::is_claimed(self.observed)
+                    && !why.contains("certificate"))
+                .then(|| {
+                    NextStep::note(
+                        "If this lasts, check the seal's key service. A server does not listen \
+                         until that has responded",
+                    )
+                });
                 let restart = pod.filter(|it| self.is_frozen(it)).map(|_| {
                     NextStep::run(
                         "Its server has stopped responding. If that lasts, restart the pod",

@@ -8,7 +8,7 @@ use futures::future::join_all;
 use crate::{
     decide::{
         assessment::{Context, lagging, shows_symptom},
-        facts::{cluster_ids, leadership, pod_failure::to_blame, server_log::IGNORED_FIELD},
+        facts::{cluster_ids, leadership, pod_failure::to_blame},
         observed::voters_from_logs::NAMES_MEMBER,
     },
     engine::{Kube, Ports},
@@ -126,21 +126,7 @@ pub(super) async fn read_logs<K: Kube, B, C: Clock>(
         .filter(|it| !context.is_on_lost_node(it))
         .filter(|it| suspect == Some(&it.pod.name) || shows_symptom(it, context));
     let logs = logs.map(async |pod| {
-        let read = async {
-            let mut found = kube.evidence(pod, to_blame(pod)).await;
-            let health = observed
-                .node(&pod.pod.name)
-                .and_then(|it| it.health.known());
-            // A misplaced `retry_join` shows only at the start of the log.
-            if health.is_some_and(|it| !it.initialized)
-                && to_blame(pod).is_none()
-                && !found.log.iter().any(|it| it.contains(IGNORED_FIELD))
-            {
-                let warnings = kube.log_lines(pod, IGNORED_FIELD).await;
-                found.log.splice(0..0, warnings);
-            }
-            Some((name(pod), found))
-        };
+        let read = async { Some((name(pod), kube.evidence(pod, to_blame(pod)).await)) };
         if pod.ready && !context.responds(&pod.pod.name) {
             within_or(ports.clock, SILENT_LOG, read, |_| None).await
         } else {

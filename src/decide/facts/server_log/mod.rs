@@ -332,7 +332,7 @@ pub(crate) fn quotable<'a>(log: &'a [String], logged: Logged<'a>) -> Vec<&'a str
 }
 
 /// A server warns once, at its start, about each setting that it ignores.
-pub(crate) const IGNORED_FIELD: &str = "unknown or unsupported field";
+const IGNORED_FIELD: &str = "unknown or unsupported field";
 /// A server logs this if a peer has another Raft TLS key, as after the restore of another cluster's data.
 pub(crate) const OTHER_TLS_KEY: &str = "tls: unrecognized name";
 
