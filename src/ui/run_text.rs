@@ -4,12 +4,8 @@ use crate::model::record::RunRecord;
 
 pub(crate) struct RunText {
     pub(crate) begun: &'static str,
-    /// Appended to the message for a run that stopped at its `--until` stage, or just before its
-    /// point of no return.
+    /// Appended to the message for a run that stopped at a safe point.
     pub(crate) after_stop: &'static str,
-    /// Appended to the message for a run that stopped at a safe point, after "Progress is stored in
-    /// the cluster".
-    pub(crate) after_safe_stop: &'static str,
     pub(crate) after_forced_exit: &'static str,
     /// The text of the `paused` row in `status` when the operator should be paused for the run, but
     /// is not.
@@ -19,7 +15,6 @@ pub(crate) struct RunText {
 const OPERATOR: RunText = RunText {
     begun: "operator paused (spec.paused=true), run recorded",
     after_stop: ". The operator stays paused",
-    after_safe_stop: ". The operator stays paused; unpausing it does not replace any pod",
     after_forced_exit: "The operator stays paused. Before you unpause it, check in the status \
                         which pods that would replace",
     missing_pause: Some("no: the operator was unpaused while the run is unfinished"),
@@ -28,7 +23,6 @@ const OPERATOR: RunText = RunText {
 const CHART: RunText = RunText {
     begun: "run recorded",
     after_stop: "",
-    after_safe_stop: "",
     after_forced_exit: "Progress is stored in the cluster",
     missing_pause: None,
 };

@@ -56,13 +56,10 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         return;
     };
     let kubernetes = &session.kubernetes;
-    let is_locked = engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster).await;
+    let is_locked = is_locked(kubernetes, cluster).await;
     let mut operator = None;
     if is_locked && writes.iter().any(|it| it.writes_managed_object()) {
-        let found = k8s::find_operator(&kubernetes.own);
-        operator = within(&kubernetes.clock, kubernetes.request_timeout, found)
-            .await
-            .ok();
+        operator = operator_account(kubernetes).await;
     }
     let user = match cluster.pause_requested {
         Some(_) => kubernetes.user().await.unwrap_or_default(),
@@ -98,6 +95,21 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
     status.advise(admission.steps(&status.next_steps));
 }
 
+async fn operator_account<C: Clock>(kubernetes: &KubeSession<C>) -> Option<k8s::OperatorAccount> {
+    let found = k8s::find_operator(&kubernetes.own);
+    within(&kubernetes.clock, kubernetes.request_timeout, found)
+        .await
+        .ok()
+}
+
+async fn is_locked<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+) -> bool {
+    let has_policy = Box::pin(async { operator_account(kubernetes).await.is_some() });
+    engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster, has_policy).await
+}
+
 /// The flags without which a run cannot reach or change this cluster.
 fn access_flags<C>(
     kubernetes: &KubeSession<C>,
@@ -120,7 +132,7 @@ pub(crate) async fn resume_command<C: Clock + Clone + 'static>(
     run: &RunRecord,
     user: &str,
 ) -> Command {
-    let is_locked = engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster).await;
+    let is_locked = is_locked(kubernetes, cluster).await;
     let load = kubernetes.kube.load_supplement(cluster);
     if let Err(error) = within(&kubernetes.clock, kubernetes.request_timeout, load).await {
         tracing::debug!(%error, "could not read how the run moves the leader");

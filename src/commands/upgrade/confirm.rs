@@ -95,10 +95,9 @@ pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
             "{stop}: the next step makes the new version the leader. Continue or roll back soon, \
              because a leader failure has the same effect{paused}"
         ),
-        _ if safe => format!(
-            "{stop}: stopped at a safe point. Progress is stored in the cluster{}",
-            text.after_safe_stop
-        ),
+        _ if safe => {
+            format!("{stop}: stopped at a safe point. Progress is stored in the cluster{paused}")
+        }
         _ => format!(
             "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced. {}",
             text.after_forced_exit

@@ -281,6 +281,10 @@ fn ended<T: Transport, C: Clock + 'static>(
     user: &str,
 ) -> Result<Document, Error> {
     let code = supplement.exit_code;
+    // The flag must not end a later pause. The report adds it again for one that is in effect.
+    if supplement.last.cluster.known().is_some() {
+        show.suggestions.typed = show.suggestions.typed.without("--end-pause");
+    }
     after_stop::report(
         &mut show.result,
         (&outcome, supplement),

@@ -12,9 +12,8 @@ use crate::{
         operator::{at_rest::asks_for_target, rendering},
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
         safety::{gates, irreversible},
-        steps::next_pod::goes_first,
         steps::{
-            chart_partition, first_leader::runs_the_target, hung_step_down,
+            chart_partition, first_leader::runs_the_target, hung_step_down, next_pod::goes_first,
             order_choice::expected_moves, statefulset_step::is_held,
         },
     },
@@ -205,11 +204,21 @@ impl Draft<'_> {
 
     fn prepare(&mut self, held: Vec<(Pool, String)>) {
         let (run, resource) = (self.run, self.resource.clone());
-        if !is_locked(run, self.observed) {
-            self.write(
-                "acquire the operation lock",
-                format!("{resource} status.operationLock"),
-            );
+        let lock = |outline: &mut Self| {
+            if !is_locked(run, outline.observed) {
+                outline.write(
+                    "acquire the operation lock",
+                    format!("{resource} status.operationLock"),
+                );
+            }
+        };
+        let pauses_first = self
+            .observed
+            .cluster
+            .known()
+            .is_some_and(|it| it.is_locked_for_upgrade() && it.spec.paused != Some(true));
+        if !pauses_first {
+            lock(self);
         }
         if !is_recorded(run, self.observed) {
             self.write(
@@ -219,6 +228,9 @@ impl Draft<'_> {
                     RunRecord::ANNOTATION
                 ),
             );
+        }
+        if pauses_first {
+            lock(self);
         }
         if !run.cr_only {
             self.snapshot();

@@ -6,6 +6,7 @@ use crate::model::{
     fact::Fact,
     finding::Finding,
     intent::Order,
+    next_step::NextStep,
     survey::{DryRun, Permission},
 };
 
@@ -56,8 +57,15 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .iter()
         .any(|it| !workload::is_optional(preflight, it) && !services::is_optional(preflight, it))
     {
+        let may_impersonate = !preflight.run.kind().is_on_chart()
+            && missing
+                .iter()
+                .any(|it| it.resource == "statefulsets" && it.verb == "patch");
         return Finding::fail(ID, format!("missing permissions: {}", list(&missing)))
-            .steps([print_role(preflight)]);
+            .steps([print_role(preflight)])
+            .steps(may_impersonate.then(|| {
+                NextStep::note("If your Role impersonates the operator, pass --as-operator instead")
+            }));
     }
     let unknown: Vec<&Permission> = answers
         .iter()

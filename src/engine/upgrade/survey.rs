@@ -291,7 +291,11 @@ async fn forwards<B: BaoNodes>(
 
 /// Whether an admission policy denies a dry-run write to the voters' StatefulSet. The operator's
 /// policy does so to lock the resources that it manages.
-pub(crate) async fn is_locked_by_admission(kube: &impl Kube, cluster: &Cluster) -> bool {
+pub(crate) async fn is_locked_by_admission(
+    kube: &impl Kube,
+    cluster: &Cluster,
+    has_policy: impl Future<Output = bool>,
+) -> bool {
     let kind = cluster.run.known().and_then(|it| Some(it.as_ref()?.kind()));
     if !cluster.platform().has_admission_lock() || kind == Some(RunKind::CrOnly) {
         return false;
@@ -300,7 +304,12 @@ pub(crate) async fn is_locked_by_admission(kube: &impl Kube, cluster: &Cluster) 
         return false;
     };
     let tried = kube.hold(&voters, Hold::OnDelete, WriteMode::DryRun).await;
-    matches!(tried, Err(PortError::Denied { .. }))
+    match tried {
+        Err(PortError::Denied { .. }) => true,
+        // The Role for `--as-operator` lacks this permission, but may read the policy.
+        Err(PortError::Forbidden(_)) => has_policy.await,
+        _ => false,
+    }
 }
 
 /// Observes the cluster again and makes the requests that need an OpenBao token. The survey
