@@ -105,6 +105,9 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
 def rolling_status(ctx: Context, is_real: bool) -> Entry:
     """The run is killed at its first pod, resumed, paused at its second pod, and resumed again."""
     with _operated(ctx, is_real) as cluster, _shown_as_upgrading(ctx, cluster):
+        role = _start(ctx, cluster, "rbac", "--as-operator", "--subject", "user:on-call", output="json").finish()
+        ctx.stack.apply(*role.result["items"])
+        limited = ctx.stack.kubeconfig_for("on-call")
         killed = _start(ctx, cluster, "upgrade rolling", "--to", TO, *_UNATTENDED)
         killed.until(on("podTerminating"))
         # A killed process cannot restore the status, so it gets the time to do that first.
@@ -112,8 +115,8 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
         killed.kill()
         paused = _start(ctx, cluster, "resume", *_UNATTENDED)
         paused.until(done("release"))
-        pause = _start(ctx, cluster, "pause", "--wait").finish().result
-        check("is unfinished" in pause["message"], pause["message"])
+        pause = Baoctl(ctx, "pause", cluster.name, "-n", cluster.namespace, "--wait", kubeconfig=limited).finish()
+        check("is unfinished" in pause.result["message"], pause.stdout)
         printed = [it["pod"] for it in paused.finish(_PAUSED).result["pods"]]
         at_exit = _Reported.of(cluster.resource())
         # The operator's reaction to the last write can arrive after the exit.
@@ -122,7 +125,7 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
             stored = {f"{cluster.name}-{it}" for it in reported.completed}
             check(printed and stored.issuperset(printed), f"baoctl completed {printed}, but the status is {reported}")
             check(reported.shows_upgrade, f"after the pause, the status is {reported}")
-        last = Baoctl(ctx, *pause["nextSteps"][0]["command"]["args"], "--yes").finish()
+        last = Baoctl(ctx, *pause.result["nextSteps"][0]["command"]["args"], "--yes", kubeconfig=limited).finish()
     return entry(FROM, TO, [killed, paused, last])
 
 
