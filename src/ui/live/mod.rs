@@ -148,13 +148,19 @@ impl LiveView {
     pub(super) fn describe(&self, blockers: &[Blocker], for_s: u64) -> String {
         const ROUTINE_S: u64 = 10;
         let is_routine = for_s < ROUTINE_S;
-        let pod = blockers.first().and_then(Blocker::pod);
-        match pod.filter(|pod| is_routine && blockers.iter().all(|it| self.is_start_of(pod, it))) {
+        let is_starting = |pod: &&PodName| {
+            let mut own = blockers.iter().filter(|it| it.pod() == Some(pod));
+            is_routine && own.all(|it| self.is_start_of(pod, it))
+        };
+        let describe = |blocker: &Blocker| match blocker.pod().filter(is_starting) {
             Some(pod) => format!("{pod} is starting"),
-            None => {
-                super::wording::blockers_after(blockers, |pod| is_routine && self.is_finished(pod))
-            }
-        }
+            None => super::wording::blockers_after(std::slice::from_ref(blocker), |pod| {
+                is_routine && self.is_finished(pod)
+            }),
+        };
+        let mut parts: Vec<String> = blockers.iter().map(describe).collect();
+        parts.dedup();
+        parts.join("; ")
     }
 
     /// Whether every pod that a run creates passes through this state. Only a green one starts empty.
@@ -165,14 +171,13 @@ impl LiveView {
                 Some(BlueGreenPhase::DeployingGreen | BlueGreenPhase::JoiningMesh)
             );
         let is_new = is_green || self.released.as_ref().is_some_and(|(it, _)| it == pod);
-        blocker.pod() == Some(pod)
-            && match blocker {
-                Blocker::NodeEmpty { .. } => is_green,
-                Blocker::PodNotReady { trouble: None, .. }
-                | Blocker::NodeSealed { keys: None, .. }
-                | Blocker::NodeSilent { .. } => is_new,
-                _ => false,
-            }
+        match blocker {
+            Blocker::NodeEmpty { .. } => is_green,
+            Blocker::PodNotReady { trouble: None, .. }
+            | Blocker::NodeSealed { keys: None, .. }
+            | Blocker::NodeSilent { .. } => is_new,
+            _ => false,
+        }
     }
 
     /// Whether a pod is done, and has not been released again or returned on another version.
