@@ -286,3 +286,10 @@ fn the_printed_helm_command_reverts_a_pending_image_that_blocks_a_repair() {
     let ended = user::follow_advice(&mut terminal, false);
     assert_eq!(ended, Ok(()), "{}", transcript(&terminal));
 }
+
+#[test]
+#[ignore = "long"]
+fn the_advice_about_labels_and_services_does_not_hinder_a_repair() {
+    passes("restore start:before:lease#2:corrupt-1 cancel");
+    passes("member start:after:record#11:dead-node-1 continue");
+}

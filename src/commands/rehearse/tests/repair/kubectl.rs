@@ -1,7 +1,13 @@
 //! The `kubectl` and `helm` commands that baoctl prints.
 
+use serde_json::{Value, json};
+
 use super::terminal::has;
-use crate::sim::{repair::PODS, world::World};
+use crate::sim::{
+    kubernetes::{Key, Kind},
+    repair::PODS,
+    world::World,
+};
 
 const TAINT: &str = "node.kubernetes.io/out-of-service";
 
@@ -24,14 +30,28 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
         for node in command.iter().filter(|it| it.starts_with("node-")) {
             world.kubernetes.set_out_of_service(node, is_added)?;
         }
+    } else if has(command, "label") {
+        let (key, value) = command.iter().find_map(|it| it.split_once('='))?;
+        edit(
+            world,
+            Kind::Pod,
+            pods,
+            &json!({ "metadata": { "labels": { key: value } } }),
+        )?;
     } else if has(command, "patch") {
         let patch = command.iter().find(|it| it.starts_with('{'))?;
         let patch = serde_json::from_str(patch).ok()?;
-        let volumes = command.iter().skip_while(|it| *it != "persistentvolume");
-        let mut volumes = volumes
-            .skip(1)
-            .take_while(|it| !it.starts_with('-'))
-            .peekable();
+        let names = |kind| {
+            let words = command.iter().map(String::as_str);
+            words
+                .skip_while(move |it| *it != kind)
+                .skip(1)
+                .take_while(|it| !it.starts_with('-'))
+        };
+        if has(command, "service") {
+            return edit(world, Kind::Service, names("service"), &patch);
+        }
+        let mut volumes = names("persistentvolume").peekable();
         volumes.peek()?;
         for volume in volumes {
             world.kubernetes.patch_volume(volume, &patch)?;
@@ -46,4 +66,21 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
         return None;
     }
     Some(())
+}
+
+fn edit<'a>(
+    world: &mut World,
+    kind: Kind,
+    names: impl Iterator<Item = &'a str>,
+    patch: &Value,
+) -> Option<()> {
+    let (now, mut names) = (world.now(), names.peekable());
+    names.peek()?;
+    names
+        .all(|it| {
+            world
+                .kubernetes
+                .edit(&Key::new(kind, "vault", it), patch.clone(), "kubectl", now)
+        })
+        .then_some(())
 }
