@@ -91,7 +91,7 @@ def chart_pipeline(ctx: Context) -> Entry:
     cluster.helm_upgrade(extra_config='log_level = "debug"')
     snapshots = place[0] / "snapshots"
     snapshots.mkdir()
-    _run_without_terminal(ctx, place, "With the Helm chart", **token(cluster))
+    _run_without_terminal(ctx, place, "With the Helm chart", SNAPSHOTS=str(snapshots), **token(cluster))
     check(len(list(snapshots.iterdir())) == 1, "the new configuration got no snapshot")
     return entry(FROM, TO, [], beside, exit_code=0)
 
