@@ -246,7 +246,8 @@ def stopped(ctx: Context) -> Entry:
     dialogue.answer("bao operator unseal", CTRL_C)
     output = user.finish(dialogue, _INTERRUPTED)
 
-    dialogue = user.start(shlex.join(commands(output, "baoctl")[-1]))
+    # On the same machine, the guide would remove the first token itself.
+    dialogue = user.start(shlex.join(commands(output, "baoctl")[-1]), XDG_STATE_HOME=str(ctx.workdir / "elsewhere"))
     dialogue.answer("plain HTTP?", "y")
     dialogue.read_to("waiting for a leader")
     with KeyHolder(cluster):
