@@ -8,7 +8,7 @@ from fixture import build_chart
 from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, Stage, built, check, entry, image_of
 from .events import done
 from .kubernetes_auth import login_flags
-from .readme import OF_THE_CHART, commands
+from .readme import commands
 from .rest import lease_holder, pod_uids
 
 # Where the README's command has it.
@@ -68,7 +68,7 @@ def rolled(ctx, kill_at=None):
     frm, to = "2.6.2", "2.7.2"
     cluster = upgraded(ctx, frm, to, leader=1)
     before = pod_uids(cluster)
-    (typed,) = filter(OF_THE_CHART, commands())
+    (typed,) = (it for it in commands() if it.startswith("baoctl upgrade rolling -n") and f"--to {to}" in it)
     typed = (*shlex.split(typed.replace(" --yes", ""))[1:], "--yes", *login_flags(ctx, cluster))
     access(ctx, cluster)
     runs = []
