@@ -99,10 +99,7 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     }
     writeln!(out, "{}", look.paint(Tone::Strong, &title))?;
     if report.findings.is_empty() {
-        return writeln!(
-            out,
-            "\nThere is nothing to upgrade, and no check failed."
-        );
+        return writeln!(out, "\nThere is nothing to upgrade, and no check failed.");
     }
     for line in remark::answer(&report.findings) {
         writeln!(out, "{}", look.line("  ", Tone::Normal, &sentence(line)))?;
