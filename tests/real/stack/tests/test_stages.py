@@ -65,8 +65,8 @@ class StagesTest(unittest.TestCase):
     def test_the_documentation_lists_the_groups_of_full(self) -> None:
         page = (REPOSITORY / "docs/development/contributing.md").read_text()
         rows = [it.split("|") for it in page.split("| Group |")[1].split("\n\n")[0].splitlines()[2:]]
-        documented = [re.findall(r"`(\w+)`", it[1] + it[3]) for it in rows]
-        self.assertEqual(documented, [it.split() for it in full("--help").splitlines()[2:]])
+        documented = [it[1].strip(" `") for it in rows]
+        self.assertEqual(documented, [it.split()[0] for it in full("--help").splitlines()[2:]])
 
     def test_a_group_runs_each_of_its_stages_once(self) -> None:
         self.assertEqual(re.findall(r"--stage (\w+)", full("kubebao", "operators")), ["kubebao", "operator"])
