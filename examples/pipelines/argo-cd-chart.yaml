@@ -76,7 +76,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.5.0
+          image: registry.example.com/baoctl:0.6.0
           command: [baoctl]
           workingDir: /snapshots
           args:
