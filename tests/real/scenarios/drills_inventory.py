@@ -206,6 +206,8 @@ def backups_overtaken(ctx: Context) -> Entry:
     keys = [f"after-{number}" for number in range(120)]
     _write_keys(case, keys)
     until(case.cluster.caught_up, 20, "the standbys catch up")
+    # For ten seconds after an election, a standby that names a former leader proves nothing.
+    diagnosed(case, "ahead-of-leader")
     status = case.start("status", *case.on, *case.flags, "--check").finish(HALTED, seconds=60).result
     check(any("prod-2" in it["pods"] for it in problems(status)), f"status reports {problems(status)}")
     Incident(case).resolve(status)
