@@ -72,7 +72,7 @@ pub(super) fn unchecked(repair: &Repair, view: &View) -> Vec<PodName> {
 }
 
 /// The servers that a cancellation must still stop, because they may have the snapshot.
-fn pending(repair: &Repair, view: &View) -> Vec<PodName> {
+pub(super) fn pending(repair: &Repair, view: &View) -> Vec<PodName> {
     let mut pods: Vec<PodName> = repair.remaining().flat_map(stopped_by).cloned().collect();
     if let Some(first) = repair.temporary_server() {
         // An earlier release can have skipped this server before it was interrupted.

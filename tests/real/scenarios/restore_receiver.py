@@ -65,7 +65,7 @@ def _has_all_writes(case: Case) -> Entry:
 def node_off(ctx: Context, **values: Any) -> Entry:
     """The volume with the snapshot is local to a dead node. The commands of `status` retain it."""
     case, cluster = _restored_on_first_server(ctx, storage_class="node-local", **values)
-    volume = volume_of(cluster, 0)
+    volume, *others = (volume_of(cluster, it) for it in range(3))
     with ExitStack() as outage, ExitStack() as keys:
         outage.enter_context(lost_nodes(cluster, "prod-0"))
         if values.get("shamir"):
@@ -73,6 +73,7 @@ def node_off(ctx: Context, **values: Any) -> Entry:
         _refuses_to_skip(case)
         status = rerouted(case, tolerated=("blocked", "no-leader", "withheld"))
         Incident(case, settle_seconds=25).resolve(status).check_used("--node-off")
+        check(others == [volume_of(cluster, it) for it in (1, 2)], "an intact volume was replaced")
         phase = cluster.api.get(f"{VOLUMES}/{volume}")["status"]["phase"]
         check(phase == "Released", f"the old volume is {phase}")
         _has_all_writes(case)

@@ -106,7 +106,14 @@ impl Pass<'_> {
             return self.halt_if_lasting(refusal(pod));
         }
         let Some(volume) = step.changes_files_of().and_then(|it| repair.volume(it)) else {
-            return self.step(step);
+            // With anti-affinity, a server on a new volume could take the only node on which a
+            // missing pod can run. That pod is created first, to occupy its node.
+            return match (self.step(step), self.missing_blocked_server()) {
+                (Decision::Act(Act::Retire { .. }), Some(pod)) if !self.has_failed() => {
+                    self.create(&pod)
+                }
+                (decision, _) => decision,
+            };
         };
         let pod = &volume.pod;
         let state = view.claim(pod).map(|it| it.state);
@@ -138,6 +145,31 @@ impl Pass<'_> {
             return self.halt_if_lasting(refusal(pod));
         }
         self.step(step)
+    }
+
+    /// A server whose pod `OrderedReady` withholds, and which cannot start until its data is back.
+    fn missing_blocked_server(self) -> Option<PodName> {
+        let (repair, view) = (self.repair, self.view);
+        cancel::may_start(repair, self.set, view).ok()?;
+        let receivers = receivers::pending(repair, view);
+        let volumes = repair.volumes.iter();
+        let kept = volumes.filter(|it| it.has_data && !pins::is_replaced(it, view));
+        kept.map(|it| it.pod.clone()).find(|pod| {
+            let last = repair
+                .completed()
+                .filter(|it| it.changes_files_of() == Some(pod))
+                .last();
+            repair.reinitializes()
+                && matches!(last, Some(Step::SetAside { .. }))
+                && !repair.is_absent(pod)
+                && !repair.was_never_blocked(pod)
+                && !receivers.contains(pod)
+                && view
+                    .claim(pod)
+                    .is_some_and(|it| it.state == ClaimState::Bound)
+                && held_back::holder(pod, &view.observed).is_some()
+                && checks::gets_template(pod, self.set).is_ok()
+        })
     }
 
     /// The first server, if a cancelled restore could not block it on its new claim, and it has not joined.

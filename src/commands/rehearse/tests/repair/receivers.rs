@@ -60,6 +60,18 @@ fn the_old_data_returns_only_after_the_lost_server_has_given_up_its_volume() {
 }
 
 #[test]
+fn missing_pods_are_created_before_a_new_volume_can_take_their_node() {
+    let mut terminal = case::begin(&format!("reinitialize-ordered {LOST}")).0;
+    cancel_as_printed(&mut terminal);
+    let writes = terminal.world.lock().repair.writes.clone();
+    let mut earlier = writes
+        .iter()
+        .take_while(|it| !it.starts_with("delete-data-prod-0"));
+    assert!(earlier.any(|it| it.starts_with("post-pods")), "{writes:?}");
+    returns_to_the_old_data(&mut terminal);
+}
+
+#[test]
 fn the_receiver_of_a_restore_into_running_servers_is_not_skipped_either() {
     for setup in ["restore", "restore-operator"] {
         let mut terminal = case::begin(&format!("{setup} start:before:upload#1:dead-node-0")).0;

@@ -246,6 +246,7 @@ const OTHERS: &[Setup] = &[
             lagging(damaged(PARALLEL, CLAIMS_DELETED_ON_DEAD_NODES)),
         ),
     ),
+    setup("reinitialize-ordered", REINITIALIZE, ORDERED),
     setup(
         "reinitialize-old-directory",
         REINITIALIZE,
