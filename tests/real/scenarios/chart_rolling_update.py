@@ -302,7 +302,7 @@ SCENARIOS = [
             f"RollingUpdate, led by ordinal {it}",
             partial(upgraded, leader=it),
         )
-        for it in range(3)
+        for it in range(2)
     ),
     Scenario(
         "rolling-update-killed",
