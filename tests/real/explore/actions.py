@@ -47,6 +47,10 @@ def _roll_back(world: World) -> None:
         helm.run(world.ctx.stack.kubeconfig, world.ctx.stack.workdir, *arguments, stdin="")
     else:
         chart_release.apply(world.ctx.stack, release.api, earlier)
+    if (config := release.values.standalone_config) != earlier.standalone_config:
+        # No command can be printed for this, because the user has to edit the values.
+        undo = partial(world.apply_values, standalone_config=config)
+        world.faults.append(Fault("the rollback of the storage", "To keep the current storage, revert", undo))
     world.revisions.append(release.values)
     release.values, release.shape = earlier, replace(release.shape, replicas=earlier.replicas)
 
