@@ -499,10 +499,12 @@ impl<'a> Context<'a> {
                     .steps([restore, self.restart(name)])
             }
             LogCause::UnsealFailed => {
-                Problem::new(ProblemId::UnsealFailing, message).steps([NextStep::note(
-                    "Fix the seal's error. The server tries again, but reads its key and \
-                     configuration only when it starts",
-                )])
+                let fix = NextStep::note("Fix the seal's error. The server keeps trying");
+                let restart = NextStep::run(
+                    "If you corrected the seal's key or configuration, restart the pod",
+                    self.kubectl("delete pod").arg(name),
+                );
+                Problem::new(ProblemId::UnsealFailing, message).steps([fix, restart])
             }
             _ => unexplained(message),
         };
