@@ -50,7 +50,8 @@ def _roll_back(world: World) -> None:
     if (config := release.values.standalone_config) != earlier.standalone_config:
         # No command can be printed for this, because the user has to edit the values.
         undo = partial(world.apply_values, standalone_config=config)
-        world.faults.append(Fault("the rollback of the storage", "To keep the current storage, revert", undo))
+        clue = "To keep the current storage, revert"
+        world.faults.append(Fault("the rollback of the storage", clue, undo, needs_warning=True))
     world.revisions.append(release.values)
     release.values, release.shape = earlier, replace(release.shape, replicas=earlier.replicas)
 

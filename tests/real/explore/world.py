@@ -45,6 +45,8 @@ class Fault:
     is_undone_first: bool = True
     # Whether the cluster must recover while the fault lasts.
     is_permanent: bool = False
+    # Whether the user considers it harmless, and so never undoes it without a warning.
+    needs_warning: bool = False
 
 
 class Harm(Exception):
@@ -131,7 +133,7 @@ class World:
             fault.undo()
 
     def undo_all(self) -> None:
-        for fault in reversed(list(self.faults)):
+        for fault in reversed([it for it in self.faults if not it.needs_warning]):
             self.undo(fault)
 
     def kubectl(self, *words: str) -> str:
