@@ -81,8 +81,9 @@ class Dialogue(Terminal):
         lines = self.text.split()
         check(lines[0] == lines[-1], f"the terminal's settings changed from {lines[0]} to {lines[-1]}")
         check(self.seen.rfind("\x1b[?25l") <= self.seen.rfind("\x1b[?25h"), "the cursor stays hidden")
-        # The length of the scenario's home directory depends on where the checkout is.
-        text = self.text.replace(f"{self._folder}/home", "HOME")
+        # The length of the scenario's home directory depends on where the checkout is. With the real operator,
+        # the namespace has the scenario's long name, which baoctl cannot shorten either.
+        text = self.text.replace(f"{self._folder}/home", "HOME").replace(self._ctx.name, "vault")
         too_long = [it for it in commands(text) if len(shlex.join(it)) > _LONGEST_COMMAND]
         check(not too_long, f"these commands are too long: {too_long}")
         return self.text[self._read_to :]
