@@ -12,6 +12,7 @@ use super::{
     inventory::Inventory,
     names::PodName,
     node::LeaderAnswer,
+    pending_change::Pending,
     placement::Nodes,
     raft::Membership,
     repair::Repair,
@@ -56,6 +57,7 @@ pub(crate) struct Evidence {
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
     pub(crate) namespaces: NamespaceSeals,
     pub(crate) configuration: Fact<Configuration>,
+    pub(crate) pending: Pending,
     /// The history of the voters' pod template. It is read only if a newer version has led.
     pub(crate) revisions: Fact<Vec<TemplateRevision>>,
     pub(crate) hold: Fact<ChartHold>,
@@ -102,6 +104,7 @@ impl Evidence {
             temporary: BTreeMap::new(),
             namespaces: NamespaceSeals::default(),
             configuration: unread(),
+            pending: Pending::NotRead,
             revisions: unread(),
             hold: unread(),
             services: unread(),

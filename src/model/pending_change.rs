@@ -1,6 +1,6 @@
 //! What a restart would change for the servers of a chart cluster.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt};
 
 use super::{names::PodRef, server_details::ChartCopy};
 
@@ -9,6 +9,18 @@ pub(crate) const DERIVED_LABELS: [&str; 2] = ["app.kubernetes.io/version", "helm
 
 /// The new value of each label. `None` removes the label.
 pub(crate) type LabelChanges = BTreeMap<&'static str, Option<String>>;
+
+/// What a restart would change for the servers of a cluster.
+#[derive(Debug, Clone)]
+pub(crate) enum Pending {
+    /// The operator applies each change itself.
+    UnderOperator,
+    NotRead,
+    /// The read failed with this error.
+    Failed(String),
+    /// The result for each pod that exists.
+    Compared(Vec<(Difference, PendingChange)>),
+}
 
 /// What a restart would change for one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,6 +58,16 @@ impl Doubt {
     /// Whether a write suggests a change, which no further attempt can confirm.
     pub(crate) const fn follows_write(&self) -> bool {
         matches!(self, Self::Denied(_) | Self::Overwritten(_))
+    }
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "cannot tell whether the servers run their present configuration: {}",
+            self.evidence()
+        )
     }
 }
 

@@ -44,7 +44,7 @@ pub struct Workload {
     pub image: Option<String>,
     /// `status.currentRevision`: the revision of the pods whose ordinal is below the partition.
     pub current_revision: String,
-    /// The revision of the current template.
+    /// The revision of the current template. It is empty if the template has none yet.
     pub update_revision: String,
     /// Who last changed the template, for display. This is the name of the last field manager other
     /// than baoctl, followed by up to three of the template fields that this manager owns.

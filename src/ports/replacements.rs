@@ -6,12 +6,19 @@ use futures::future::LocalBoxFuture;
 
 use super::{PortError, SendBy};
 use crate::model::{
-    evidence::PodDetails, names::PodName, probe::Probe, replacement::Replacement,
-    workload::Workload,
+    evidence::Configuration, evidence::PodDetails, names::PodName, pending_change::Difference,
+    probe::Probe, replacement::Replacement, workload::Workload,
 };
 
 /// This is separate from `Workloads`, which is public and cannot use crate-private types.
 pub(crate) trait Replacements {
+    /// How each pod of a chart cluster differs from its replacement.
+    fn differences<'a>(
+        &'a self,
+        workload: &'a Workload,
+        configuration: &'a Configuration,
+    ) -> LocalBoxFuture<'a, Result<Vec<Difference>, PortError>>;
+
     fn replacements<'a>(
         &'a self,
         workload: &'a Workload,

@@ -19,10 +19,7 @@ use crate::{
     },
     error::Error,
     k8s::Comparing,
-    model::{
-        check_id, names::ClusterRef, pending_change::Doubt, version::Version,
-        version_data::VersionData,
-    },
+    model::{check_id, names::ClusterRef, version::Version, version_data::VersionData},
     ui::wording::count,
 };
 
@@ -123,7 +120,7 @@ impl<E: Environment> Guide<'_, E> {
         ))
         .await?;
         let needs_restart =
-            pending.restarts() == 0 && pending.doubt().is_some_and(Doubt::follows_write);
+            pending.restarts() == 0 && pending.doubt().is_some_and(|it| it.follows_write());
         let downgraded = image_version::downgraded_from(&seen.observed);
         if let Some(running) = &downgraded {
             self.user.say(&format!(

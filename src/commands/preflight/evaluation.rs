@@ -28,6 +28,7 @@ use crate::{
         finding::{Finding, Verdict},
         intent::Intent,
         observation::Observation,
+        pending_change::Pending,
         probe::Target,
         record::RunRecord,
         replacement::Replacement,
@@ -54,6 +55,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
     pub(crate) proposal: Option<&'a Proposal>,
+    pub(crate) pending: &'a Pending,
     pub(crate) is_trial_forced: bool,
 }
 
@@ -165,7 +167,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         };
         let examiner = session.examiner();
         let (evidence, replacements) = futures::join!(
-            examiner.examine(&survey.observed, Occasion::Preflight(survey)),
+            examiner.examine(&survey.observed, Occasion::Preflight(survey, self.pending)),
             Box::pin(self.replacements(run, &survey.observed)),
         );
         let found = replacements

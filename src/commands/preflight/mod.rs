@@ -43,11 +43,11 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, pending::Pending, storage_type, versions::is_one_way},
+        facts::{limits::START_TIMEOUT, storage_type, versions::is_one_way},
         preflight::{self, Invoker, review},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
-            pending::Selection,
+            pending::{Selection, select_for_proposal},
         },
         trial::report::after_refused_seal,
     },
@@ -56,7 +56,7 @@ use crate::{
         learn_from_logs,
     },
     error::Error,
-    k8s::{Comparing, Manifests},
+    k8s::Manifests,
     model::{
         check_id,
         cluster::Cluster,
@@ -70,6 +70,7 @@ use crate::{
         intent::{DriverChange, Intent, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
+        pending_change::Pending,
         record::RunRecord,
         run_kind::RunKind,
         server_config::SHAMIR,
@@ -188,28 +189,12 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
     let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
     let mut proposed = None;
-    if let Some(proposal) = &proposal {
+    if let Some(proposal) = &mut proposal {
         proposal.check_version(arguments, &first.observed)?;
-        if let Some(objects) = proposal.objects() {
-            let read = pending::read_patiently(
-                &session.kubernetes,
-                &first.observed,
-                Comparing::Proposal(objects),
-            );
-            proposed = Some(Box::pin(read).await?);
-        }
+        proposed = Some(Box::pin(proposal.compare(&session.kubernetes, &first.observed)).await?);
         proposal.apply(&mut first.observed);
     }
-    let trial_screen = extras.screen.filter(|_| extras.trial == TrialArgs::Forced);
-    let has_trial = trial_screen.is_some();
-    let evidence = Box::pin(examine_if_current(session, &first.observed)).await;
-    let has_change = |it| has_change_to_check(it, &first.observed, has_trial);
-    if proposal.is_none() && evidence.as_ref().is_some_and(has_change) {
-        proposal = Proposal::of_restart(&first.observed);
-        if let Some(restart) = &proposal {
-            restart.apply(&mut first.observed);
-        }
-    }
+    let has_trial = extras.screen.is_some() && extras.trial == TrialArgs::Forced;
     let goal = goal(&first.beginning());
     let driver_change = if extras.takes_over {
         DriverChange::FromOperator
@@ -217,11 +202,27 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         goal.driver_change()
     };
     let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
-    let (selection, pending) = match proposal {
-        Some(_) => (choose(&goal).map(Selection::Chosen), Pending::default()),
+    let (selection, pending) = match proposed {
+        Some(pending) => (
+            select_for_proposal(&goal, &first.beginning(), choose),
+            pending,
+        ),
         None => Box::pin(pending::select(&session.kubernetes, &first, &goal, choose)).await?,
     };
-    let selection = selection?;
+    let mut selection = selection?;
+    let mut evidence = Evidence::unread();
+    if !selection.has_run() {
+        evidence = session
+            .examiner()
+            .examine(&first.observed, Occasion::Report)
+            .await;
+        // The checks of a restart explain why baoctl cannot upgrade such servers.
+        if storage_type::in_use(&first.observed, evidence.servers()).is_some()
+            && let Ok(restart) = choose(&Goal::Restart)
+        {
+            selection = Selection::Chosen(restart);
+        }
+    }
     let is_optional = selection.is_optional() && !extras.is_guided;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |findings, from, to| document(arguments, cluster, findings, (from, to));
@@ -231,7 +232,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         mut run, resumed, ..
     }) = selection
     else {
-        let seen = (&observed, evidence, &pending);
+        let seen = (&observed, &evidence, &pending);
+        let trial_screen = if has_trial { extras.screen } else { None };
         let findings = without_change(session, cluster, seen, &waivers, trial_screen);
         let findings = Box::pin(findings).await?;
         // The cluster already runs the target.
@@ -258,6 +260,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         overwrites: false,
         start_timeout: START_TIMEOUT,
         proposal: proposal.as_ref(),
+        pending: &pending,
         versions,
         is_trial_forced: has_trial,
         invoker: Invoker {
@@ -265,14 +268,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             asked: extras.is_guided,
         },
     };
-    let mut findings = Box::pin(findings_of(
-        &checks,
-        observed,
-        &mut run,
-        extras,
-        proposed.as_ref(),
-    ))
-    .await;
+    let mut findings = Box::pin(findings_of(&checks, observed, &mut run, extras)).await;
     if is_optional {
         review::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
     }
@@ -306,8 +302,8 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     observed: Observation,
     run: &mut RunRecord,
     extras: Extras<'_>,
-    proposed: Option<&Pending>,
 ) -> Vec<Finding> {
+    let proposed = extras.manifests.map(|_| checks.pending);
     let session = checks.session;
     let mut evaluation = Box::pin(checks.evaluate(observed, run, PATIENCE)).await;
     let planned = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
@@ -332,7 +328,8 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     }
     let other_change = match checks.proposal {
         Some(proposal) => {
-            Box::pin(proposal.other_change(session, (run, survey), &mut findings)).await
+            Box::pin(proposal.other_change(session, (run, survey, checks.pending), &mut findings))
+                .await
         }
         None => None,
     };
@@ -383,15 +380,11 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
 async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     cluster: &Cluster,
-    (observed, evidence, pending): (&Observation, Option<Evidence>, &Pending),
+    (observed, evidence, pending): (&Observation, &Evidence, &Pending),
     waivers: &[Waiver],
     trial_screen: Option<Screen>,
 ) -> Result<Vec<Finding>, Error> {
-    let evidence = match evidence {
-        Some(evidence) => evidence,
-        None => session.examiner().examine(observed, Occasion::Report).await,
-    };
-    let mut findings = preflight::without_change(&assess(observed, &evidence));
+    let mut findings = preflight::without_change(&assess(observed, evidence));
     for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
         if waivers.contains(&Waiver::IgnoreCheck(finding.id.clone())) {
             finding.verdict = Verdict::Ignored;
@@ -442,28 +435,6 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
     Box::pin(planned.reported(screen, session, observed, access))
         .await
         .findings
-}
-
-/// Examines a chart cluster whose pods all match the template. Its ConfigMap can still have changed.
-async fn examine_if_current<T: Transport, C: Clock + 'static>(
-    session: &Session<T, C>,
-    observed: &Observation,
-) -> Option<Evidence> {
-    let is_current = observed
-        .workloads()
-        .all(|set| set.pods.iter().all(|it| it.revision == set.update_revision));
-    observed.user_managed().filter(|_| is_current)?;
-    Some(session.examiner().examine(observed, Occasion::Report).await)
-}
-
-/// Whether the checks must run although every pod matches the template.
-fn has_change_to_check(evidence: &Evidence, observed: &Observation, has_trial: bool) -> bool {
-    let servers = evidence.servers();
-    storage_type::in_use(observed, servers).is_some()
-        || servers.iter().any(|it| {
-            storage_type::pending_change(it, observed).is_some()
-                || has_trial && !it.changed_since_start.is_empty()
-        })
 }
 
 /// Returns the upgrade to check. `--strategy` selects rolling or blue/green. Without that flag, the

@@ -7,7 +7,7 @@ use crate::{
         session::KubeSession,
     },
     decide::{
-        facts::pending::{Pending, print_role, restart_anyway},
+        facts::pending::{comparable, print_role, restart_anyway},
         run_choice::{
             Goal, Refusal, RunChoice,
             pending::{self, Selection},
@@ -16,8 +16,12 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
-        exit_code::ExitCode, image, names::ClusterRef, next_step::NextStep,
-        observation::Observation, pending_change::Doubt,
+        exit_code::ExitCode,
+        image,
+        names::ClusterRef,
+        next_step::NextStep,
+        observation::Observation,
+        pending_change::{Doubt, Pending},
     },
     ports::{Clock, PortError, of_requests, within},
 };
@@ -28,9 +32,9 @@ pub(crate) async fn read<C: Clock + 'static>(
     observed: &Observation,
     comparing: Comparing<'_>,
 ) -> Result<Pending, PortError> {
-    let set = observed.voters.known().filter(|it| it.is_observed());
-    let Some((cluster, set)) = observed.user_managed().zip(set) else {
-        return Ok(Pending::default());
+    let (cluster, set) = match comparable(observed) {
+        Ok(found) => found,
+        Err(pending) => return Ok(pending),
     };
     let differences = Box::pin(kubernetes.kube.read_differences(cluster, set, comparing));
     let differences = within(
@@ -57,7 +61,7 @@ pub(super) async fn read_patiently<C: Clock + 'static>(
     loop {
         let why = match read(kubernetes, observed, comparing).await {
             Ok(pending) => match pending.doubt() {
-                Some(Doubt::Failed(why)) if is_up => why.clone(),
+                Some(Doubt::Failed(why)) if is_up => why,
                 _ => return Ok(pending),
             },
             Err(error) if error.is_transient() => error.to_string(),
@@ -94,30 +98,28 @@ pub(crate) async fn select<C: Clock + 'static>(
     choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
 ) -> Result<(Result<Selection, Refusal>, Pending), Error> {
     let (observed, kube) = (&first.observed, &kubernetes.kube);
-    let pending = if observed.user_managed().is_none() {
-        Pending::default()
-    } else if observed.recorded_run().is_some() {
+    let is_unfinished = observed.recorded_run().is_some();
+    if is_unfinished && observed.user_managed().is_some() {
         // An unfinished run must be able to continue. Its checks repeat these reads.
         let _ = kube.load_supplement(&first.cluster).await;
-        read(kubernetes, observed, Comparing::ToApply)
-            .await
-            .unwrap_or_default()
-    } else if replaces_every_image(observed) || !goal.may_begin() {
-        Pending::default()
-    } else if matches!(goal, Goal::Restart) {
-        read(kubernetes, observed, Comparing::ToApply)
-            .await
-            .unwrap_or_default()
-    } else if choose(goal)
-        .is_ok_and(|it| !matches!(it, RunChoice::Run { run, .. } if run.template_image.is_some()))
+    }
+    let pending = if let Err(pending) = comparable(observed) {
+        pending
+    } else if is_unfinished || matches!(goal, Goal::Restart) {
+        let read = read(kubernetes, observed, Comparing::ToApply).await;
+        read.unwrap_or_else(|error| Pending::Failed(error.to_string()))
+    } else if goal.may_begin()
+        && !replaces_every_image(observed)
+        && choose(goal).is_ok_and(
+            |it| !matches!(it, RunChoice::Run { run, .. } if run.template_image.is_some()),
+        )
     {
         read_patiently(kubernetes, observed, Comparing::ToApply).await?
     } else {
         // The goal is refused, or gives every pod another image.
-        Pending::default()
+        Pending::NotRead
     };
-    let for_config =
-        observed.recorded_run().is_some() && kube.supplement.borrow().restarts_for_config;
+    let for_config = is_unfinished && kube.supplement.borrow().restarts_for_config;
     Ok((
         pending::select(goal, (&pending, for_config), &first.beginning(), choose),
         pending,
@@ -130,11 +132,7 @@ pub(crate) fn unknown(pending: &Pending, cluster: &ClusterRef) -> Option<(String
     let restart =
         (doubt.follows_write() || pending.changes_template()).then(|| restart_anyway(cluster));
     let role = pending.lacks_permission().then(|| print_role(cluster));
-    let message = format!(
-        "cannot tell whether the servers run their present configuration: {}",
-        doubt.evidence()
-    );
-    Some((message, restart.into_iter().chain(role).collect()))
+    Some((doubt.to_string(), restart.into_iter().chain(role).collect()))
 }
 
 /// Marks the pods whose configuration is still current after a write to its ConfigMap, so that a

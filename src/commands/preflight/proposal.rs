@@ -7,10 +7,11 @@ use std::{
     rc::Rc,
 };
 
+use super::pending;
 use crate::{
     bao::Transport,
     cli::preflight::PreflightArgs,
-    commands::connect::session::Session,
+    commands::connect::session::{KubeSession, Session},
     decide::{
         assessment::logged_members,
         facts::{image_version, storage_advice::Release},
@@ -20,16 +21,17 @@ use crate::{
     engine::examine::{Examine as _, Occasion},
     error::Error,
     input::{self, Limit},
-    k8s::{Manifests, RenderedObjects},
+    k8s::{Comparing, Manifests, RenderedObjects},
     model::{
         check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
-        observation::Observation, record::RunRecord, survey::Survey, version::Version,
-        workload::Workload,
+        observation::Observation, pending_change::Pending, record::RunRecord, survey::Survey,
+        version::Version, workload::Workload,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},
 };
 
 pub(crate) struct Proposal {
+    /// Its revision is that of a pod with the same template. Otherwise, it has none yet.
     workload: Workload,
     /// `None` if only the image changes.
     objects: Option<Rc<RenderedObjects>>,
@@ -151,12 +153,22 @@ impl Proposal {
         }
     }
 
-    /// The current template, so that the checks show what a restart would do.
-    pub(super) fn of_restart(observed: &Observation) -> Option<Self> {
-        Some(Self {
-            workload: observed.voters.known()?.clone(),
-            objects: None,
-        })
+    /// Compares each pod with the proposed one.
+    pub(super) async fn compare<C: Clock + 'static>(
+        &mut self,
+        kubernetes: &KubeSession<C>,
+        observed: &Observation,
+    ) -> Result<Pending, Error> {
+        let Some(objects) = self.objects() else {
+            return Ok(Pending::NotRead);
+        };
+        let read = pending::read_patiently(kubernetes, observed, Comparing::Proposal(objects));
+        let pending = Box::pin(read).await?;
+        let same = pending
+            .pod_with_same_template()
+            .and_then(|it| observed.pod(it));
+        self.workload.update_revision = same.map(|it| it.revision.clone()).unwrap_or_default();
+        Ok(pending)
     }
 
     pub(super) fn objects(&self) -> Option<&RenderedObjects> {
@@ -167,11 +179,13 @@ impl Proposal {
         let set = observed.voters.known()?;
         let derived = || image_of(arguments.to.as_ref()?, observed);
         let image = Some(arguments.image.clone().or_else(derived)?);
+        let mut workload = set.clone();
+        if image != set.image {
+            workload.update_revision.clear();
+            workload.image = image;
+        }
         Some(Self {
-            workload: Workload {
-                image,
-                ..set.clone()
-            },
+            workload,
             objects: None,
         })
     }
@@ -199,8 +213,7 @@ impl Proposal {
         })
     }
 
-    /// Gives the observed StatefulSet the proposed template, so that the checks cover every pod. The
-    /// pending change decides which of their findings apply.
+    /// Gives the observed StatefulSet the proposed template.
     pub(super) fn apply(&self, observed: &mut Observation) {
         if let Fact::Known(set) = &mut observed.voters {
             let next = self.workload.clone();
@@ -208,7 +221,7 @@ impl Proposal {
             let keeps_strategy = set.partition().is_some() && next.partition() == Some(0);
             *set = Workload {
                 image: next.image,
-                update_revision: "proposed".to_owned(),
+                update_revision: next.update_revision,
                 strategy: if keeps_strategy {
                     set.strategy
                 } else {
@@ -260,7 +273,7 @@ impl Proposal {
     pub(super) async fn other_change<T: Transport, C: Clock + 'static>(
         &self,
         session: &Session<T, C>,
-        (run, survey): (&RunRecord, &Survey),
+        (run, survey, pending): (&RunRecord, &Survey, &Pending),
         others: &mut [Finding],
     ) -> Option<Finding> {
         const ID: &str = check_id::WORKLOAD_STATEFULSET;
@@ -312,7 +325,7 @@ impl Proposal {
         let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
         let evidence = session
             .examiner()
-            .examine(observed, Occasion::Preflight(survey))
+            .examine(observed, Occasion::Preflight(survey, pending))
             .await;
         let Some((server, details)) = evidence.servers().first().zip(evidence.details().first())
         else {

@@ -15,7 +15,6 @@ use super::{
         session::{KubeSession, Session},
     },
     output::suggestions::Suggestions,
-    preflight::pending,
     process::signals,
     shown,
 };
@@ -38,7 +37,6 @@ use crate::{
         examine::{Examine as _, Occasion},
     },
     error::Error,
-    k8s::Comparing,
     model::{
         assessment::Assessment,
         cluster::{Cluster, Condition},
@@ -50,16 +48,13 @@ use crate::{
         login_failure::{LoginFailure, NoJwt},
         next_step::NextStep,
         observation::Observation,
-        pending_change::Doubt,
+        pending_change::{Doubt, Pending},
         record::RunRecord,
         repair::Goal,
         run_kind::RunKind,
         version_data::VersionData,
     },
-    ports::{
-        Checkpoints as _, Clock, Freshness, Inspection, Leases as _, repair::RepairKube as _,
-        within,
-    },
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _, repair::RepairKube as _, within},
     ui::{
         Format, Screen,
         document::{Document, SupplementedDocument, UpgradeStatus},
@@ -305,20 +300,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &assessment,
             &observed,
         ));
-    } else if status.run.is_none()
-        && evidence
-            .details()
-            .iter()
-            .filter_map(|it| it.running.as_ref())
-            .any(|it| it.is_newer_than_pod)
-    {
-        Box::pin(report_pending(
-            &mut status,
-            &mut assessment,
-            &session.kubernetes,
-            &observed,
-        ))
-        .await;
+    } else if status.run.is_none() {
+        report_pending(&mut status, &mut assessment, &observed, &evidence.pending);
     }
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
     status.next_steps.extend(leftovers);
@@ -337,58 +320,51 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// Reports what the revisions do not show: an older configuration, or that only labels differ.
-async fn report_pending<C: Clock + 'static>(
+fn report_pending(
     status: &mut UpgradeStatus,
     assessment: &mut Assessment,
-    kubernetes: &KubeSession<C>,
     observed: &Observation,
+    pending: &Pending,
 ) {
-    // A read from a server that does not respond would only delay the diagnosis.
-    let all_respond = observed
-        .nodes
-        .values()
-        .all(|it| it.health.known().is_some());
-    let inspection = if all_respond {
-        Inspection::Containers
-    } else {
-        Inspection::Objects
-    };
-    let read = pending::read(kubernetes, observed, Comparing::ToReport(inspection)).await;
-    let (Ok(pending), Some(template)) = (read, &mut status.template) else {
+    let (Some(cluster), Some(template)) = (observed.user_managed(), &mut status.template) else {
         return;
     };
-    let cluster = kubernetes.kube.reference();
+    let cluster = &cluster.reference;
     template.outdated_config = pending
         .with_old_config(true)
         .map(|it| it.name.clone())
         .collect();
     let is_outdated = !template.outdated_config.is_empty() && template.behind.is_empty();
-    let unknown = pending::unknown(&pending, cluster).filter(|_| pending.restarts() == 0);
+    let doubt = if pending.restarts() == 0 {
+        pending.doubt()
+    } else {
+        None
+    };
     // A restart can make an unhealthy cluster worse.
     if is_outdated && assessment.problems.is_empty() {
-        let apply = NextStep::run(
-            if unknown.is_some() {
-                "To compare the configuration, and apply it if it differs"
-            } else {
-                "To apply the configuration now"
-            },
-            Command::baoctl("upgrade rolling", cluster),
-        );
-        status.advise(vec![
-            if matches!(pending.doubt(), Some(Doubt::Overwritten(_))) && unknown.is_some() {
-                restart_anyway(cluster)
-            } else {
-                apply
-            },
-        ]);
+        let upgrade = Command::baoctl("upgrade rolling", cluster);
+        status.advise(vec![match doubt {
+            Some(Doubt::Overwritten(_)) => restart_anyway(cluster),
+            Some(_) => NextStep::run(
+                "To compare the configuration, and apply it if it differs",
+                upgrade,
+            ),
+            None => NextStep::run("To apply the configuration now", upgrade),
+        }]);
     }
-    if let Some((why, _)) = unknown {
-        assessment.notes.extend(all_respond.then_some(why));
-    } else if pending.restarts() == 0 && pending.changes_template() {
-        assessment
-            .notes
-            .push("only the chart's labels differ, so the upgrade restarts no server".to_owned());
-    }
+    // If a server does not respond, no server's copy of the configuration was read.
+    let all_respond = observed
+        .nodes
+        .values()
+        .all(|it| it.health.known().is_some());
+    assessment.notes.extend(match doubt {
+        // Nothing suggests a change, and the note would never end.
+        Some(Doubt::Hidden(_)) if !pending.changes_template() => None,
+        Some(doubt) => all_respond.then(|| doubt.to_string()),
+        None => (pending.restarts() == 0 && pending.changes_template()).then(|| {
+            "only the chart's labels differ, so the upgrade restarts no server".to_owned()
+        }),
+    });
 }
 
 fn unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {

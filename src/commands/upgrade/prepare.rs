@@ -26,10 +26,7 @@ use crate::{
         verify,
     },
     decide::{
-        facts::{
-            pending::{Pending, print_role},
-            versions::may_be_one_way,
-        },
+        facts::{pending::print_role, versions::may_be_one_way},
         operator::hand_over,
         planning::outline::outline_with,
         preflight::{Invoker, review},
@@ -53,6 +50,7 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         pause::PauseRequest,
+        pending_change::Pending,
         plan::{Plan, PlanStep},
         record::RunRecord,
         survey::Survey,
@@ -151,7 +149,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         request,
         session,
         (events, show),
-        first,
+        (first, &pending),
         (*run, resumed, otherwise),
     ))
     .await?;
@@ -172,7 +170,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     session: &Session<T, C>,
     (events, show): (&Events, &mut Show),
-    first: FirstObservation,
+    (first, pending): (FirstObservation, &Pending),
     (mut record, resumed, otherwise): (RunRecord, bool, Option<RunChoice>),
 ) -> Result<Prepared, Error> {
     let (observed, cluster, user) = (first.observed, first.cluster, first.user);
@@ -194,6 +192,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         start_timeout: request.change.run.start_timeout,
         versions: &request.versions,
         proposal: None,
+        pending,
         is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
         invoker: invoker(request, &user),
     };
@@ -465,8 +464,8 @@ async fn select<T, C: Clock + 'static>(
     let (selection, pending) =
         pending::select(&session.kubernetes, first, &request.goal, choose).await?;
     match (selection, &session.no_trust) {
-        (Ok(it @ (Selection::Chosen(RunChoice::Run { .. }) | Selection::Configure { .. })), _)
-        | (Ok(it), None) => Ok((it, pending)),
+        (Ok(it), _) if it.has_run() => Ok((it, pending)),
+        (Ok(it), None) => Ok((it, pending)),
         (_, Some(error)) => Err(error.repeated()),
         (Err(mut refusal), None) => {
             for step in &mut refusal.next_steps {

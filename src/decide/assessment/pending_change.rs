@@ -6,6 +6,7 @@ use crate::model::{
     names::PodName,
     next_step::NextStep,
     observation::Observation,
+    pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
     workload::{Pod, Workload},
 };
 
@@ -63,16 +64,30 @@ pub(super) fn describe(
 ) -> Option<String> {
     let set = observed.set_of(name)?;
     let pod = observed.pod(name)?;
-    let mut servers = evidence.servers().iter();
-    let change = if !has_same_image(pod, set) {
-        format!("the image {}", set.image.as_ref()?)
-    } else if pod.revision != set.update_revision {
-        "a changed pod template".to_owned()
-    } else {
-        let server = servers.find(|it| it.pod == *name)?;
-        format!("the changed {}", server.changed_since_start.first()?)
+    let template = || match &set.image {
+        Some(image) if !has_same_image(pod, set) => format!("the image {image}"),
+        _ => "a changed pod template".to_owned(),
     };
-    Some(change)
+    let Some((difference, change)) = evidence.pending.of_pod(name) else {
+        // Without a comparison, only the revision and the image are known.
+        if pod.revision != set.update_revision || !has_same_image(pod, set) {
+            return Some(template());
+        }
+        return matches!(evidence.pending, Pending::Failed(_))
+            .then(|| "an unknown change".to_owned());
+    };
+    let server = evidence.servers().iter().find(|it| it.pod == *name);
+    match change {
+        PendingChange::Nothing
+        | PendingChange::Labels(_)
+        | PendingChange::Unknown(Doubt::Hidden(_)) => None,
+        _ if matches!(difference.template, TemplateDifference::Settings(_)) => Some(template()),
+        PendingChange::Unknown(Doubt::Failed(_)) => Some("an unknown change".to_owned()),
+        _ => Some(match server.and_then(|it| it.changed_since_start.first()) {
+            Some(source) => format!("the changed {source}"),
+            None => "a changed configuration".to_owned(),
+        }),
+    }
 }
 
 /// Admission can give a pod a mirror or a digest of the template's image.

@@ -19,6 +19,7 @@ use crate::{
         next_step::NextStep,
         node::{Health, NodeView},
         observation::Observation,
+        pending_change::Doubt,
         server_config::SHAMIR,
     },
 };
@@ -287,7 +288,9 @@ impl Context<'_> {
         ]
         .iter()
         .any(|it| assessment.problem(*it).is_some());
-        if !is_same_image || is_blocked || !set.pod_names().all(|it| works(&it)) {
+        // Otherwise, a server that has the new seal could be taken for one that must restart.
+        let is_compared = !matches!(self.evidence.pending.doubt(), Some(Doubt::Failed(_)));
+        if !is_same_image || is_blocked || !is_compared || !set.pod_names().all(|it| works(&it)) {
             return None;
         }
         if !self.gets_auto_unseal() {

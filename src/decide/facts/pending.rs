@@ -3,18 +3,15 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
+    cluster::Cluster,
     command::Command,
-    names::{ClusterRef, PodRef},
+    names::{ClusterRef, PodName, PodRef},
     next_step::NextStep,
     observation::Observation,
-    pending_change::{Difference, Doubt, LabelChanges, PendingChange, TemplateDifference},
+    pending_change::{Difference, Doubt, LabelChanges, Pending, PendingChange, TemplateDifference},
     server_details::ChartCopy,
     workload::Workload,
 };
-
-/// The pending change of each pod. It has no pods under the operator, which applies changes itself.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Pending(Vec<(Difference, PendingChange)>);
 
 fn change(difference: &Difference, observed: &Observation) -> PendingChange {
     let name = &difference.pod.name;
@@ -44,18 +41,34 @@ fn change(difference: &Difference, observed: &Observation) -> PendingChange {
     }
 }
 
+/// The cluster and its StatefulSet, or the pending change if their pods cannot be compared.
+pub(crate) fn comparable(observed: &Observation) -> Result<(&Cluster, &Workload), Pending> {
+    match (observed.user_managed(), observed.voters.known()) {
+        (Some(cluster), Some(set)) if set.is_observed() => Ok((cluster, set)),
+        (None, _) if observed.cluster.known().is_some() => Err(Pending::UnderOperator),
+        _ => Err(Pending::NotRead),
+    }
+}
+
 impl Pending {
     pub(crate) fn of(differences: &[Difference], observed: &Observation) -> Self {
-        Self(
-            differences
-                .iter()
-                .map(|it| (it.clone(), change(it, observed)))
-                .collect(),
-        )
+        let pods = differences.iter();
+        Self::Compared(pods.map(|it| (it.clone(), change(it, observed))).collect())
+    }
+
+    fn pods(&self) -> impl Iterator<Item = &(Difference, PendingChange)> {
+        match self {
+            Self::Compared(pods) => pods.iter(),
+            Self::UnderOperator | Self::NotRead | Self::Failed(_) => [].iter(),
+        }
+    }
+
+    pub(crate) fn of_pod(&self, name: &PodName) -> Option<&(Difference, PendingChange)> {
+        self.pods().find(|(it, _)| it.pod.name == *name)
     }
 
     pub(crate) fn changes(&self) -> impl Iterator<Item = (&PodRef, &PendingChange)> {
-        self.0.iter().map(|(it, change)| (&it.pod, change))
+        self.pods().map(|(it, change)| (&it.pod, change))
     }
 
     /// The names of the settings that differ for any server.
@@ -74,7 +87,7 @@ impl Pending {
             matches!(change, PendingChange::Settings(_))
                 || has_run && it.template != TemplateDifference::None
         };
-        self.0.iter().filter(is_due).count()
+        self.pods().filter(is_due).count()
     }
 
     pub(crate) fn labels(&self) -> Vec<(PodRef, LabelChanges)> {
@@ -86,24 +99,34 @@ impl Pending {
     }
 
     /// The most serious reason why the change of a server is unknown.
-    pub(crate) fn doubt(&self) -> Option<&Doubt> {
+    pub(crate) fn doubt(&self) -> Option<Doubt> {
+        if let Self::Failed(why) = self {
+            return Some(Doubt::Failed(why.clone()));
+        }
         let doubts = self.changes().filter_map(|(_, it)| match it {
             PendingChange::Unknown(doubt) => Some(doubt),
             _ => None,
         });
-        doubts.min()
+        doubts.min().cloned()
     }
 
     pub(crate) fn changes_template(&self) -> bool {
-        self.0
-            .iter()
+        self.pods()
             .any(|(it, _)| it.template != TemplateDifference::None)
+    }
+
+    /// A pod whose template is the same as that of its replacement.
+    pub(crate) fn pod_with_same_template(&self) -> Option<&PodName> {
+        let same = self
+            .pods()
+            .find(|(it, _)| it.template == TemplateDifference::None);
+        same.map(|(it, _)| &it.pod.name)
     }
 
     /// Whether the template differs for some pods, and only in labels that they can get in place.
     pub(crate) fn has_only_new_labels(&self, set: &Workload) -> bool {
         let has_labels = |pod: &PodRef| {
-            self.0.iter().any(|(it, _)| {
+            self.pods().any(|(it, _)| {
                 it.pod == *pod && matches!(it.template, TemplateDifference::Labels(_))
             })
         };
@@ -113,7 +136,7 @@ impl Pending {
     /// The pods that match the template, but have an older configuration. With `or_suspected`, also
     /// those for which only the time of a write suggests that.
     pub(crate) fn with_old_config(&self, or_suspected: bool) -> impl Iterator<Item = &PodRef> {
-        let found = self.0.iter().filter(move |(it, change)| {
+        let found = self.pods().filter(move |(it, change)| {
             it.template == TemplateDifference::None
                 && match change {
                     PendingChange::Settings(_) => true,
@@ -126,7 +149,7 @@ impl Pending {
 
     /// The pods for which only their own file shows that nothing has changed.
     pub(crate) fn newly_compared(&self) -> impl Iterator<Item = &PodRef> {
-        let found = self.0.iter().filter(|(it, change)| {
+        let found = self.pods().filter(|(it, change)| {
             it.copy == ChartCopy::Current && *change == PendingChange::Nothing
         });
         found.map(|(it, _)| &it.pod)
@@ -134,7 +157,7 @@ impl Pending {
 
     /// Whether a proposal changes only a ConfigMap that the servers are merely assumed to run.
     pub(crate) fn may_be_revert(&self) -> bool {
-        self.0.iter().any(|(it, _)| {
+        self.pods().any(|(it, _)| {
             it.copy == ChartCopy::Denied
                 && !matches!(it.template, TemplateDifference::Settings(_))
                 && it.config.as_ref().is_ok_and(|it| !it.is_empty())
@@ -143,7 +166,7 @@ impl Pending {
 
     /// Whether the user may not read a server's file, or update its labels.
     pub(crate) fn lacks_permission(&self) -> bool {
-        self.0.iter().any(|(it, _)| {
+        self.pods().any(|(it, _)| {
             it.copy == ChartCopy::Denied
                 || matches!(it.template, TemplateDifference::ProtectedLabels(_))
         })

@@ -1,13 +1,14 @@
 //! Adapts the findings to a change that is only proposed, or that an earlier release did not apply.
 
 use crate::{
-    decide::facts::{downtime, pending::Pending, pod_failure},
+    decide::facts::{downtime, pod_failure},
     model::{
         check_id,
         command::Command,
         finding::{Finding, Verdict, reported},
         next_step::NextStep,
         observation::Observation,
+        pending_change::Pending,
         record::RunRecord,
         remark,
         server_config::{SHAMIR, Server},

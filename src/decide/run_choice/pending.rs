@@ -2,10 +2,10 @@
 
 use super::{Beginning, Goal, Refusal, RunChoice, chart, template};
 use crate::{
-    decide::facts::{leadership, pending::Pending},
+    decide::facts::leadership,
     model::{
         names::{PodName, PodRef},
-        pending_change::{LabelChanges, PendingChange},
+        pending_change::{LabelChanges, Pending, PendingChange},
         record::RunRecord,
         version::Version,
     },
@@ -27,6 +27,13 @@ pub(crate) enum Selection {
 }
 
 impl Selection {
+    pub(crate) const fn has_run(&self) -> bool {
+        matches!(
+            self,
+            Self::Chosen(RunChoice::Run { .. }) | Self::Configure { .. }
+        )
+    }
+
     /// Whether a command that lacks the flags for this run succeeds without it.
     pub(crate) const fn is_optional(&self) -> bool {
         matches!(
@@ -45,6 +52,34 @@ pub(crate) struct Relabeling {
     pub(crate) leader: Option<PodName>,
     /// The run that this replaces, which has the revision. It is never stored.
     pub(crate) run: Box<RunRecord>,
+}
+
+/// The run whose checks judge a proposal. It covers every pod, even if the upgrade would restart none.
+pub(crate) fn select_for_proposal(
+    goal: &Goal,
+    beginning: &Beginning<'_>,
+    choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
+) -> Result<Selection, Refusal> {
+    let mut choice = choose(goal)?;
+    let is_current = !matches!(choice, RunChoice::Run { .. });
+    if is_current {
+        choice = chart::new_restart(beginning).unwrap_or(choice);
+    }
+    if let (RunChoice::Run { run, .. }, Some(set)) =
+        (&mut choice, beginning.observed.voters.known())
+    {
+        let current = set
+            .pods
+            .iter()
+            .filter(|it| it.revision == set.update_revision);
+        run.restarts = current.map(|it| it.pod.uid.clone()).collect();
+        // A restart has the live template's image, which the proposal can revert.
+        if is_current {
+            run.from_image.clone_from(&set.image);
+            run.target.image = set.image.clone().unwrap_or_default();
+        }
+    }
+    Ok(Selection::Chosen(choice))
 }
 
 /// `choose` knows only the revisions. `restarts_for_config` belongs to the unfinished run.

@@ -14,8 +14,8 @@ use super::{Kube, Ports};
 use crate::{
     decide::{assessment::Context, facts::storage_advice},
     model::{
-        evidence::Evidence, fact::Fact, names::PodName, observation::Observation, repair::Repair,
-        survey::Survey,
+        evidence::Evidence, fact::Fact, names::PodName, observation::Observation,
+        pending_change::Pending, repair::Repair, survey::Survey,
     },
     ports::{
         BaoNodes, Clock, Inspection, PortError, Workloads as _, examine::ExamineNodes,
@@ -31,8 +31,8 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 pub(crate) enum Occasion<'a> {
     /// A report on the cluster as it is.
     Report,
-    /// Preflight has read the Services and the configuration, which can be a proposed one.
-    Preflight(&'a Survey),
+    /// Preflight has read the Services, the configuration and the pending change. They can be proposed.
+    Preflight(&'a Survey, &'a Pending),
     /// A run waits or has halted, possibly for this pod. The run can see a symptom that one
     /// observation does not show, such as an ignored step-down. No token is sent.
     Run(Option<&'a PodName>),
@@ -44,7 +44,7 @@ impl<'a> Occasion<'a> {
     const fn suspect(self) -> Option<&'a PodName> {
         match self {
             Self::Run(pod) => pod,
-            Self::Report | Self::Preflight(_) | Self::Repair(..) => None,
+            Self::Report | Self::Preflight(..) | Self::Repair(..) => None,
         }
     }
 }
@@ -100,6 +100,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
             hold: Fact::Known(self.kube.rollout_hold()),
             target_ports: self.kube.target_ports(),
             pods: pods.unwrap_or_default(),
+            pending: Box::pin(self.pending(observed, &configuration, occasion)).await,
             configuration,
             services,
             nodes,
@@ -129,7 +130,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
         if context.newer_leader().is_some() {
             evidence.revisions = self.read(self.kube.template_history(set)).await.into();
         }
-        if matches!(occasion, Occasion::Report | Occasion::Preflight(_)) {
+        if matches!(occasion, Occasion::Report | Occasion::Preflight(..)) {
             evidence.namespaces = Box::pin(self.namespace_seals(observed)).await;
         }
         evidence

@@ -6,6 +6,7 @@ use futures::future::join_all;
 
 use super::{Examiner, Occasion, TIMEOUT};
 use crate::{
+    decide::facts::pending,
     engine::{Kube, Ports},
     model::{
         claim::MountedClaim,
@@ -13,6 +14,7 @@ use crate::{
         fact::Fact,
         names::PodName,
         observation::Observation,
+        pending_change::Pending,
         placement::Nodes,
         repair::Repair,
         service::Service,
@@ -46,7 +48,7 @@ impl<K: Kube + RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
             details: self.kube.details(),
         };
         let inspection = match occasion {
-            Occasion::Preflight(survey) => return survey.servers.clone().map(with_details),
+            Occasion::Preflight(survey, _) => return survey.servers.clone().map(with_details),
             Occasion::Repair(_, inspection) => inspection,
             // The operator applies a configuration at once, so no change is pending.
             _ if observed.user_managed().is_none() => return unread(),
@@ -67,9 +69,30 @@ impl<K: Kube + RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
         Fact::from(self.ports.kube.servers(cluster, set, inspection).await).map(with_details)
     }
 
+    pub(super) async fn pending(
+        &self,
+        observed: &Observation,
+        configuration: &Fact<Configuration>,
+        occasion: Occasion<'_>,
+    ) -> Pending {
+        if let Occasion::Preflight(_, pending) = occasion {
+            return pending.clone();
+        }
+        match (pending::comparable(observed), configuration) {
+            (Err(pending), _) => pending,
+            (Ok(_), Fact::Unknown(why)) => Pending::Failed(why.clone()),
+            (Ok((_, set)), Fact::Known(configuration)) => {
+                match self.read(self.kube.differences(set, configuration)).await {
+                    Ok(differences) => Pending::of(&differences, observed),
+                    Err(error) => Pending::Failed(error.to_string()),
+                }
+            }
+        }
+    }
+
     pub(super) async fn services(&self, occasion: Occasion<'_>) -> Fact<Vec<Service>> {
         match occasion {
-            Occasion::Preflight(survey) => survey.services.clone(),
+            Occasion::Preflight(survey, _) => survey.services.clone(),
             _ => self.read(self.kube.services()).await.into(),
         }
     }

@@ -35,8 +35,10 @@ use crate::{
     k8s::client::errors::clean,
     model::{
         change::Change,
+        evidence::Configuration,
         evidence::PodDetails,
         names::{PodName, Pool},
+        pending_change::Difference,
         probe::Probe,
         replacement::Replacement,
         workload::Workload,
@@ -250,6 +252,14 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 impl<C: Clock + 'static> Replacements for Kube<C> {
+    fn differences<'a>(
+        &'a self,
+        workload: &'a Workload,
+        configuration: &'a Configuration,
+    ) -> LocalBoxFuture<'a, Result<Vec<Difference>, PortError>> {
+        Box::pin(self.differences_from(workload, configuration, Comparing::ToReport))
+    }
+
     fn replacements<'a>(
         &'a self,
         workload: &'a Workload,

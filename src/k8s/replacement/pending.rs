@@ -24,6 +24,7 @@ use crate::{
     },
     model::{
         cluster::Cluster,
+        evidence::Configuration,
         names::{PodRef, Pool},
         pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
         server_config::{Gap, Server},
@@ -41,8 +42,17 @@ const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 pub(crate) enum Comparing<'a> {
     /// This user will act on the result, so a dry run also tests the update of the labels.
     ToApply,
-    ToReport(Inspection),
+    ToReport,
     Proposal(&'a RenderedObjects),
+}
+
+impl<'a> Comparing<'a> {
+    const fn proposed(self) -> Option<&'a RenderedObjects> {
+        match self {
+            Self::Proposal(objects) => Some(objects),
+            Self::ToApply | Self::ToReport => None,
+        }
+    }
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -52,13 +62,21 @@ impl<C: Clock + 'static> Kube<C> {
         set: &Workload,
         comparing: Comparing<'_>,
     ) -> Result<Vec<Difference>, PortError> {
-        let (inspection, proposed) = match comparing {
-            Comparing::ToApply => (Inspection::Containers, None),
-            Comparing::ToReport(inspection) => (inspection, None),
-            Comparing::Proposal(objects) => (Inspection::Containers, Some(objects)),
+        let read =
+            self.read_servers_with(cluster, set, Inspection::Containers, comparing.proposed());
+        let configuration = Configuration {
+            servers: Box::pin(read).await?,
+            details: self.server_details(),
         };
-        let servers = Box::pin(self.read_servers_with(cluster, set, inspection, proposed)).await?;
-        let details = self.server_details();
+        self.differences_from(set, &configuration, comparing).await
+    }
+
+    pub(super) async fn differences_from(
+        &self,
+        set: &Workload,
+        configuration: &Configuration,
+        comparing: Comparing<'_>,
+    ) -> Result<Vec<Difference>, PortError> {
         let (live, pods) = futures::try_join!(
             self.statefulset(&set.name, Pool::Voters, Freshness::Watched),
             self.pods(Freshness::Watched),
@@ -69,7 +87,7 @@ impl<C: Clock + 'static> Kube<C> {
             what: format!("statefulset {}", set.name),
         })?;
         let (mut differences, mut selectors) = (Vec::new(), None);
-        for (server, details) in servers.iter().zip(&details) {
+        for (server, details) in configuration.servers.iter().zip(&configuration.details) {
             let Some(running) = pods.iter().find(|it| it.name_any() == server.pod.as_str()) else {
                 continue;
             };
@@ -78,7 +96,7 @@ impl<C: Clock + 'static> Kube<C> {
                 uid: running.uid().unwrap_or_default(),
             };
             let old = Box::pin(self.template_of(&live, running)).await?;
-            let mut template = of_template(running, old, &live, proposed);
+            let mut template = of_template(running, old, &live, comparing.proposed());
             if let TemplateDifference::Labels(labels) = &template {
                 if selectors.is_none() {
                     selectors = Some(Box::pin(self.selectors()).await?);

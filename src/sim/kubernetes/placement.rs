@@ -44,7 +44,7 @@ pub(super) struct Placement {
 
 impl Kubernetes {
     /// Moves `prod-0` to `node-0`, and so on.
-    pub(in crate::sim) fn spread_pods(&mut self, namespace: &str) {
+    pub(crate) fn spread_pods(&mut self, namespace: &str) {
         namespace.clone_into(&mut self.placement.namespace);
         for pod in self.pods() {
             let node = self.add_node();

@@ -123,7 +123,10 @@ fn each_command_works_with_its_least_privilege_role() {
         // Advance the simulation so that the controllers observe the latest change.
         let soon = server.world().now() + Duration::from_secs(1);
         server.world().go_on_alone(soon);
-        let (output, refused) = run_as(&server, (kind, Purpose::Status), "status prod -n vault");
+        let (output, mut refused) =
+            run_as(&server, (kind, Purpose::Status), "status prod -n vault");
+        // The printed Role adds this optional read to the library's.
+        refused.retain(|it| it != "get controllerrevisions");
         let told = String::from_utf8_lossy(&output.stdout);
         assert!(told.contains("2.6.1"), "{output:?}");
         assert_eq!(refused, nodes, "{name}: status");

@@ -120,6 +120,30 @@ fn a_chart_bump_and_a_comment_restart_nothing() {
 }
 
 #[test]
+fn status_advises_against_a_drain_only_if_more_than_labels_differ() {
+    let mut cluster = installed(3, "");
+    let mut world = cluster.world.lock();
+    let (now, cordon) = (world.now(), json!({ "spec": { "unschedulable": true } }));
+    world.kubernetes.spread_pods("vault");
+    world
+        .kubernetes
+        .edit(&Key::new(Kind::Node, "", "node-1"), cordon, "kubectl", now);
+    drop(world);
+    bump(&cluster);
+    let notes = cluster.status_report(&mut None).assessment.notes.concat();
+    assert!(
+        notes.contains("only the chart's labels") && notes.contains("safe to drain"),
+        "{notes}"
+    );
+    append(&cluster, DEBUG);
+    let notes = cluster.status_report(&mut None).assessment.notes.concat();
+    assert!(
+        !notes.contains("labels") && notes.contains("do not drain"),
+        "{notes}"
+    );
+}
+
+#[test]
 fn a_chart_bump_ends_the_hold_without_a_restart() {
     let mut cluster = pipeline(3, "");
     cluster.world.lock().use_rolling_update(None);

@@ -6,8 +6,11 @@ use super::*;
 use crate::model::{
     evidence::Configuration,
     kube_node::KubeNode,
+    pending_change::{Difference, Pending, TemplateDifference},
     placement::NodeDetails,
     server_config::{self, SealStatus, ServerConfig},
+    server_details::ChartCopy,
+    workload::Pod,
 };
 
 impl Case {
@@ -71,6 +74,17 @@ impl Case {
             }
         });
         let servers = servers.collect();
+        let difference = |it: &Pod| Difference {
+            pod: it.pod.clone(),
+            template: TemplateDifference::None,
+            config: Ok(Vec::from_iter(
+                (!changed.contains(&it.ordinal)).then(|| "config seal".to_owned()),
+            )),
+            is_config_newer: false,
+            copy: ChartCopy::Unneeded,
+        };
+        let differences: Vec<_> = case.world.voters().pods.iter().map(difference).collect();
+        case.evidence.pending = Pending::of(&differences, &case.world.observed);
         case.evidence.configuration = Fact::Known(Configuration {
             servers,
             details: Vec::new(),
