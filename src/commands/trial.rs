@@ -441,13 +441,3 @@ impl TrialSource for FromFile {
         false
     }
 }
-
-/// Replaces the findings that a later check has evaluated again.
-pub(super) fn update(findings: &mut Vec<Finding>, later: Vec<Finding>) {
-    for finding in later {
-        match findings.iter_mut().find(|it| it.id == finding.id) {
-            Some(earlier) => *earlier = finding,
-            None => findings.push(finding),
-        }
-    }
-}

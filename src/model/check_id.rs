@@ -1,72 +1,5 @@
 //! The ids of the preflight checks. Scripts and stored waivers contain them, so none may change.
 
-pub(crate) const KUBE_REACHABLE: &str = "kube.reachable";
-pub(crate) const KUBE_CLOCK_SKEW: &str = "kube.clock-skew";
-pub(crate) const KUBE_PERMISSIONS: &str = "kube.permissions";
-pub(crate) const KUBE_ADMISSION: &str = "kube.admission";
-pub(crate) const CLUSTER_EXISTS: &str = "cluster.exists";
-pub(crate) const CLUSTER_INITIALIZED: &str = "cluster.initialized";
-pub(crate) const CLUSTER_PROFILE_SET: &str = "cluster.profile-set";
-pub(crate) const CLUSTER_STRATEGY: &str = "cluster.strategy";
-pub(crate) const CLUSTER_OPERATION_LOCK: &str = "cluster.operation-lock";
-pub(crate) const CLUSTER_LEASE: &str = "cluster.lease";
-pub(crate) const CLUSTER_UNFINISHED_UPGRADE: &str = "cluster.unfinished-upgrade";
-pub(crate) const CLUSTER_BREAK_GLASS: &str = "cluster.break-glass";
-pub(crate) const CLUSTER_PAUSED_BY: &str = "cluster.paused-by";
-pub(crate) const CLUSTER_NOT_PAUSED_BY_OTHER: &str = "cluster.not-paused-by-other";
-pub(crate) const CLUSTER_RESTORE: &str = "cluster.restore";
-pub(crate) const CLUSTER_CLAIM: &str = "cluster.claim";
-pub(crate) const CLUSTER_POLICIES: &str = "cluster.policies";
-pub(crate) const CLUSTER_GITOPS_OWNER: &str = "cluster.gitops-owner";
-pub(crate) const CLUSTER_MIGRATION: &str = "cluster.migration";
-pub(crate) const OPERATOR_TEMPLATE: &str = "operator.template";
-pub(crate) const OPERATOR_SPEC: &str = "operator.spec";
-pub(crate) const IMAGE_VERIFICATION: &str = "image.verification";
-pub(crate) const IMAGE_PINNED: &str = "image.pinned";
-pub(crate) const VERSION_SEMVER: &str = "version.semver";
-pub(crate) const VERSION_IMAGE_TAG: &str = "version.image-tag";
-pub(crate) const VERSION_NO_DOWNGRADE: &str = "version.no-downgrade";
-pub(crate) const VERSION_KNOWN_BAD_PAIR: &str = "version.known-bad-pair";
-pub(crate) const VERSION_ONE_WAY_PAIR: &str = "version.one-way-pair";
-pub(crate) const VERSION_REMOVED_SEAL: &str = "version.removed-seal";
-pub(crate) const VERSION_REMOVED_STORAGE: &str = "version.removed-storage";
-pub(crate) const VERSION_REMOVED_AUDIT: &str = "version.removed-audit";
-pub(crate) const VERSION_REMOVED_PLUGINS: &str = "version.removed-plugins";
-pub(crate) const VERSION_BEHAVIOR: &str = "version.behavior";
-pub(crate) const VERSION_VULNERABLE: &str = "version.vulnerable";
-pub(crate) const VERSION_SKIPPED_MINOR: &str = "version.skipped-minor";
-pub(crate) const VERSION_MAJOR: &str = "version.major";
-pub(crate) const WORKLOAD_STATEFULSET: &str = "workload.statefulset";
-pub(crate) const WORKLOAD_REPLICAS_READY: &str = "workload.replicas-ready";
-pub(crate) const WORKLOAD_REVISIONS_CLEAN: &str = "workload.revisions-clean";
-pub(crate) const WORKLOAD_DISRUPTION_BUDGET: &str = "workload.disruption-budget";
-pub(crate) const WORKLOAD_TERMINATION_GRACE: &str = "workload.termination-grace";
-pub(crate) const WORKLOAD_NODE_DRAIN: &str = "workload.node-drain";
-pub(crate) const WORKLOAD_REPLACEMENT: &str = "workload.replacement";
-pub(crate) const WORKLOAD_VOLUMES: &str = "workload.volumes";
-pub(crate) const WORKLOAD_DOWNTIME: &str = "workload.downtime";
-pub(crate) const WORKLOAD_STORAGE: &str = "workload.storage";
-pub(crate) const CONFIG_CHANGES: &str = "config.changes";
-pub(crate) const CONFIG_SEAL: &str = "config.seal";
-pub(crate) const CONFIG_PLUGINS: &str = "config.plugins";
-pub(crate) const CONFIG_AUDIT: &str = "config.audit";
-pub(crate) const CONFIG_UNTESTED: &str = "config.untested";
-pub(crate) const TRIAL_SERVER: &str = "trial.server";
-pub(crate) const BAO_REVIEWER_TOKEN: &str = "bao.reviewer-token";
-pub(crate) const SERVICE_SELECTORS: &str = "service.selectors";
-pub(crate) const SERVICE_NOT_READY_ADDRESSES: &str = "service.not-ready-addresses";
-pub(crate) const BACKUP_SNAPSHOT: &str = "backup.snapshot";
-pub(crate) const BACKUP_RECENT: &str = "backup.recent";
-pub(crate) const BACKUP_SPACE: &str = "backup.space";
-pub(crate) const CHART_STRATEGY: &str = "chart.strategy";
-pub(crate) const CHART_OWNER: &str = "chart.owner";
-pub(crate) const CHART_BEHIND: &str = "chart.behind";
-pub(crate) const COLOURS_BLUE: &str = "colours.blue";
-pub(crate) const COLOURS_VOLUMES: &str = "colours.volumes";
-pub(crate) const COLOURS_ROOM: &str = "colours.room";
-pub(crate) const COLOURS_CERTIFICATE: &str = "colours.certificate";
-pub(crate) const COLOURS_HOOK: &str = "colours.hook";
-
 /// Declares check ids and a list of them, for rules that apply to the whole group.
 macro_rules! group {
     ($group:ident: $($name:ident = $id:literal,)*) => {
@@ -107,4 +40,83 @@ group! { OF_RAFT:
     RAFT_DEAD_SERVERS = "raft.dead-servers",
     RAFT_NON_VOTER_LIST = "raft.non-voter-list",
     RAFT_SNAPSHOT_IN_PROGRESS = "raft.snapshot-in-progress",
+}
+
+group! { OF_VERSION:
+    VERSION_SEMVER = "version.semver",
+    VERSION_IMAGE_TAG = "version.image-tag",
+    VERSION_NO_DOWNGRADE = "version.no-downgrade",
+    VERSION_KNOWN_BAD_PAIR = "version.known-bad-pair",
+    VERSION_ONE_WAY_PAIR = "version.one-way-pair",
+    VERSION_REMOVED_SEAL = "version.removed-seal",
+    VERSION_REMOVED_STORAGE = "version.removed-storage",
+    VERSION_REMOVED_AUDIT = "version.removed-audit",
+    VERSION_REMOVED_PLUGINS = "version.removed-plugins",
+    VERSION_BEHAVIOR = "version.behavior",
+    VERSION_VULNERABLE = "version.vulnerable",
+    VERSION_SKIPPED_MINOR = "version.skipped-minor",
+    VERSION_MAJOR = "version.major",
+}
+
+group! { OTHERS:
+    KUBE_REACHABLE = "kube.reachable",
+    KUBE_CLOCK_SKEW = "kube.clock-skew",
+    KUBE_PERMISSIONS = "kube.permissions",
+    KUBE_ADMISSION = "kube.admission",
+    CLUSTER_EXISTS = "cluster.exists",
+    CLUSTER_INITIALIZED = "cluster.initialized",
+    CLUSTER_PROFILE_SET = "cluster.profile-set",
+    CLUSTER_STRATEGY = "cluster.strategy",
+    CLUSTER_OPERATION_LOCK = "cluster.operation-lock",
+    CLUSTER_LEASE = "cluster.lease",
+    CLUSTER_UNFINISHED_UPGRADE = "cluster.unfinished-upgrade",
+    CLUSTER_BREAK_GLASS = "cluster.break-glass",
+    CLUSTER_PAUSED_BY = "cluster.paused-by",
+    CLUSTER_NOT_PAUSED_BY_OTHER = "cluster.not-paused-by-other",
+    CLUSTER_RESTORE = "cluster.restore",
+    CLUSTER_CLAIM = "cluster.claim",
+    CLUSTER_POLICIES = "cluster.policies",
+    CLUSTER_GITOPS_OWNER = "cluster.gitops-owner",
+    CLUSTER_MIGRATION = "cluster.migration",
+    OPERATOR_TEMPLATE = "operator.template",
+    OPERATOR_SPEC = "operator.spec",
+    IMAGE_VERIFICATION = "image.verification",
+    IMAGE_PINNED = "image.pinned",
+    WORKLOAD_STATEFULSET = "workload.statefulset",
+    WORKLOAD_REPLICAS_READY = "workload.replicas-ready",
+    WORKLOAD_REVISIONS_CLEAN = "workload.revisions-clean",
+    WORKLOAD_DISRUPTION_BUDGET = "workload.disruption-budget",
+    WORKLOAD_TERMINATION_GRACE = "workload.termination-grace",
+    WORKLOAD_NODE_DRAIN = "workload.node-drain",
+    WORKLOAD_REPLACEMENT = "workload.replacement",
+    WORKLOAD_VOLUMES = "workload.volumes",
+    WORKLOAD_DOWNTIME = "workload.downtime",
+    WORKLOAD_STORAGE = "workload.storage",
+    CONFIG_CHANGES = "config.changes",
+    CONFIG_SEAL = "config.seal",
+    CONFIG_PLUGINS = "config.plugins",
+    CONFIG_AUDIT = "config.audit",
+    CONFIG_UNTESTED = "config.untested",
+    TRIAL_SERVER = "trial.server",
+    BAO_REVIEWER_TOKEN = "bao.reviewer-token",
+    SERVICE_SELECTORS = "service.selectors",
+    SERVICE_NOT_READY_ADDRESSES = "service.not-ready-addresses",
+    BACKUP_SNAPSHOT = "backup.snapshot",
+    BACKUP_RECENT = "backup.recent",
+    BACKUP_SPACE = "backup.space",
+    CHART_STRATEGY = "chart.strategy",
+    CHART_OWNER = "chart.owner",
+    CHART_BEHIND = "chart.behind",
+    COLOURS_BLUE = "colours.blue",
+    COLOURS_VOLUMES = "colours.volumes",
+    COLOURS_ROOM = "colours.room",
+    COLOURS_CERTIFICATE = "colours.certificate",
+    COLOURS_HOOK = "colours.hook",
+}
+
+/// Whether this release has a check with this id.
+pub(crate) fn is_known(id: &str) -> bool {
+    [OF_TOKEN, OF_SERVERS, OF_RAFT, OF_VERSION, OTHERS]
+        .iter()
+        .any(|it| it.contains(&id))
 }

@@ -137,6 +137,16 @@ impl Finding {
     }
 }
 
+/// Replaces the findings that a later check has evaluated again.
+pub(crate) fn update(findings: &mut Vec<Finding>, later: Vec<Finding>) {
+    for finding in later {
+        match findings.iter_mut().find(|it| it.id == finding.id) {
+            Some(earlier) => *earlier = finding,
+            None => findings.push(finding),
+        }
+    }
+}
+
 /// Returns the findings to show to the user, each with the number of other findings that it blocks.
 ///
 /// A finding that is blocked by another one is normally omitted, because its cause is shown

@@ -409,9 +409,9 @@
 
 - file: src/decide/preflight/version.rs
   rule: |
-    findings.push(match data.bad_pair(from, to) {
+    let bad_pair = match data.bad_pair(from, to) {
   wrong: |
-    findings.push(match data.bad_pair(from, to).filter(|_| !bugs::has(Bug::AnyPair)) {
+    let bad_pair = match data.bad_pair(from, to).filter(|_| !bugs::has(Bug::AnyPair)) {
 
 - file: src/decide/safety/may_disrupt.rs
   rule: |

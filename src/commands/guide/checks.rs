@@ -77,7 +77,7 @@ fn triage<'a>(
 
 fn applies_after_migration(finding: &Finding) -> bool {
     Question::of(finding).is_some()
-        || finding.id.starts_with("version.")
+        || check_id::OF_VERSION.contains(&finding.id.as_str())
             && finding.id != check_id::VERSION_REMOVED_STORAGE
             && finding.verdict != Verdict::Unknown
 }

@@ -8,11 +8,11 @@ use crate::{
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
         snapshot::check_destination,
-        trial::{Planned, update},
+        trial::Planned,
     },
     decide::{
         facts::downtime,
-        preflight::{Invoker, Preflight, Supplement, check_with, trial},
+        preflight::{Invoker, Preflight, Restart, Subject, Supplement, check_with, trial},
         safety::{irreversible, replacement, services},
         steps::order_choice,
     },
@@ -25,7 +25,7 @@ use crate::{
         change::Aspect,
         check_id,
         fact::Fact,
-        finding::{Finding, Verdict},
+        finding::{Finding, Verdict, update},
         intent::Intent,
         observation::Observation,
         pending_change::Pending,
@@ -54,6 +54,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
+    pub(crate) subject: Subject,
     pub(crate) proposal: Option<&'a Proposal>,
     pub(crate) pending: &'a Pending,
     pub(crate) is_trial_forced: bool,
@@ -65,6 +66,7 @@ pub(crate) struct Evaluation {
     pub(crate) findings: Vec<Finding>,
     /// Why this pod order was chosen.
     pub(crate) order_reason: String,
+    pub(crate) restart: Restart,
     /// What the run's trial must show, if it has one.
     pub(crate) trial: Option<Assignment>,
     /// The changes to the pod template and to the keys of the configuration.
@@ -113,13 +115,14 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
                 record.services = services::to_track(all, &survey.observed);
             }
-            let (findings, trial, changes) = self.findings(record, &survey).await;
+            let (findings, restart, trial, changes) = self.findings(record, &survey).await;
             let has_login_failure = session.nodes.login_failure().is_some();
             if !retry.again(&findings, &survey, has_login_failure).await {
                 return Evaluation {
                     survey,
                     findings,
                     order_reason,
+                    restart,
                     trial,
                     changes,
                 };
@@ -152,7 +155,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         &self,
         run: &RunRecord,
         survey: &Survey,
-    ) -> (Vec<Finding>, Option<Assignment>, Vec<ConfigChange>) {
+    ) -> (Vec<Finding>, Restart, Option<Assignment>, Vec<ConfigChange>) {
         let session = self.session;
         let preflight = Preflight {
             intent: self.intent,
@@ -198,28 +201,34 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             },
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
-            is_proposal: self.proposal.is_some(),
-            has_manifests: self.proposal.and_then(Proposal::objects).is_some(),
+            subject: self.subject.clone(),
+            restart: Restart::of(
+                &preflight,
+                &self.subject,
+                self.pending,
+                self.is_trial_forced,
+            ),
+            snapshot_file: self
+                .check_saved_snapshot(run, &survey.observed)
+                .or_else(|| self.check_snapshot_file(run)),
             chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
         let mut findings = check_with(&preflight, &supplement, &evidence);
-        if let Some(finding) = findings
-            .iter_mut()
-            .find(|it| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn)
-            && let Some(failure) = Box::pin(unseal_test::failure(session, &survey.observed)).await
+        if findings
+            .iter()
+            .any(|it| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn)
         {
-            *finding = failure;
+            let failure = Box::pin(unseal_test::failure(session, &survey.observed)).await;
+            update(&mut findings, Vec::from_iter(failure));
         }
-        self.check_snapshot_file(run, &mut findings);
-        self.check_saved_snapshot(run, &survey.observed, &mut findings);
-        (
-            findings,
-            trial::assignment(&preflight, &supplement).ok(),
-            changes,
-        )
+        let trial = match supplement.restart {
+            Restart::None => None,
+            _ => trial::assignment(&preflight, &supplement).ok(),
+        };
+        (findings, supplement.restart, trial, changes)
     }
 
     fn rollout<'r>(&'r self, run: &'r RunRecord, workload: &'r Workload) -> Rollout<'r> {
@@ -282,51 +291,27 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         None
     }
 
-    /// Fails the snapshot's check if the run could not create its file.
-    fn check_snapshot_file(&self, run: &RunRecord, findings: &mut [Finding]) {
+    /// Returns a failure if the run could not create the file of its snapshot.
+    fn check_snapshot_file(&self, run: &RunRecord) -> Option<Finding> {
         let hint = "Pass another name or a directory with --snapshot, or upgrade with --force to \
                     overwrite it";
-        let file = run
-            .pending_snapshot()
-            .filter(|_| self.intent.snapshot.is_some());
-        let is_reported = |it: &Finding| it.id == check_id::BACKUP_SPACE && it.verdict.stops();
-        if let Some(Err(error)) =
-            file.map(|it| check_destination(Path::new(it), self.overwrites, hint))
-            && !findings.iter().any(is_reported)
-            && let Some(finding) = findings
-                .iter_mut()
-                .find(|it| it.id == check_id::BACKUP_SNAPSHOT)
-        {
-            let error = error.body();
-            *finding =
-                Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
-        }
+        let file = self.intent.snapshot.as_ref().and(run.pending_snapshot())?;
+        let error = check_destination(Path::new(file), self.overwrites, hint)
+            .err()?
+            .body();
+        Some(Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps))
     }
 
     /// Reports a snapshot that was lost during an interruption, while the run can still stop.
-    fn check_saved_snapshot(
-        &self,
-        run: &RunRecord,
-        observed: &Observation,
-        findings: &mut [Finding],
-    ) {
+    fn check_saved_snapshot(&self, run: &RunRecord, observed: &Observation) -> Option<Finding> {
+        let takes_another = self.intent.snapshot.is_some() && run.pending_snapshot().is_some();
         // The runs of a rehearsal do not keep their files.
-        let is_needed = !self.session.is_simulated
-            && irreversible::is_ahead(run, observed)
-            && run
-                .pending_snapshot()
-                .and(self.intent.snapshot.as_ref())
-                .is_none();
+        if takes_another || self.session.is_simulated || !irreversible::is_ahead(run, observed) {
+            return None;
+        }
         let waiver = Waiver::AllowNoSnapshot;
         let is_waived = self.intent.waives(&waiver) || run.waivers.contains(&waiver);
-        if let Some(saved) = run.snapshot.as_ref().filter(|_| is_needed)
-            && let Some(found) = saved_snapshot::check(saved, is_waived)
-            && let Some(finding) = findings
-                .iter_mut()
-                .find(|it| it.id == check_id::BACKUP_SNAPSHOT)
-        {
-            *finding = found;
-        }
+        saved_snapshot::check(run.snapshot.as_ref()?, is_waived)
     }
 
     /// Designs the trial of the checked run, without creating anything, and adds what that shows.

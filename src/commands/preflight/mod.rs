@@ -43,8 +43,8 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, storage_type, versions::is_one_way},
-        preflight::{self, Invoker, review},
+        facts::{limits::START_TIMEOUT, storage_type},
+        preflight::{self, Invoker, Restart, Subject, missing_flags},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
             pending::{Selection, select_for_proposal},
@@ -64,7 +64,7 @@ use crate::{
         evidence::Evidence,
         exit_code::ExitCode,
         fact::Fact,
-        finding::{Finding, Verdict},
+        finding::{self, Finding},
         fleet::FleetStrategy,
         halt_cause::SharedCause,
         intent::{DriverChange, Intent, OrderChoice, StepDownVia},
@@ -73,7 +73,6 @@ use crate::{
         pending_change::Pending,
         record::RunRecord,
         run_kind::RunKind,
-        server_config::SHAMIR,
         trial::{Assignment, Reason},
         version::Version,
         version_data::VersionData,
@@ -259,6 +258,10 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         overwrites: false,
         start_timeout: START_TIMEOUT,
+        subject: match &proposal {
+            Some(proposal) => Box::pin(proposal.subject(&session.kubernetes)).await,
+            None => Subject::Applied,
+        },
         proposal: proposal.as_ref(),
         pending: &pending,
         versions,
@@ -270,7 +273,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     let mut findings = Box::pin(findings_of(&checks, observed, &mut run, extras)).await;
     if is_optional {
-        review::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
+        missing_flags::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
     }
     check_ids::all_found(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
@@ -296,75 +299,28 @@ fn document(
     Document::PreflightReport(Box::new(report))
 }
 
-/// Evaluates the checks, runs a trial that is due, and adds the steps of a change that is not an upgrade.
+/// Evaluates the checks, runs a trial that is due, and adds the steps of a seal migration.
 async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     checks: &Checks<'_, T, C>,
     observed: Observation,
     run: &mut RunRecord,
     extras: Extras<'_>,
 ) -> Vec<Finding> {
-    let proposed = extras.manifests.map(|_| checks.pending);
     let session = checks.session;
     let mut evaluation = Box::pin(checks.evaluate(observed, run, PATIENCE)).await;
     let planned = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
     let (mut findings, survey) = (evaluation.findings, &evaluation.survey);
-    if proposed.is_some() {
-        review::waive_restart_flags(&mut findings);
-        review::allow_for_correction(&survey.observed, &mut findings);
-    }
-    let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
-    let leaves_shamir = !extras.is_guided
-        && servers
-            .iter()
-            .any(|it| it.seal_change().is_some_and(|it| it.0 == SHAMIR));
+    let migrates_seal = evaluation.restart == Restart::ByUser && !extras.is_guided;
     let is_due = checks.is_trial_forced
         || extras.is_guided && checks.proposal.is_some() && refusal(&findings).is_none();
-    if let Some((screen, planned)) = extras.screen.zip(planned).filter(|_| is_due) {
-        let tried = match after_refused_seal(&findings).filter(|_| !leaves_shamir) {
-            Some(skipped) => vec![skipped],
-            None => Box::pin(try_now(screen, session, &survey.observed, planned)).await,
+    if is_due && let Some((screen, planned)) = extras.screen.zip(planned) {
+        let tried = match after_refused_seal(&findings) {
+            Some(skipped) if !migrates_seal => vec![skipped],
+            _ => Box::pin(try_now(screen, session, &survey.observed, planned)).await,
         };
-        trial::update(&mut findings, tried);
+        finding::update(&mut findings, tried);
     }
-    let other_change = match checks.proposal {
-        Some(proposal) => {
-            Box::pin(proposal.other_change(session, (run, survey, checks.pending), &mut findings))
-                .await
-        }
-        None => None,
-    };
-    // Scaling and other storage have their own steps.
-    let is_upgrade =
-        other_change.is_none() && storage_type::in_use(&survey.observed, servers).is_none();
-    if let Some(pending) = proposed.filter(|_| is_upgrade) {
-        if !checks.is_trial_forced {
-            review::skip_needless(pending, &mut findings);
-        }
-        review::allow_for_revert(pending, servers, &mut findings);
-        let answer = review::answer(
-            pending,
-            (run, servers),
-            is_one_way(&run.from, &run.target.version),
-            &findings,
-        );
-        trial::update(&mut findings, vec![answer]);
-    } else if let Some(pending) =
-        proposed.filter(|it| it.restarts() == 0 && !it.changes_template() && other_change.is_some())
-    {
-        trial::update(&mut findings, vec![review::without_restart(pending)]);
-    }
-    let mut is_only_change = true;
-    if let Some(change) = other_change
-        && let Some(own) = findings
-            .iter_mut()
-            .find(|it| it.id == change.id && !it.verdict.stops())
-        && !checks
-            .intent
-            .waives(&Waiver::IgnoreCheck(change.id.clone()))
-    {
-        (*own, is_only_change) = (change, false);
-    }
-    if leaves_shamir && is_only_change {
+    if migrates_seal {
         let details = session.kubernetes.kube.server_details();
         preflight::seal_migration::add_steps(
             &mut findings,
@@ -384,12 +340,7 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     waivers: &[Waiver],
     trial_screen: Option<Screen>,
 ) -> Result<Vec<Finding>, Error> {
-    let mut findings = preflight::without_change(&assess(observed, evidence));
-    for finding in findings.iter_mut().filter(|it| it.verdict.stops()) {
-        if waivers.contains(&Waiver::IgnoreCheck(finding.id.clone())) {
-            finding.verdict = Verdict::Ignored;
-        }
-    }
+    let mut findings = preflight::without_change(&assess(observed, evidence), waivers);
     // A restart can make a cluster with a problem worse.
     if findings.is_empty() {
         let unknown =
@@ -400,7 +351,7 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
         findings.extend(
             pending
                 .changes_template()
-                .then(|| review::without_restart(pending)),
+                .then(|| preflight::without_restart(pending)),
         );
     }
     if let Some(screen) = trial_screen {

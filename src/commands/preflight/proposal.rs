@@ -13,19 +13,16 @@ use crate::{
     cli::preflight::PreflightArgs,
     commands::connect::session::{KubeSession, Session},
     decide::{
-        assessment::logged_members,
-        facts::{image_version, storage_advice::Release},
-        preflight::{scaling, scaling::Scaling},
+        facts::image_version,
+        preflight::{ProposedSet, Subject},
         run_choice::swap_tag,
     },
-    engine::examine::{Examine as _, Occasion},
     error::Error,
     input::{self, Limit},
     k8s::{Comparing, Manifests, RenderedObjects},
     model::{
-        check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
-        observation::Observation, pending_change::Pending, record::RunRecord, survey::Survey,
-        version::Version, workload::Workload,
+        exit_code::ExitCode, fact::Fact, image, names::Pool, observation::Observation,
+        pending_change::Pending, survey::Survey, version::Version, workload::Workload,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},
 };
@@ -269,89 +266,22 @@ impl Proposal {
         });
     }
 
-    /// The finding for a change that Helm applies at once or not at all, which the checks cannot assume.
-    pub(super) async fn other_change<T: Transport, C: Clock + 'static>(
-        &self,
-        session: &Session<T, C>,
-        (run, survey, pending): (&RunRecord, &Survey, &Pending),
-        others: &mut [Finding],
-    ) -> Option<Finding> {
-        const ID: &str = check_id::WORKLOAD_STATEFULSET;
-        let (observed, objects) = (&survey.observed, self.objects.as_ref()?);
-        let set = observed.voters.known()?;
-        let live = match session
-            .kubernetes
+    /// What the checks need to know besides the proposed pods.
+    pub(super) async fn subject<C: Clock + 'static>(&self, kubernetes: &KubeSession<C>) -> Subject {
+        let Some(objects) = &self.objects else {
+            return Subject::Image;
+        };
+        let live = kubernetes
             .kube
-            .statefulset(&set.name, Pool::Voters, Freshness::Fresh)
-            .await
-        {
-            Ok(live) => live?,
-            Err(error) => return Some(Finding::unknown(ID, error.to_string())),
-        };
-        let fields = objects.immutable_changes(&live);
-        if !fields.is_empty() {
-            let message = format!(
-                "the manifests change {}, which Kubernetes does not allow",
-                fields.join(" and ")
-            );
-            let remedy = |field| match field {
-                "podManagementPolicy" => format!(
-                    "To keep the present policy, set server.podManagementPolicy to {} in your \
-                     values",
-                    if set.ordered_ready {
-                        "OrderedReady"
-                    } else {
-                        "Parallel"
-                    }
-                ),
-                "volumeClaimTemplates" => "Keep the present server.dataStorage and \
-                                           server.auditStorage in your values"
-                    .to_owned(),
-                _ => "Keep the release name and the values that set this field".to_owned(),
-            };
-            return Some(
-                fields
-                    .into_iter()
-                    .map(remedy)
-                    .fold(Finding::fail(ID, message), Finding::remedy),
-            );
-        }
-        if let Some(refusal) = objects
-            .active_route
-            .and_then(|it| scaling::route_without_endpoint(it, survey))
-        {
-            return Some(refusal);
-        }
-        let replicas = Some(self.workload.replicas).filter(|it| *it != set.replicas)?;
-        let evidence = session
-            .examiner()
-            .examine(observed, Occasion::Preflight(survey, pending))
-            .await;
-        let Some((server, details)) = evidence.servers().first().zip(evidence.details().first())
-        else {
-            return Some(Finding::unknown(
-                ID,
-                format!(
-                    "the manifests have {replicas} replicas, and no server's configuration was \
-                     read"
-                ),
-            ));
-        };
-        let scaling = Scaling {
-            observed,
-            set,
-            replicas,
-            release: Release {
-                cluster: &session.cluster,
-                server,
-            },
-            details: &details.next,
-            inventory: &evidence.inventory,
-            logged_members: logged_members(observed, &evidence),
-            changes_version: run.from != run.target.version,
-            may_create_directory: objects.has_init_container()
-                || run.target.version.line() >= (2, 7),
-        };
-        Some(scaling.check(others))
+            .statefulset(&self.workload.name, Pool::Voters, Freshness::Fresh);
+        Subject::Manifests(ProposedSet {
+            replicas: self.workload.replicas,
+            immutable_changes: Fact::from(live.await).map(|live| {
+                live.map(|it| objects.immutable_changes(&it))
+                    .unwrap_or_default()
+            }),
+            active_route: objects.active_route,
+            has_init_container: objects.has_init_container(),
+        })
     }
 }

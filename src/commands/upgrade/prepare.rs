@@ -29,7 +29,7 @@ use crate::{
         facts::{pending::print_role, versions::may_be_one_way},
         operator::hand_over,
         planning::outline::outline_with,
-        preflight::{Invoker, review},
+        preflight::{Invoker, Subject, missing_flags::lacks_only_flags},
         run_choice::{
             ColourGoal, Goal, RunChoice, choose_with, pause_to_end,
             pending::{Relabeling, Selection},
@@ -45,7 +45,7 @@ use crate::{
         command::Command,
         exit_code::ExitCode,
         fact::Fact,
-        finding::{Finding, Verdict, reported},
+        finding::{self, Finding, Verdict, reported},
         intent::{DriverChange, Intent},
         next_step::NextStep,
         observation::Observation,
@@ -191,6 +191,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         overwrites: request.change.run.force,
         start_timeout: request.change.run.start_timeout,
         versions: &request.versions,
+        subject: Subject::Run,
         proposal: None,
         pending,
         is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
@@ -213,7 +214,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
     if let Some(nothing) = otherwise.filter(|_| {
         (refused.is_some() || !has_consent)
-            && review::lacks_only_flags(&findings, session.nodes.token_source().is_some())
+            && lacks_only_flags(&findings, session.nodes.token_source().is_some())
     }) {
         let unapplied = unapplied(request, session, &plan, &findings);
         return Ok(without_run(
@@ -309,7 +310,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
             ))
             .await;
             falls_short = tried.falls_short;
-            trial::update(&mut later, tried.findings);
+            finding::update(&mut later, tried.findings);
         }
         if refusal(&later).is_none() {
             report_later(events, session, show, &findings, later.clone()).await;
@@ -327,7 +328,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
         let Some(error) = refusal(&later) else {
             return Ok(None);
         };
-        trial::update(&mut findings, later);
+        finding::update(&mut findings, later);
         emit_findings(events, session, &findings, plan).await;
         show.result.error = Some(error.body());
         show.result.message = session.kubernetes.kube.created_account();

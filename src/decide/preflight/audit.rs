@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement, is_before_point_of_no_return, print_policy};
+use super::{Preflight, Supplement, config::for_gap, is_before_point_of_no_return, print_policy};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
@@ -111,14 +111,15 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
                     .as_ref()
                     .map_or(table.is_none(), |it| it.settings.is_none()) =>
             {
-                Finding::warn(
+                let usual = Finding::warn(
                     ID,
                     format!(
                         "cannot verify that audit device {path} exists and stays the same: {gap}"
                     ),
                 )
                 .remedy("If this change adds or alters the device, apply that separately")
-                .steps([print_policy()])
+                .steps([print_policy()]);
+                for_gap(preflight, supplement, gap, usual)
             }
             (None, None, _) => {
                 comparison.new.insert(path.clone());

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Preflight, evaluate_fact, if_applicable, is_before_point_of_no_return};
+use super::{Preflight, Supplement, evaluate_fact, if_applicable, is_before_point_of_no_return};
 use crate::{
     decide::safety::irreversible,
     model::{
@@ -25,18 +25,20 @@ const SMALL_MIB: u64 = 256;
 
 pub(super) fn check(
     preflight: &Preflight<'_>,
-    supplement: &RecordSupplement,
+    supplement: &Supplement,
     findings: &mut Vec<Finding>,
 ) {
+    let space = space(preflight);
     findings.push(in_progress(preflight));
-    findings.push(match &preflight.run.snapshot {
-        Some(taken) => further_snapshot(preflight, taken, supplement),
-        None => snapshot(preflight),
+    findings.push(match (&supplement.snapshot_file, &preflight.run.snapshot) {
+        (Some(fault), _) if !space.verdict.stops() => fault.clone(),
+        (_, Some(taken)) => further_snapshot(preflight, taken, &supplement.record),
+        (_, None) => snapshot(preflight),
     });
     findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
         recent(preflight)
     }));
-    findings.push(space(preflight));
+    findings.push(space);
 }
 
 /// Warns about running operator Jobs, because a snapshot download blocks every step-down until it

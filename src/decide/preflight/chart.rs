@@ -85,7 +85,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
         .filter(|pod| sets_image || pod.revision != set.update_revision);
     let needs_step_down = chart_partition::descends(run, set) && due.skip(1).any(leads);
     match hold {
-        ChartHold::Unneeded if supplement.is_proposal => Finding::fail(
+        ChartHold::Unneeded if supplement.subject.is_proposed() => Finding::fail(
             ID,
             "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without \
              checks",
@@ -93,7 +93,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
         .remedy(
             "Change server.updateStrategyType separately, while every pod matches the template",
         ),
-        _ if supplement.is_proposal && partition < ALL_PODS => Finding::warn(
+        _ if supplement.subject.is_proposed() && partition < ALL_PODS => Finding::warn(
             ID,
             "the StatefulSet uses RollingUpdate, and the rollout is not held",
         )
@@ -101,7 +101,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
             "Before you apply the change, run",
             Command::baoctl("pause", cluster),
         ),
-        _ if preflight.resuming || supplement.is_proposal => {
+        _ if preflight.resuming || supplement.subject.is_proposed() => {
             Finding::pass(ID, "RollingUpdate, held with the partition")
         }
         _ if set.is_rolling() => Finding::fail(

@@ -20,6 +20,11 @@ use crate::{
     },
 };
 
+/// The servers whose configuration is known.
+pub(super) fn servers<'a>(preflight: &Preflight<'a>) -> &'a [Server] {
+    preflight.survey.servers.known().map_or(&[], Vec::as_slice)
+}
+
 /// The servers whose pods the run has yet to replace.
 pub(in crate::decide) fn to_be_replaced<'a>(
     servers: &'a [Server],
@@ -43,7 +48,7 @@ pub(super) fn evaluate_pending(
     match &preflight.survey.servers {
         Fact::Unknown(why) => {
             let gap = Gap::Unreadable(why.clone());
-            unverified(preflight, id, "the server configuration", &gap)
+            cannot_verify(preflight, id, "the server configuration", &gap)
         }
         Fact::Known(servers) => {
             match to_be_replaced(servers, preflight.run, &preflight.survey.observed).as_slice() {
@@ -64,7 +69,7 @@ pub(super) fn evaluate_pending(
 ///
 /// Without downtime, a wrong setting affects only one standby, because the run halts at the first
 /// new pod.
-pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
+fn cannot_verify(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
     if is_tolerated && !downtime::is_unavoidable(preflight.run) {
@@ -77,71 +82,81 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
     ))
 }
 
-/// Corrects the findings that quote a gap in the configuration, according to its cause.
-pub(super) fn explain_gaps(
+pub(super) fn unverified(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
-    findings: &mut [Finding],
-) {
-    const ID: &str = check_id::CONFIG_CHANGES;
-    let quotes =
-        |it: &Finding, gap: &str| it.verdict == Verdict::Unknown && it.message.contains(gap);
-    let mut errors = supplement
+    id: &str,
+    what: &str,
+    gap: &Gap,
+) -> Finding {
+    for_gap(
+        preflight,
+        supplement,
+        gap,
+        cannot_verify(preflight, id, what, gap),
+    )
+}
+
+/// The result of a check that a gap keeps from passing. It is `usual` unless the gap's cause is a syntax
+/// error, or a running server's file that this user may not read.
+pub(super) fn for_gap(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    gap: &Gap,
+    usual: Finding,
+) -> Finding {
+    if syntax_error(preflight, supplement).is_some() {
+        return match (gap, usual.verdict) {
+            (Gap::Unreadable(_), Verdict::Unknown) => Finding {
+                blocked_by: Some(check_id::CONFIG_CHANGES.to_owned()),
+                ..Finding::unknown(&usual.id, usual.message)
+            },
+            _ => usual,
+        };
+    }
+    let mut running = servers(preflight)
+        .iter()
+        .zip(&supplement.servers)
+        .filter_map(|(it, details)| it.running.as_ref().zip(details.running.as_ref()));
+    let (Gap::Inaccessible(_), Some((_, details))) =
+        (gap, running.find(|(it, _)| it.gap.as_ref() == Some(gap)))
+    else {
+        return usual;
+    };
+    let is_denied = details.copy == ChartCopy::Denied;
+    match (supplement.subject.has_manifests(), is_denied) {
+        // The upgrade's Role can read a server's copy, but no more than that.
+        (true, true) => Finding {
+            verdict: Verdict::Skipped,
+            ..usual
+        },
+        (true, false) => Finding {
+            verdict: Verdict::Warn,
+            ..usual
+        },
+        (false, true) if usual.verdict.stops() => {
+            usual.steps([pending::print_role(&preflight.intent.cluster)])
+        }
+        (false, _) => usual,
+    }
+}
+
+/// Why OpenBao would reject a file of the new pods, if that stops the run.
+pub(super) fn syntax_error<'a>(
+    preflight: &Preflight<'_>,
+    supplement: &'a Supplement,
+) -> Option<&'a String> {
+    // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
+    let is_waived = preflight
+        .intent
+        .waives(&Waiver::IgnoreCheck(check_id::WORKLOAD_STORAGE.to_owned()));
+    if is_waived || preflight.run.abandoned.is_some() && !downtime::is_unavoidable(preflight.run) {
+        return None;
+    }
+    supplement
         .servers
         .iter()
-        .filter_map(|it| it.next.syntax_error.as_ref());
-    if let Some(error) = errors.find(|error| findings.iter().any(|it| quotes(it, error))) {
-        // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
-        if preflight
-            .intent
-            .waives(&Waiver::IgnoreCheck(check_id::WORKLOAD_STORAGE.to_owned()))
-        {
-            return;
-        }
-        for finding in findings {
-            if finding.id == ID {
-                *finding = Finding::fail(ID, format!("a recreated pod would not start: {error}"))
-                    .remedy("Correct or revert the configuration before any pod restarts");
-            } else if finding.id == check_id::CONFIG_SEAL && finding.verdict == Verdict::Warn {
-                *finding = Finding::skipped(check_id::CONFIG_SEAL, error);
-            } else if quotes(finding, error) {
-                *finding = Finding {
-                    blocked_by: Some(ID.to_owned()),
-                    ..Finding::unknown(&finding.id, &finding.message)
-                };
-            }
-        }
-        return;
-    }
-    let servers = preflight.survey.servers.known().into_iter().flatten();
-    let Some((Gap::Inaccessible(gap), running)) =
-        servers.zip(&supplement.servers).find_map(|(it, details)| {
-            it.running
-                .as_ref()?
-                .gap
-                .as_ref()
-                .zip(details.running.as_ref())
-        })
-    else {
-        return;
-    };
-    for finding in findings
-        .iter_mut()
-        .filter(|it| it.verdict != Verdict::Fail && it.message.contains(gap))
-    {
-        if supplement.has_manifests {
-            // The upgrade's Role can read a server's copy, but no more than that.
-            finding.verdict = match finding.verdict {
-                _ if running.copy == ChartCopy::Denied => Verdict::Skipped,
-                Verdict::Unknown => Verdict::Warn,
-                other => other,
-            };
-        } else if running.copy == ChartCopy::Denied && finding.verdict.stops() {
-            *finding = finding
-                .clone()
-                .steps([pending::print_role(&preflight.intent.cluster)]);
-        }
-    }
+        .find_map(|it| it.next.syntax_error.as_ref())
 }
 
 /// Warns about each setting that differs in the new pods. Other checks refuse the dangerous
@@ -149,6 +164,10 @@ pub(super) fn explain_gaps(
 pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
     evaluate_pending(preflight, ID, |servers| {
+        if let Some(error) = syntax_error(preflight, supplement) {
+            return Finding::fail(ID, format!("a recreated pod would not start: {error}"))
+                .remedy("Correct or revert the configuration before any pod restarts");
+        }
         let changes = changes(servers.iter().copied());
         let mut changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
         let live = supplement.servers.first().map(|it| &it.next.not_proposed);

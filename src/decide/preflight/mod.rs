@@ -12,9 +12,11 @@ pub mod chart;
 mod cluster;
 pub(super) mod config;
 mod disruption_budget;
+pub(crate) mod missing_flags;
 mod no_token;
 mod node_id;
 mod nodes;
+mod occasion;
 mod operator;
 mod ownership_marks;
 mod pending_spec;
@@ -22,14 +24,14 @@ mod per_pod;
 mod plugin_stanzas;
 mod plugins;
 mod problems;
+mod proposal;
 mod quota;
 mod raft;
 mod refused_template;
 mod released;
 mod replacement;
-pub(crate) mod review;
 mod reviewer_token;
-pub(crate) mod scaling;
+mod scaling;
 mod seal;
 mod seal_key;
 pub(crate) mod seal_migration;
@@ -43,12 +45,16 @@ mod workload;
 
 #[doc(hidden)]
 pub use self::released::*;
+pub(crate) use self::{
+    occasion::{Restart, Subject},
+    problems::without_change,
+    proposal::{ProposedSet, without_restart},
+};
 pub use catalog::CHECKS;
-pub(crate) use problems::without_change;
 
 use std::time::Duration;
 
-use self::problems::Problems;
+use self::{problems::Problems, scaling::Scaling};
 use super::{assessment::assess, safety::irreversible, steps::chart_partition};
 use crate::model::{
     assessment::Assessment,
@@ -61,7 +67,7 @@ use crate::model::{
     dead_servers::Cleanup,
     evidence::Evidence,
     fact::Fact,
-    finding::{Finding, Verdict},
+    finding::{self, Finding, Verdict},
     intent::Intent,
     login_failure::LoginFailure,
     next_step::NextStep,
@@ -129,10 +135,10 @@ pub(crate) struct Supplement {
     pub(crate) trial: TrialMode,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
-    /// Whether the checked pod template has yet to be applied.
-    pub(crate) is_proposal: bool,
-    /// Whether that proposal comes from `preflight -f`, whose user may have a read-only Role.
-    pub(crate) has_manifests: bool,
+    pub(crate) subject: Subject,
+    pub(crate) restart: Restart,
+    /// What is wrong with the file of the run's snapshot on this machine.
+    pub(crate) snapshot_file: Option<Finding>,
     pub(crate) chart_hold: ChartHold,
     /// `None` if the run stops no pod.
     pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
@@ -166,8 +172,9 @@ fn check_assessed(
     evidence: &Evidence,
     assessment: &Assessment,
 ) -> Vec<Finding> {
-    let problems = Problems::new(preflight, assessment.clone());
+    let problems = Problems::new(preflight, &supplement.subject, assessment.clone());
     let trial = trial::assignment(preflight, supplement);
+    let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
     token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
@@ -178,13 +185,16 @@ fn check_assessed(
     version::check(preflight, supplement, &mut findings);
     workload::check(preflight, &problems, &mut findings);
     findings.push(replacement::check(preflight, supplement));
-    findings.push(storage::check(preflight));
+    findings.push(storage::check(preflight, supplement));
     findings.push(config::differences(preflight, supplement));
-    findings.push(seal::unchanged(preflight, &supplement.servers));
+    findings.push(or_refusal(seal::unchanged(preflight, supplement)));
     findings.push(plugin_stanzas::check(preflight, supplement));
-    findings.push(audit::devices(preflight, supplement, trial.is_ok()));
+    findings.push(or_refusal(audit::devices(
+        preflight,
+        supplement,
+        trial.is_ok(),
+    )));
     findings.push(replacement::untested(preflight, supplement));
-    pending_spec::refuse(preflight, supplement, &mut findings);
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &problems, &mut findings);
@@ -196,39 +206,61 @@ fn check_assessed(
     findings.push(seal::namespaces(preflight, &evidence.namespaces));
     findings.push(reviewer_token::check(supplement.reviewer_tokens.as_ref()));
     raft::check(preflight, &problems, &supplement.servers, &mut findings);
-    findings.push(node_id::check(preflight));
+    findings.push(node_id::check(preflight, supplement));
     autopilot::check(preflight, supplement, &mut findings);
-    backup::check(preflight, &supplement.record, &mut findings);
+    backup::check(preflight, supplement, &mut findings);
     findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
-    config::explain_gaps(preflight, supplement, &mut findings);
     problems.enforce(preflight, &mut findings);
     without_raft::adapt(preflight, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
+    let (pending, scaling) = (
+        &evidence.pending,
+        Scaling::of(preflight, supplement, evidence, assessment),
+    );
+    let conclude = |finding| {
+        let finding = occasion::conclude(
+            preflight,
+            supplement,
+            pending,
+            waived_or_awaited(preflight, supplement, finding),
+        );
+        match scaling.as_ref().and_then(|it| it.exemption(&finding.id)) {
+            Some(why) if finding.verdict.stops() => Finding::skipped(&finding.id, why),
+            _ => finding,
+        }
+    };
+    let mut findings: Vec<Finding> = findings.into_iter().map(conclude).collect();
+    let last = proposal::check(preflight, supplement, pending, scaling.as_ref(), &findings);
+    finding::update(&mut findings, last);
+    findings
+}
+
+/// A finding does not stop the run if the run waits for its cause to clear, or if the user waives it.
+fn waived_or_awaited(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    mut finding: Finding,
+) -> Finding {
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()
         && irreversible::needs_new_leader(preflight.run, &preflight.survey.observed);
-    for finding in &mut findings {
-        if (preflight.resuming || preflight.intent.take_over || ends_outage)
-            && is_waited_for(finding)
-        {
-            finding.verdict = Verdict::Warn;
-            finding.message.push_str(remark::RUN_WAITS);
-        }
-        let waived = preflight
-            .run
-            .waivers
-            .iter()
-            .chain(&preflight.intent.waivers)
-            .any(|waiver| *waiver == Waiver::IgnoreCheck(finding.id.clone()));
-        if finding.verdict.stops()
-            && waived
-            && !version::is_not_waived_by_id(preflight, &supplement.versions, finding)
-        {
-            finding.verdict = Verdict::Ignored;
-        }
+    let mut waivers = preflight
+        .run
+        .waivers
+        .iter()
+        .chain(&preflight.intent.waivers);
+    if (preflight.resuming || preflight.intent.take_over || ends_outage) && is_waited_for(&finding)
+    {
+        finding.verdict = Verdict::Warn;
+        finding.message.push_str(remark::RUN_WAITS);
+    } else if finding.verdict.stops()
+        && waivers.any(|it| *it == Waiver::IgnoreCheck(finding.id.clone()))
+        && !version::is_not_waived_by_id(preflight, &supplement.versions, &finding)
+    {
+        finding.verdict = Verdict::Ignored;
     }
-    findings
+    finding
 }
 
 /// Whether the upgrade is irreversible and has not passed its point of no return. This checks the

@@ -22,32 +22,31 @@ pub(super) fn check(preflight: &Preflight<'_>, pending: &PendingSpec) -> Finding
     })
 }
 
-/// Fails the checks that the same change fails on a chart cluster. An unfinished run must be able to end.
-pub(super) fn refuse(preflight: &Preflight<'_>, supplement: &Supplement, findings: &mut [Finding]) {
+/// The result of a check that the same change would fail on a chart cluster. It is `usual` if that
+/// stops the run, or if the run is unfinished, because that must be able to end.
+pub(super) fn or_refusal(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    usual: Finding,
+) -> Finding {
     let pending = &supplement.pending_spec;
     let is_fatal =
         audit::is_irreversible(preflight, supplement) || downtime::is_unavoidable(preflight.run);
-    for finding in findings
-        .iter_mut()
-        .filter(|it| !it.verdict.stops() && !preflight.resuming)
-    {
-        let message = match finding.id.as_str() {
-            check_id::CONFIG_SEAL if pending.changes_seal => {
-                "spec.unseal names another seal or key, with which the servers would not unseal"
-                    .to_owned()
-            }
-            check_id::CONFIG_AUDIT if !pending.changed_devices.is_empty() => format!(
-                "spec.audit changes audit device {}, which OpenBao rejects, so no server could \
-                 lead",
-                pending.changed_devices.join(", ")
-            ),
-            check_id::CONFIG_AUDIT if !pending.new_devices.is_empty() && is_fatal => format!(
-                "spec.audit adds audit device {}, which no trial can try before the operator \
-                 applies it; if a leader cannot create it, no server can lead",
-                pending.new_devices.join(", ")
-            ),
-            _ => continue,
-        };
-        *finding = Finding::fail(&finding.id, message).remedy(SEPARATELY);
-    }
+    let message = match usual.id.as_str() {
+        _ if usual.verdict.stops() || preflight.resuming => return usual,
+        check_id::CONFIG_SEAL if pending.changes_seal => "spec.unseal names another seal or key, \
+                                                          with which the servers would not unseal"
+            .to_owned(),
+        check_id::CONFIG_AUDIT if !pending.changed_devices.is_empty() => format!(
+            "spec.audit changes audit device {}, which OpenBao rejects, so no server could lead",
+            pending.changed_devices.join(", ")
+        ),
+        check_id::CONFIG_AUDIT if !pending.new_devices.is_empty() && is_fatal => format!(
+            "spec.audit adds audit device {}, which no trial can try before the operator applies \
+             it; if a leader cannot create it, no server can lead",
+            pending.new_devices.join(", ")
+        ),
+        _ => return usual,
+    };
+    Finding::fail(&usual.id, message).remedy(SEPARATELY)
 }

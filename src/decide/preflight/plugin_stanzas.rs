@@ -1,6 +1,9 @@
 //! Whether the new and the old version start with the plugin settings of the new pods.
 
-use super::{Preflight, Supplement, config::evaluate_pending};
+use super::{
+    Preflight, Supplement,
+    config::{evaluate_pending, for_gap},
+};
 use crate::{
     decide::{
         facts::{plugin_advice, startup},
@@ -69,10 +72,8 @@ fn warning(
         &details.next.plugins,
     );
     if let Some(gap) = &server.next.gap {
-        return Some(Finding::warn(
-            ID,
-            format!("cannot verify the plugin settings: {gap}"),
-        ));
+        let usual = Finding::warn(ID, format!("cannot verify the plugin settings: {gap}"));
+        return Some(for_gap(preflight, supplement, gap, usual));
     }
     let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
     if let Some(fault) =

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Preflight;
+use super::{Preflight, Subject};
 use crate::{
     decide::{
         assessment::{Gate, gate},
@@ -10,8 +10,12 @@ use crate::{
     },
     model::{
         assessment::{Assessment, Problem, ProblemId},
+        check_id,
         command::Command,
         finding::{Finding, Verdict},
+        next_step::NextStep,
+        observation::Observation,
+        waiver::Waiver,
         workload::Pod,
     },
 };
@@ -23,7 +27,7 @@ fn finding_of(check: &str, verdict: Verdict, problems: &[&Problem]) -> Option<Fi
 }
 
 /// The findings of a cluster that has nothing to upgrade, and so no change that could cure a problem.
-pub(crate) fn without_change(assessment: &Assessment) -> Vec<Finding> {
+pub(crate) fn without_change(assessment: &Assessment, waivers: &[Waiver]) -> Vec<Finding> {
     let mut by_check = BTreeMap::<_, Vec<&Problem>>::new();
     for problem in &assessment.problems {
         if let (Gate::Stops | Gate::StopsNewVersion | Gate::StopsFleet, [check, ..]) =
@@ -39,6 +43,8 @@ pub(crate) fn without_change(assessment: &Assessment) -> Vec<Finding> {
             check,
             if is_unknown {
                 Verdict::Warn
+            } else if waivers.contains(&Waiver::IgnoreCheck(check.to_owned())) {
+                Verdict::Ignored
             } else {
                 Verdict::Fail
             },
@@ -54,15 +60,53 @@ pub(super) fn cured_pod<'a>(preflight: &Preflight<'a>) -> Option<&'a Pod> {
         .filter(|_| preflight.run.from == preflight.run.target.version)
 }
 
-/// The assessed problems, by the check that reports them. A check describes a symptom itself only
-/// if it has no problem to report, for example because another check reports the cause.
-pub(super) struct Problems {
-    all: Vec<Problem>,
-    is_unfinished: bool,
+/// Whether a container keeps failing beside a server that can work.
+fn needs_new_values(problem: &Problem, observed: &Observation) -> bool {
+    let pods = problem.pods.iter().filter_map(|it| observed.pod(it));
+    let mut sidecars = pods.filter_map(|it| pod_failure::failing_sidecar(it, observed));
+    problem.id == ProblemId::Restarting
+        || problem.id == ProblemId::StartFailing && sidecars.next().is_some()
 }
 
-impl Problems {
-    pub(super) fn new(preflight: &Preflight<'_>, mut assessment: Assessment) -> Self {
+/// Whether only sidecars keep pods from being Ready, and the pods keep their image.
+fn only_sidecars_fail(observed: &Observation) -> bool {
+    observed.voters.known().is_some_and(|set| {
+        let mut unready = set.pods.iter().filter(|it| !it.ready).peekable();
+        set.pods.len() == set.replicas as usize
+            && unready.peek().is_some()
+            && unready.all(|it| {
+                pod_failure::failing_sidecar(it, observed).is_some() && it.image == set.image
+            })
+    })
+}
+
+/// The assessed problems, by the check that reports them. A check describes a symptom itself only
+/// if it has no problem to report, for example because another check reports the cause.
+pub(super) struct Problems<'a> {
+    all: Vec<Problem>,
+    is_unfinished: bool,
+    subject: &'a Subject,
+    /// Whether the proposed manifests may correct every pod that is not Ready.
+    pub(super) may_be_corrected: bool,
+}
+
+impl<'a> Problems<'a> {
+    pub(super) fn new(
+        preflight: &Preflight<'_>,
+        subject: &'a Subject,
+        mut assessment: Assessment,
+    ) -> Self {
+        let observed = &preflight.survey.observed;
+        // The remedy for a failing container assumes that its correction is applied.
+        for problem in &mut assessment.problems {
+            if subject.has_manifests() && needs_new_values(problem, observed) {
+                problem.evidence.clear();
+                problem.next_steps = vec![NextStep::run(
+                    "If these values correct that, apply them, and then follow",
+                    Command::baoctl("status", &preflight.intent.cluster),
+                )];
+            }
+        }
         if let Some(pod) = cured_pod(preflight) {
             assessment
                 .problems
@@ -71,6 +115,8 @@ impl Problems {
         Self {
             all: assessment.problems,
             is_unfinished: preflight.resuming || preflight.intent.take_over,
+            subject,
+            may_be_corrected: subject.has_manifests() && only_sidecars_fail(observed),
         }
     }
 
@@ -90,18 +136,19 @@ impl Problems {
     /// Reports each problem that no check has reported, so that none passes unless [`gate`] says so.
     pub(super) fn enforce(&self, preflight: &Preflight<'_>, findings: &mut [Finding]) {
         let keeps_version = preflight.run.from == preflight.run.target.version;
+        let observed = &preflight.survey.observed;
         for problem in &self.all {
             let (gate, checks) = gate(problem.id);
             // If an affected pod already has the template, the run would spread the problem.
-            let may_cure = preflight
-                .survey
-                .observed
-                .voters
-                .known()
-                .is_some_and(|it| it.has_new_template_for(&problem.pods));
+            let voters = observed.voters.known();
+            let may_cure = self.subject.is_proposed()
+                || voters.is_some_and(|it| it.has_new_template_for(&problem.pods));
             let verdict = match gate {
                 Gate::Passes | Gate::StopsFleet => continue,
                 _ if self.is_unfinished && problem.id != ProblemId::SealMigrationFailed => {
+                    Verdict::Warn
+                }
+                _ if self.may_be_corrected && checks[0] == check_id::WORKLOAD_REPLICAS_READY => {
                     Verdict::Warn
                 }
                 Gate::StopsNewVersion if keeps_version && may_cure => Verdict::Warn,
@@ -117,10 +164,13 @@ impl Problems {
                 let id = checks[0];
                 let found = Finding::new(id, verdict, &problem.message);
                 // The advice to roll a change out, or to check it, is what the user is following.
+                let is_for_later =
+                    self.subject.has_manifests() && needs_new_values(problem, observed);
                 let steps = problem.advice().filter(|it| {
-                    it.command
-                        .as_ref()
-                        .is_none_or(|it| it.program != Command::BAOCTL || it.args[0] == "repair")
+                    is_for_later
+                        || it.command.as_ref().is_none_or(|it| {
+                            it.program != Command::BAOCTL || it.args[0] == "repair"
+                        })
                 });
                 *finding = match (gate, verdict) {
                     (Gate::StopsNewVersion, Verdict::Fail) if may_cure => {

@@ -13,7 +13,7 @@ use crate::{
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let situation = Situation {
         has_spare: !downtime::is_unavoidable(preflight.run),
-        is_proposal: supplement.is_proposal,
+        is_proposal: supplement.subject.is_proposed(),
     };
     match (&supplement.failed_probe, &supplement.replacements) {
         (Some(failure), _) => Finding::fail(

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::{Preflight, Restart, Subject, Supplement};
 use crate::{
     decide::facts::{
         absent_servers, leadership,
@@ -11,9 +12,11 @@ use crate::{
         unreached,
     },
     model::{
+        assessment::Assessment,
         check_id,
         command::Command,
-        finding::{Finding, Verdict},
+        evidence::Evidence,
+        finding::Finding,
         inventory::Inventory,
         names::PodName,
         next_step::NextStep,
@@ -21,8 +24,6 @@ use crate::{
         observation::Observation,
         raft::{Membership, Peer},
         server_details::ConfigDetails,
-        service::ACTIVE_LABEL,
-        survey::Survey,
         workload::Workload,
     },
 };
@@ -34,95 +35,133 @@ const OF_WRITES: [&str; 3] = [
     check_id::KUBE_ADMISSION,
     check_id::AUTH_CAPABILITIES,
 ];
-/// The checks that fail for a pod that is not Ready.
-const OF_PODS: [&str; 3] = [
+/// The checks that fail for a server that has left Raft, or does not work.
+const OF_MEMBERS: &[&str] = &[
     check_id::WORKLOAD_REPLICAS_READY,
     check_id::WORKLOAD_DISRUPTION_BUDGET,
     check_id::SERVICE_NOT_READY_ADDRESSES,
+    check_id::BAO_UNSEALED,
+    check_id::BAO_TLS,
+    check_id::BAO_VERSIONS_UNIFORM,
+    check_id::BAO_ONE_CLUSTER_ID,
+    check_id::BAO_STANDBY_READS,
+    check_id::BAO_STANDBY_FORWARDS,
+    check_id::RAFT_VOTERS_ARE_PODS,
+    check_id::RAFT_QUORUM_MARGIN,
+    check_id::RAFT_IN_SYNC,
 ];
 const APPLY: &str = "Keep these values";
 
+/// The finding with the steps of the scaling, or else one that says what must change first.
+type Steps = Result<Finding, Box<Finding>>;
+
 /// Manifests that have another number of replicas than the cluster.
-pub(crate) struct Scaling<'a> {
-    pub(crate) observed: &'a Observation,
-    pub(crate) set: &'a Workload,
-    pub(crate) replicas: u32,
+pub(super) struct Scaling<'a> {
+    observed: &'a Observation,
+    set: &'a Workload,
+    replicas: u32,
     /// Its server has the proposed configuration.
-    pub(crate) release: Release<'a>,
-    pub(crate) details: &'a ConfigDetails,
-    pub(crate) inventory: &'a Inventory,
-    /// The members in the log of a leader that too few pods confirm.
-    pub(crate) logged_members: Option<Membership>,
-    pub(crate) changes_version: bool,
+    release: Release<'a>,
+    details: &'a ConfigDetails,
+    inventory: &'a Inventory,
+    assessment: &'a Assessment,
+    changes_version: bool,
     /// Whether an init container or the server could create the Raft directory on a new volume.
-    pub(crate) may_create_directory: bool,
+    may_create_directory: bool,
 }
 
-/// Skips the findings that ask for the flags of a rolling restart, for a change that the user carries out.
-pub(super) fn omit_restart(findings: &mut [Finding]) {
-    let is_of_restart = |flag: &String| flag == "--allow-downtime" || flag == "--wait-for-unseal";
-    for finding in findings
-        .iter_mut()
-        .filter(|it| it.missing_flags.iter().any(is_of_restart))
-    {
-        *finding = Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
+impl<'a> Scaling<'a> {
+    pub(super) fn of(
+        preflight: &Preflight<'a>,
+        supplement: &Supplement,
+        evidence: &'a Evidence,
+        assessment: &'a Assessment,
+    ) -> Option<Self> {
+        let (Subject::Manifests(proposed), Restart::ByScaling) =
+            (&supplement.subject, supplement.restart)
+        else {
+            return None;
+        };
+        let (run, observed) = (preflight.run, &preflight.survey.observed);
+        Some(Self {
+            observed,
+            set: observed.voters.known()?,
+            replicas: proposed.replicas,
+            release: Release {
+                cluster: observed.cluster.known()?,
+                server: evidence.servers().first()?,
+            },
+            details: &evidence.details().first()?.next,
+            inventory: &evidence.inventory,
+            assessment,
+            changes_version: run.from != run.target.version,
+            may_create_directory: proposed.has_init_container
+                || run.target.version.line() >= (2, 7),
+        })
     }
-}
 
-/// Enabling HA moves the chart's routes to a new active Service at once, but a standalone server gets
-/// that Service's label only after a restart. `kind` is that of the route.
-pub(crate) fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
-    let observed = &survey.observed;
-    let leader = leadership::sole_claimant(observed)?;
-    let service = format!("{}-active", observed.user_managed()?.reference.name);
-    let exists = survey
-        .services
-        .known()
-        .is_some_and(|all| all.iter().any(|it| it.name == service));
-    (!exists && leader.labels.get(ACTIVE_LABEL).is_none()).then(|| {
-        Finding::fail(
-            ID,
-            format!(
-                "the {kind} would send clients to Service {service}, which does not select the \
-                 leader {}",
-                leader.pod.name
-            ),
-        )
-        .remedy(format!(
-            "Set activeService to false in the values of the {kind}, until every server has \
-             restarted with service registration"
-        ))
-    })
-}
-
-impl Scaling<'_> {
-    /// Returns the finding of `workload.statefulset`, and adapts the `others`.
-    pub(crate) fn check(&self, others: &mut [Finding]) -> Finding {
+    /// Returns the finding of `workload.statefulset`.
+    pub(super) fn check(&self, others: &[Finding]) -> Finding {
         let what = format!(
             "the manifests scale the StatefulSet from {} to {} replicas",
             self.set.replicas, self.replicas
         );
-        omit_restart(others);
-        let mut finding = if self.replicas > self.set.replicas {
+        let result = if self.replicas > self.set.replicas {
             self.up(&what)
         } else if self.undoes_scale_up() {
-            self.back(&what, others)
+            Ok(self.back(&what))
         } else {
-            self.down(&what, others)
+            self.down(&what)
         };
         // The steps assume a healthy cluster, and values that work.
-        let applies = |it: &NextStep| it.description.starts_with(APPLY);
-        if let Some(other) = others
+        let obstacle = others
             .iter()
-            .find(|it| it.verdict.stops() && !OF_WRITES.contains(&it.id.as_str()))
-            .filter(|_| finding.next_steps.iter().any(applies))
-        {
-            finding = Finding::new(ID, finding.verdict, finding.message).remedy(format!(
-                "Fix {}, and repeat this command to see the steps",
-                other.id
-            ));
-        }
+            .find(|it| it.verdict.stops() && !OF_WRITES.contains(&it.id.as_str()));
+        let finding = match (result, obstacle) {
+            (Ok(steps), Some(other)) => Finding::new(ID, steps.verdict, steps.message).remedy(
+                format!("Fix {}, and repeat this command to see the steps", other.id),
+            ),
+            (Ok(finding), None) => finding,
+            (Err(finding), _) => *finding,
+        };
         finding.remedy(format!("See {GUIDE}"))
+    }
+
+    /// Why a failure of this check does not matter, if it can only concern servers that stop.
+    pub(super) fn exemption(&self, id: &str) -> Option<&'static str> {
+        if self.replicas > self.set.replicas {
+            return None;
+        }
+        if self.undoes_scale_up() {
+            let of_health = [
+                check_id::OF_RAFT,
+                check_id::OF_SERVERS,
+                check_id::OF_TOKEN,
+                OF_MEMBERS,
+            ];
+            return of_health
+                .iter()
+                .any(|it| it.contains(&id))
+                .then_some("this change stops only servers that do not work");
+        }
+        let list = self.members()?;
+        let removed: Vec<PodName> = self.pods().filter(|it| list.peer(it).is_none()).collect();
+        let works = |pod: &PodName| {
+            self.observed.pod(pod).is_some_and(|it| it.ready)
+                && self.assessment.condition_of(pod).is_none()
+        };
+        let members_work = self
+            .set
+            .pod_names()
+            .all(|it| removed.contains(&it) || works(&it));
+        (!removed.is_empty() && members_work && OF_MEMBERS.contains(&id))
+            .then_some("it concerns servers that are not Raft members")
+    }
+
+    /// The Raft configuration, if it was read and every member has a pod.
+    fn members(&self) -> Option<&Membership> {
+        let list = self.observed.membership.known();
+        list.filter(|it| !it.assumed && it.peers.iter().all(|it| it.pod.is_some()))
     }
 
     /// The pods that only one of the two sizes has.
@@ -158,7 +197,7 @@ impl Scaling<'_> {
         })
     }
 
-    fn up(&self, what: &str) -> Finding {
+    fn up(&self, what: &str) -> Steps {
         let (cluster, next) = (&self.release.cluster.reference, &self.release.server.next);
         let template = storage_advice::data_mount(next)
             .and_then(|it| it.1.strip_suffix(self.release.server.pod.as_str()));
@@ -177,25 +216,29 @@ impl Scaling<'_> {
         if let Some(deletion) =
             self.deletion(self.pods().filter(|it| has_data(it) && is_former(it)))
         {
-            return Finding::fail(
-                ID,
-                format!(
-                    "{what}, onto the claims of servers that are not Raft members. With old data, \
-                     they would not join, and could elect their own leader"
+            return Err(Box::new(
+                Finding::fail(
+                    ID,
+                    format!(
+                        "{what}, onto the claims of servers that are not Raft members. With old \
+                         data, they would not join, and could elect their own leader"
+                    ),
+                )
+                .run(
+                    "Unless you need that data, delete the claims, and repeat this command",
+                    deletion,
                 ),
-            )
-            .run(
-                "Unless you need that data, delete the claims, and repeat this command",
-                deletion,
-            );
+            ));
         }
         let has_new_volume = !self.pods().all(|it| has_data(&it));
         if has_new_volume && self.details.initializes_itself {
-            return Finding::fail(
-                ID,
-                format!("{what}, and a new server could initialize a cluster of its own"),
-            )
-            .remedy("Remove the initialize stanzas, which have already run");
+            return Err(Box::new(
+                Finding::fail(
+                    ID,
+                    format!("{what}, and a new server could initialize a cluster of its own"),
+                )
+                .remedy("Remove the initialize stanzas, which have already run"),
+            ));
         }
         let is_mounted = |path: &&String| {
             next.mounts
@@ -207,25 +250,30 @@ impl Scaling<'_> {
             .as_ref()
             .filter(|it| has_new_volume && !self.may_create_directory && !is_mounted(it))
         {
-            return Finding::fail(
-                ID,
-                format!(
-                    "{what}, and a new server would exit, because nothing creates {path} on its \
-                     empty volume"
-                ),
-            )
-            .remedy("Keep that path, and create the directory in your values");
+            return Err(Box::new(
+                Finding::fail(
+                    ID,
+                    format!(
+                        "{what}, and a new server would exit, because nothing creates {path} on \
+                         its empty volume"
+                    ),
+                )
+                .remedy("Keep that path, and create the directory in your values"),
+            ));
         }
         if self.changes_version {
-            return Finding::warn(
-                ID,
-                format!(
-                    "{what}, and the added pods start at once with the new version, without checks"
-                ),
-            )
-            .remedy("Scale first, and upgrade afterwards");
+            return Err(Box::new(
+                Finding::warn(
+                    ID,
+                    format!(
+                        "{what}, and the added pods start at once with the new version, without \
+                         checks"
+                    ),
+                )
+                .remedy("Scale first, and upgrade afterwards"),
+            ));
         }
-        Finding::warn(
+        Ok(Finding::warn(
             ID,
             format!("{what}, and the added pods start at once without checks"),
         )
@@ -234,7 +282,7 @@ impl Scaling<'_> {
             "Repeat this, and follow its steps for each new server, until it exits with 0",
             Command::baoctl("status", cluster).arg("--check"),
         )
-        .remedy("If it then shows outdated pods, roll the change out to them")
+        .remedy("If it then shows outdated pods, roll the change out to them"))
     }
 
     /// Whether the servers that stay work, and the others have neither started to work nor joined.
@@ -245,7 +293,7 @@ impl Scaling<'_> {
             .membership
             .known()
             .filter(|it| !it.assumed)
-            .or(self.logged_members.as_ref());
+            .or(self.assessment.logged_members.as_ref());
         let has_not_joined = |pod: PodName| {
             !is_unsealed(&pod)
                 && observed
@@ -269,23 +317,7 @@ impl Scaling<'_> {
             && self.pods().all(has_not_joined)
     }
 
-    fn back(&self, what: &str, others: &mut [Finding]) -> Finding {
-        let of_health = [
-            check_id::OF_RAFT,
-            check_id::OF_SERVERS,
-            check_id::OF_TOKEN,
-            &OF_PODS,
-        ]
-        .concat();
-        for finding in others
-            .iter_mut()
-            .filter(|it| it.verdict.stops() && of_health.contains(&it.id.as_str()))
-        {
-            *finding = Finding::skipped(
-                &finding.id,
-                "this change stops only servers that do not work",
-            );
-        }
+    fn back(&self, what: &str) -> Finding {
         Finding::warn(
             ID,
             format!("{what}, and the servers that stop are not Raft members"),
@@ -295,19 +327,16 @@ impl Scaling<'_> {
         .steps(leadership::followed(self.observed).and_then(|_| self.cleanup()))
     }
 
-    fn down(&self, what: &str, others: &mut [Finding]) -> Finding {
+    fn down(&self, what: &str) -> Steps {
         let refusal = Finding::fail(
             ID,
             format!("{what}, which stops voters without removing them from Raft"),
         );
-        let list = self
-            .observed
-            .membership
-            .known()
-            .filter(|it| !it.assumed && it.peers.iter().all(|it| it.pod.is_some()));
-        let (Some(list), Some(leader)) = (list, leadership::followed(self.observed)) else {
-            return refusal
-                .remedy("The steps need a leader, a token, and a pod for every Raft member");
+        let (Some(list), Some(leader)) = (self.members(), leadership::followed(self.observed))
+        else {
+            return Err(Box::new(refusal.remedy(
+                "The steps need a leader, a token, and a pod for every Raft member",
+            )));
         };
         let is_healthy = |pod: &PodName| {
             list.peer(pod).is_some_and(|it| it.voter)
@@ -321,44 +350,15 @@ impl Scaling<'_> {
                 .take(self.replicas as usize)
                 .all(|it| is_healthy(&it))
         {
-            return refusal.remedy(
+            return Err(Box::new(refusal.remedy(
                 "Keep the version, and at least one server. Each server that stays must be an \
                  unsealed voter",
-            );
+            )));
         }
         let mut leaving: Vec<(PodName, &Peer)> = self
             .pods()
             .filter_map(|it| Some((it.clone(), list.peer(&it)?)))
             .collect();
-        // The checks fail for a server that is already removed, although it no longer matters.
-        let removed: Vec<PodName> = self.pods().filter(|it| list.peer(it).is_none()).collect();
-        let is_expected = |it: &Finding| {
-            let names = |pod: &PodName| it.message.contains(pod.as_str());
-            (check_id::OF_RAFT.contains(&it.id.as_str())
-                || OF_PODS.contains(&it.id.as_str())
-                || check_id::OF_SERVERS.contains(&it.id.as_str()))
-                && (removed.iter().any(names)
-                    || !removed.is_empty()
-                        && [
-                            check_id::RAFT_QUORUM_MARGIN,
-                            check_id::WORKLOAD_DISRUPTION_BUDGET,
-                        ]
-                        .contains(&it.id.as_str()))
-                && !self
-                    .set
-                    .pod_names()
-                    .any(|pod| pod != leader && !removed.contains(&pod) && names(&pod))
-        };
-        for finding in others
-            .iter_mut()
-            .filter(|it| it.verdict.stops() && is_expected(it))
-        {
-            *finding = Finding::new(
-                &finding.id,
-                Verdict::Skipped,
-                "it concerns servers that are not Raft members",
-            );
-        }
         // The leader cannot choose its successor, so the others leave first.
         leaving.sort_by_key(|(pod, _)| *pod == leader);
         let mut finding = if leaving.is_empty() {
@@ -386,11 +386,11 @@ impl Scaling<'_> {
             }
             finding = finding.run(description, members::removal(&peer.id));
         }
-        finding
+        Ok(finding
             .steps([self.release.apply(&format!(
                 "{APPLY} ready, because a removed server serves outdated reads"
             ))])
-            .steps(self.cleanup())
+            .steps(self.cleanup()))
     }
 }
 
@@ -398,9 +398,10 @@ impl Scaling<'_> {
 mod tests {
     use super::*;
     use crate::{
-        decide::example::Example,
+        decide::{assessment::assess, example::Example},
         model::{
             fact::Fact,
+            finding::Verdict,
             server_config::{Server, ServerConfig},
             storage::{Backing, Mount},
         },
@@ -426,7 +427,7 @@ mod tests {
             changed_since_start: [].into(),
         };
         let scaling = Scaling {
-            logged_members: None,
+            assessment: &assess(&example.observed, &Evidence::unread()),
             observed: &example.observed,
             set: example.voters(),
             replicas,
@@ -440,10 +441,9 @@ mod tests {
             may_create_directory: false,
         };
         let unready = example.voters().pods.iter().filter(|it| !it.ready);
-        let mut others: Vec<Finding> = unready
-            .map(|it| Finding::fail(OF_PODS[0], it.pod.name.as_str()))
-            .collect();
-        let finding = scaling.check(&mut others);
+        let fails = unready.count() > 0 && scaling.exemption(OF_MEMBERS[0]).is_none();
+        let others = Vec::from_iter(fails.then(|| Finding::fail(OF_MEMBERS[0], "not Ready")));
+        let finding = scaling.check(&others);
         let words: Vec<String> = finding
             .next_steps
             .into_iter()
@@ -495,6 +495,8 @@ mod tests {
             checked(&example, 1, "/data"),
             (Verdict::Fail, steps.to_owned())
         );
+        example.voters_mut().pods[1].ready = false;
+        assert_eq!(checked(&example, 1, "/data").1, "");
     }
 
     #[test]

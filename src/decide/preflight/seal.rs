@@ -2,7 +2,7 @@
 
 use super::{
     Preflight, Supplement,
-    config::{evaluate_pending, to_be_replaced, unverified},
+    config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
     plugin_stanzas, seal_key,
 };
 use crate::{
@@ -17,7 +17,6 @@ use crate::{
         finding::Finding,
         node::NodeView,
         server_config::{Gap, Plugin, SHAMIR, Server},
-        server_details::ServerDetails,
         version_data::Feature,
         waiver::Waiver,
     },
@@ -43,17 +42,22 @@ pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Fin
             (Some(lost), gap) => {
                 let plugin = Plugin::new("kms", lost);
                 let message = format!("{to} does not include the {lost} seal");
-                let finding = match gap {
-                    None => Finding::fail(ID, format!("{message}, and no {plugin} is declared")),
-                    Some(gap) => Finding::unknown(
-                        ID,
-                        format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}"),
-                    ),
+                let steps = plugin_stanzas::declare(preflight, supplement, &plugin);
+                let Some(gap) = gap else {
+                    return Finding::fail(ID, format!("{message}, and no {plugin} is declared"))
+                        .steps(steps);
                 };
-                finding.steps(plugin_stanzas::declare(preflight, supplement, &plugin))
+                let message =
+                    format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}");
+                for_gap(
+                    preflight,
+                    supplement,
+                    gap,
+                    Finding::unknown(ID, message).steps(steps),
+                )
             }
             (None, Some(gap)) if seal.is_none() || matches!(gap, Gap::Unreadable(_)) => {
-                unverified(preflight, ID, "the seal of the new pods", gap)
+                unverified(preflight, supplement, ID, "the seal of the new pods", gap)
             }
             (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),
         }
@@ -90,7 +94,7 @@ pub(super) fn service(
 
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
 /// every server is unsealed manually.
-pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
+pub(super) fn unchanged(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     evaluate_pending(preflight, ID, |servers| {
         match type_change(preflight) {
@@ -101,11 +105,16 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) ->
                 let unsealed = servers
                     .iter()
                     .filter(|it| observed.node(&it.pod).is_some_and(NodeView::is_unsealed));
-                let findings = unsealed.filter_map(|server| key_change(server, details));
+                let findings =
+                    unsealed.filter_map(|server| key_change(preflight, supplement, server));
                 let worst = findings.min_by_key(|finding| !finding.verdict.stops());
-                worst.unwrap_or_else(|| {
-                    Finding::pass(ID, "no change of the seal's type or key was found")
-                })
+                match (worst, syntax_error(preflight, supplement)) {
+                    (Some(worst), Some(error)) if !worst.verdict.stops() => {
+                        Finding::skipped(ID, error)
+                    }
+                    (Some(worst), _) => worst,
+                    (None, _) => Finding::pass(ID, "no change of the seal's type or key was found"),
+                }
             }
             Some((from, to)) => Finding::fail(
                 ID,
@@ -138,10 +147,19 @@ pub(super) fn type_change<'a>(preflight: &Preflight<'a>) -> Option<(&'a str, &'a
         .find_map(Server::seal_change)
 }
 
+/// Whether `config.seal` refuses a change from Shamir to auto-unseal, which only the user can carry out.
+pub(super) fn refuses_to_leave_shamir(preflight: &Preflight<'_>) -> bool {
+    !is_change_waived(preflight) && type_change(preflight).is_some_and(|it| it.0 == SHAMIR)
+}
+
+fn is_change_waived(preflight: &Preflight<'_>) -> bool {
+    let waiver = Waiver::IgnoreCheck(check_id::CONFIG_SEAL.to_owned());
+    preflight.intent.waives(&waiver) || preflight.run.waivers.contains(&waiver)
+}
+
 /// Whether the user lets the run change the seal of a working cluster, which no rollback undoes.
 pub(super) fn is_migrated(preflight: &Preflight<'_>) -> bool {
-    let waiver = Waiver::IgnoreCheck(check_id::CONFIG_SEAL.to_owned());
-    (preflight.intent.waives(&waiver) || preflight.run.waivers.contains(&waiver))
+    is_change_waived(preflight)
         && type_change(preflight).is_some()
         && leadership::is_claimed(&preflight.survey.observed)
 }
@@ -167,21 +185,26 @@ pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
     })
 }
 
-fn key_change(server: &Server, details: &[ServerDetails]) -> Option<Finding> {
-    let details = details.iter().find(|it| it.pod == server.pod)?;
+fn key_change(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    server: &Server,
+) -> Option<Finding> {
+    let details = supplement.servers.iter().find(|it| it.pod == server.pod)?;
     let (running, gap) = (details.running.as_ref()?, &server.running.as_ref()?.gap);
     match gap {
         Some(gap) if running.seal.is_empty() => {
             let may_differ =
                 !server.changed_since_start.is_empty() && server.next_seal() != Some(SHAMIR);
             may_differ.then(|| {
-                Finding::warn(
+                let usual = Finding::warn(
                     check_id::CONFIG_SEAL,
                     format!("cannot verify that the seal's key stays the same: {gap}"),
                 )
                 .remedy(
                     "Check that the new configuration includes the key that the servers use now",
-                )
+                );
+                for_gap(preflight, supplement, gap, usual)
             })
         }
         _ => seal_key::compare(running, &details.next),

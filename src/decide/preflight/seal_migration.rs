@@ -26,7 +26,6 @@ pub(crate) fn add_steps(
     else {
         return;
     };
-    super::scaling::omit_restart(findings);
     let steps = match obstacle(findings, (run, survey), details) {
         Some(first) => Some(vec![NextStep::note(format!("To migrate, first {first}"))]),
         None => steps(survey, is_proposal),

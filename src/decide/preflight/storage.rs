@@ -9,13 +9,13 @@ use crate::model::{
 };
 
 use super::{
-    Preflight,
+    Preflight, Supplement,
     config::{evaluate_pending, unverified},
 };
 
 const ID: &str = check_id::WORKLOAD_STORAGE;
 
-pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     evaluate_pending(preflight, ID, |servers| {
         if let Some(failure) = servers.iter().find_map(|server| data_loss(server)) {
             return failure;
@@ -24,7 +24,13 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         let running = servers.iter().filter_map(|server| server.running.as_ref());
         let mut configs = next.chain(running);
         if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {
-            return unverified(preflight, ID, "that the Raft data survives a restart", gap);
+            return unverified(
+                preflight,
+                supplement,
+                ID,
+                "that the Raft data survives a restart",
+                gap,
+            );
         }
         match servers
             .first()

@@ -31,18 +31,6 @@ use crate::{
     },
 };
 
-/// The checks whose messages end with the date of the version data.
-const BASED_ON_DATA: [&str; 8] = [
-    check_id::VERSION_KNOWN_BAD_PAIR,
-    check_id::VERSION_ONE_WAY_PAIR,
-    check_id::VERSION_REMOVED_SEAL,
-    check_id::VERSION_REMOVED_STORAGE,
-    check_id::VERSION_REMOVED_PLUGINS,
-    check_id::VERSION_REMOVED_AUDIT,
-    check_id::VERSION_BEHAVIOR,
-    check_id::VERSION_VULNERABLE,
-];
-
 const NEWER_DATA: &str = "Use a newer baoctl, or pass newer facts with --version-data FILE";
 
 pub(super) fn check(
@@ -54,7 +42,6 @@ pub(super) fn check(
     let plugins = plugins::check(preflight, supplement);
     let seal = seal::removed(preflight, supplement);
     let (data, record) = (&supplement.versions, &supplement.record);
-    let first = findings.len();
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     // Whether the run is a rollback to its original version. That is allowed unless an irreversible
@@ -88,7 +75,7 @@ pub(super) fn check(
             },
         )
     });
-    findings.push(match data.bad_pair(from, to) {
+    let bad_pair = match data.bad_pair(from, to) {
         Some(why) => Finding::fail(check_id::VERSION_KNOWN_BAD_PAIR, why),
         None if is_refused_by_operator(preflight) => Finding::warn(
             check_id::VERSION_KNOWN_BAD_PAIR,
@@ -96,19 +83,21 @@ pub(super) fn check(
              standbys cannot forward requests across versions, is fixed in OpenBao 2.6.3",
         ),
         None => Finding::pass(check_id::VERSION_KNOWN_BAD_PAIR, "no known problem"),
-    });
-    findings.push(one_way(preflight, data));
-    findings.push(seal);
-    findings.push(storage(preflight, data));
-    findings.push(plugins);
-    findings.push(audit);
-    findings.push(behavior(preflight, data));
-    findings.push(vulnerable(data, to, back));
-    for finding in &mut findings[first..] {
-        if BASED_ON_DATA.contains(&finding.id.as_str()) {
-            finding.message = format!("{} ({data})", finding.message);
-        }
-    }
+    };
+    let based_on_data = [
+        bad_pair,
+        one_way(preflight, data),
+        seal,
+        storage(preflight, data),
+        plugins,
+        audit,
+        behavior(preflight, data),
+        vulnerable(data, to, back),
+    ];
+    findings.extend(based_on_data.map(|it| Finding {
+        message: format!("{} ({data})", it.message),
+        ..it
+    }));
     // Saturate, because a server can report any version number.
     let steps = to.line().1.saturating_sub(from.line().1);
     findings.push(if to.major() == from.major() && steps > 1 {
@@ -202,7 +191,7 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
              --snapshot"
         ));
     }
-    if supplement.is_proposal || run.kind().target_source() != TargetSource::Template {
+    if supplement.subject.is_proposed() || run.kind().target_source() != TargetSource::Template {
         return Finding::fail(ID, format!("{to} is older than {from}")).steps(by_snapshot(
             preflight,
             &supplement.record,

@@ -1,7 +1,7 @@
 //! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
 //! of its own run do not apply.
 
-use super::Preflight;
+use super::{Preflight, config::servers};
 use crate::{
     decide::facts::{storage_advice, storage_type, versions::is_one_way},
     model::{
@@ -9,7 +9,6 @@ use crate::{
         check_id,
         command::Command,
         finding::{Finding, Verdict},
-        server_config::Server,
         store::Store,
     },
 };
@@ -29,10 +28,6 @@ const OF_A_RUN: &[&str] = &[
     check_id::CHART_STRATEGY,
     check_id::CHART_BEHIND,
 ];
-
-fn servers<'a>(preflight: &Preflight<'a>) -> &'a [Server] {
-    preflight.survey.servers.known().map_or(&[], Vec::as_slice)
-}
 
 pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
     storage_type::in_use(&preflight.survey.observed, servers(preflight))

@@ -72,7 +72,7 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
     });
     findings.push(node_drain(preflight));
     findings.push(volumes(preflight, problems));
-    findings.push(disruption_budget::check(preflight));
+    findings.push(disruption_budget::check(preflight, problems));
 }
 
 fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
@@ -203,7 +203,7 @@ fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Wor
             }
         }
     }
-    let verdict = if preflight.resuming {
+    let verdict = if preflight.resuming || problems.may_be_corrected {
         Verdict::Warn
     } else {
         Verdict::Fail
@@ -225,7 +225,7 @@ fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Wor
             format!("{}; the run waits for these pods", waiting.join(", ")),
         )
     } else {
-        Finding::fail(ID, waiting.join(", "))
+        Finding::new(ID, verdict, waiting.join(", "))
             .remedy("Make sure that every pod is Ready before you upgrade")
     }
 }

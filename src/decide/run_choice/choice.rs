@@ -4,7 +4,7 @@ use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
 use crate::{
     decide::facts::versions::is_one_way,
     model::{
-        next_step::NextStep, pause::PauseRequest, record::RunRecord, version::Version,
+        check_id, next_step::NextStep, pause::PauseRequest, record::RunRecord, version::Version,
         waiver::Waiver,
     },
 };
@@ -91,9 +91,10 @@ impl RunChoice {
             run.waivers.retain(|waiver| match waiver {
                 Waiver::AcceptOneWay => is_covered,
                 Waiver::AllowNoSnapshot => is_covered || !is_irreversible,
-                // Match by prefix, because a later baoctl release may have stored a check ID that
-                // this one does not know.
-                Waiver::IgnoreCheck(id) => !id.starts_with("version."),
+                // A check of a later release may also depend on the version.
+                Waiver::IgnoreCheck(id) => {
+                    check_id::is_known(id) && !check_id::OF_VERSION.contains(&id.as_str())
+                }
                 Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
             });
         }

@@ -56,7 +56,7 @@ fn every_problem_reaches_every_command_except_as_listed() {
         let commands = [
             ("upgrade", upgrade),
             ("new values", refuses(&case)),
-            ("no change", stops(without_change(&assessment))),
+            ("no change", stops(without_change(&assessment, &[]))),
             (
                 "fleet",
                 fleet::healthy(&assessment).is_err_and(|it| it.next_steps.contains(&remedy)),

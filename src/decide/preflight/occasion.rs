@@ -1,0 +1,121 @@
+//! Whether the checked change is only proposed, whether it restarts a server, and what that means for
+//! the verdict of each check.
+
+use super::{
+    Preflight, Supplement,
+    catalog::{self, When},
+    proposal::{self, ProposedSet},
+    seal, without_raft,
+};
+use crate::model::{
+    finding::{Finding, Verdict},
+    pending_change::Pending,
+};
+
+/// What the checks are about.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum Subject {
+    /// A run that this command is about to start or continue.
+    #[default]
+    Run,
+    /// A change that the cluster already has.
+    Applied,
+    /// An image that is not in the pod template yet.
+    Image,
+    /// The input of `preflight -f`, whose user may have a read-only Role.
+    Manifests(ProposedSet),
+}
+
+impl Subject {
+    pub(super) const fn is_proposed(&self) -> bool {
+        matches!(self, Self::Image | Self::Manifests(_))
+    }
+
+    pub(super) const fn has_manifests(&self) -> bool {
+        matches!(self, Self::Manifests(_))
+    }
+}
+
+/// How the change restarts servers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Restart {
+    #[default]
+    ByRun,
+    None,
+    /// Helm starts or stops the servers.
+    ByScaling,
+    /// The user restarts the servers, to migrate from Shamir to auto-unseal.
+    ByUser,
+}
+
+impl Restart {
+    /// A forced trial is a restart of its own, so all checks apply to it.
+    pub(crate) fn of(
+        preflight: &Preflight<'_>,
+        subject: &Subject,
+        pending: &Pending,
+        is_trial_forced: bool,
+    ) -> Self {
+        match subject {
+            Subject::Run => Self::ByRun,
+            Subject::Manifests(set) if set.refusal(preflight).is_some() => Self::ByRun,
+            Subject::Manifests(set) if set.scales(preflight) => Self::ByScaling,
+            _ if seal::refuses_to_leave_shamir(preflight) => Self::ByUser,
+            Subject::Manifests(_)
+                if pending.restarts() == 0
+                    && pending.doubt().is_none()
+                    && !is_trial_forced
+                    && without_raft::storage(preflight).is_none() =>
+            {
+                Self::None
+            }
+            _ => Self::ByRun,
+        }
+    }
+}
+
+/// Gives a finding its verdict on this occasion.
+pub(super) fn conclude(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    pending: &Pending,
+    mut finding: Finding,
+) -> Finding {
+    let needs = |flag: &str| finding.missing_flags.iter().any(|it| it == flag);
+    if matches!(supplement.restart, Restart::ByScaling | Restart::ByUser)
+        && (needs("--allow-downtime") || needs("--wait-for-unseal"))
+    {
+        return Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
+    }
+    if !supplement.subject.has_manifests() {
+        return finding;
+    }
+    // A proposal restarts nothing, so it needs no consent to a restart. Once it is applied, however,
+    // any restart can make an upgrade irreversible.
+    if finding.verdict.stops() && !finding.missing_flags.is_empty() && !needs("--accept-one-way") {
+        finding.verdict = Verdict::Skipped;
+    }
+    let applies = match catalog::when(&finding.id) {
+        When::Always => true,
+        When::Template => pending.changes_template(),
+        When::Unhealthy => finding.verdict.stops(),
+        When::Restart => false,
+    };
+    match (supplement.restart, finding.verdict) {
+        (_, Verdict::Pass) => finding,
+        (Restart::None, _) if !applies => Finding::skipped(
+            &finding.id,
+            format!("not affected by this change: {}", finding.message),
+        ),
+        (Restart::ByRun, Verdict::Fail)
+            if proposal::may_be_revert(preflight, pending, &finding.id) =>
+        {
+            Finding::warn(
+                &finding.id,
+                format!("if the servers run the live ConfigMap: {}", finding.message),
+            )
+            .remedy("Apply this change only if it reverts one that the upgrade refused")
+        }
+        _ => finding,
+    }
+}

@@ -1,0 +1,264 @@
+//! The checks of manifests that are not applied yet, and the answer to what the upgrade would do with them.
+
+use super::{Preflight, Subject, Supplement, config::servers, scaling::Scaling, without_raft};
+use crate::{
+    decide::facts::{downtime, leadership, versions::is_one_way},
+    model::{
+        check_id,
+        fact::Fact,
+        finding::{Finding, Verdict},
+        pending_change::Pending,
+        remark,
+        server_config::{SHAMIR, Server},
+        service::ACTIVE_LABEL,
+        survey::Survey,
+        waiver::Waiver,
+    },
+};
+
+const ID: &str = check_id::WORKLOAD_STATEFULSET;
+const ACCEPT_ONE_WAY: &str = "--accept-one-way";
+/// How many settings the answer names.
+const NAMED: usize = 8;
+
+/// The parts of the manifests that Helm applies at once or not at all.
+#[derive(Debug, Clone)]
+pub(crate) struct ProposedSet {
+    pub(crate) replicas: u32,
+    /// The fields that differ from the live StatefulSet, although Kubernetes does not allow that.
+    pub(crate) immutable_changes: Fact<Vec<&'static str>>,
+    /// The kind of a route that sends clients to the active Service.
+    pub(crate) active_route: Option<&'static str>,
+    pub(crate) has_init_container: bool,
+}
+
+impl ProposedSet {
+    pub(super) fn scales(&self, preflight: &Preflight<'_>) -> bool {
+        let live = preflight.survey.observed.voters.known();
+        live.is_some_and(|it| it.replicas != self.replicas)
+    }
+
+    /// Why these manifests must not be applied, whatever their pods are like.
+    pub(super) fn refusal(&self, preflight: &Preflight<'_>) -> Option<Finding> {
+        let live = preflight.survey.observed.voters.known()?;
+        match &self.immutable_changes {
+            Fact::Unknown(why) => Some(Finding::unknown(ID, why)),
+            Fact::Known(fields) if !fields.is_empty() => {
+                Some(immutable_change(fields, live.ordered_ready))
+            }
+            Fact::Known(_) if self.scales(preflight) && servers(preflight).is_empty() => {
+                Some(Finding::unknown(
+                    ID,
+                    format!(
+                        "the manifests have {} replicas, and no server's configuration was read",
+                        self.replicas
+                    ),
+                ))
+            }
+            Fact::Known(_) => route_without_endpoint(self.active_route?, preflight.survey),
+        }
+    }
+}
+
+fn immutable_change(fields: &[&str], is_ordered: bool) -> Finding {
+    let message = format!(
+        "the manifests change {}, which Kubernetes does not allow",
+        fields.join(" and ")
+    );
+    let remedies = fields.iter().map(|field| match *field {
+        "podManagementPolicy" => format!(
+            "To keep the present policy, set server.podManagementPolicy to {} in your values",
+            if is_ordered {
+                "OrderedReady"
+            } else {
+                "Parallel"
+            }
+        ),
+        "volumeClaimTemplates" => {
+            "Keep the present server.dataStorage and server.auditStorage in your values".to_owned()
+        }
+        _ => "Keep the release name and the values that set this field".to_owned(),
+    });
+    remedies.fold(Finding::fail(ID, message), Finding::remedy)
+}
+
+/// Enabling HA moves the chart's routes to a new active Service at once, but a standalone server gets
+/// that Service's label only after a restart. `kind` is that of the route.
+fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
+    let observed = &survey.observed;
+    let leader = leadership::sole_claimant(observed)?;
+    let service = format!("{}-active", observed.user_managed()?.reference.name);
+    let exists = survey
+        .services
+        .known()
+        .is_some_and(|all| all.iter().any(|it| it.name == service));
+    (!exists && leader.labels.get(ACTIVE_LABEL).is_none()).then(|| {
+        Finding::fail(
+            ID,
+            format!(
+                "the {kind} would send clients to Service {service}, which does not select the \
+                 leader {}",
+                leader.pod.name
+            ),
+        )
+        .remedy(format!(
+            "Set activeService to false in the values of the {kind}, until every server has \
+             restarted with service registration"
+        ))
+    })
+}
+
+/// The findings that depend on the `others`: those about the StatefulSet itself, and the answer.
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    pending: &Pending,
+    scaling: Option<&Scaling<'_>>,
+    others: &[Finding],
+) -> Vec<Finding> {
+    let Subject::Manifests(set) = &supplement.subject else {
+        return Vec::new();
+    };
+    let mut findings = Vec::new();
+    if let Some(finding) = set
+        .refusal(preflight)
+        .or_else(|| Some(scaling?.check(others)))
+    {
+        let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
+        if !has_failed && !preflight.intent.waives(&Waiver::IgnoreCheck(ID.to_owned())) {
+            findings.push(finding);
+        }
+        if pending.restarts() == 0 && !pending.changes_template() {
+            findings.push(without_restart(pending));
+        }
+    } else if without_raft::storage(preflight).is_none() {
+        findings.push(answer(preflight, pending, others));
+    }
+    findings
+}
+
+/// Whether this check compares the proposal with a ConfigMap that no upgrade may have applied. A
+/// difference is then no failure, because the proposal may be its revert. The upgrade compares the
+/// running files.
+pub(super) fn may_be_revert(preflight: &Preflight<'_>, pending: &Pending, id: &str) -> bool {
+    let could_be_running = |it: &Server| {
+        it.seal_change().is_none()
+            && it
+                .reported
+                .as_ref()
+                .is_some_and(|reported| reported.storage == it.next.storage)
+            && it
+                .next
+                .data_location()
+                .is_some_and(|at| at.backing.is_persistent())
+    };
+    [
+        check_id::WORKLOAD_STORAGE,
+        check_id::CONFIG_SEAL,
+        check_id::CONFIG_AUDIT,
+    ]
+    .contains(&id)
+        && pending.may_be_revert()
+        && without_raft::storage(preflight).is_none()
+        && servers(preflight).iter().all(could_be_running)
+}
+
+/// The answer for a change that restarts no server.
+pub(crate) fn without_restart(pending: &Pending) -> Finding {
+    let message = match (pending.doubt(), pending.labels().first()) {
+        (Some(doubt), _) => {
+            let message = format!(
+                "{} a server only if it finds its configuration changed; this check cannot tell: \
+                 {}",
+                remark::RESTARTS,
+                doubt.evidence()
+            );
+            return Finding::pass(check_id::CHART_BEHIND, message);
+        }
+        (None, Some((_, labels))) => format!(
+            "the running pods get the new {}",
+            labels
+                .keys()
+                .map(|it| format!("label {it}"))
+                .collect::<Vec<_>>()
+                .join(" and ")
+        ),
+        (None, None) => "their pod template and configuration stay the same".to_owned(),
+    };
+    Finding::pass(
+        check_id::CHART_BEHIND,
+        format!("{} no server; {message}", remark::RESTARTS),
+    )
+}
+
+/// Says what changes, how many servers restart, and what that costs.
+fn answer(preflight: &Preflight<'_>, pending: &Pending, findings: &[Finding]) -> Finding {
+    let (run, servers) = (preflight.run, servers(preflight));
+    let is_irreversible = is_one_way(&run.from, &run.target.version);
+    let (restarts, settings) = (pending.restarts(), pending.settings());
+    let warning = |id| {
+        findings
+            .iter()
+            .find(|it| it.id == id && it.verdict == Verdict::Warn)
+    };
+    let unheld = warning(check_id::CHART_STRATEGY).map(|_| {
+        "unless you pause first, Kubernetes restarts every server without checks".to_owned()
+    });
+    if restarts == 0 {
+        let parts: Vec<String> = [without_restart(pending).message]
+            .into_iter()
+            .chain(unheld)
+            .collect();
+        return Finding::pass(check_id::CHART_BEHIND, parts.join("; "));
+    }
+    let mut parts = vec![format!(
+        "{} {}, {} downtime",
+        remark::RESTARTS,
+        match run.target.replicas {
+            1 => "the only server".to_owned(),
+            all => format!("{restarts} of {all} servers"),
+        },
+        if downtime::is_unavoidable(run) {
+            "with"
+        } else {
+            "without"
+        },
+    )];
+    let mut names: Vec<String> = settings
+        .iter()
+        .take(NAMED)
+        .map(ToString::to_string)
+        .collect();
+    names.extend((settings.len() > NAMED).then(|| format!("and {} more", settings.len() - NAMED)));
+    parts.push(format!("changes: {}", names.join(", ")));
+    if pending.may_be_revert() {
+        parts.push(
+            "the servers may not run the live ConfigMap yet, so a revert can need fewer restarts"
+                .to_owned(),
+        );
+    }
+    if servers.iter().any(|it| it.next_seal() == Some(SHAMIR)) {
+        parts.push("each restarted server needs the unseal keys".to_owned());
+        parts.extend(warning(check_id::SERVICE_NOT_READY_ADDRESSES).map(|it| it.message.clone()));
+    }
+    if is_irreversible {
+        parts.push(format!("only a snapshot can return it to {}", run.from));
+    }
+    let waived = findings.iter().filter(|it| it.verdict == Verdict::Skipped);
+    let mut flags: Vec<&str> = waived
+        .flat_map(|it| &it.missing_flags)
+        .map(|it| {
+            if it.starts_with("--snapshot") {
+                "--snapshot DIRECTORY"
+            } else {
+                it
+            }
+        })
+        .chain(is_irreversible.then_some(ACCEPT_ONE_WAY))
+        .collect();
+    flags.sort_unstable();
+    flags.dedup();
+    parts.extend(unheld);
+    parts.extend((!flags.is_empty()).then(|| format!("the upgrade needs {}", flags.join(" "))));
+    Finding::pass(check_id::CHART_BEHIND, parts.join("; "))
+}
