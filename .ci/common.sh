@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE=1
 unset BLESS BAOCTL
 timings=()
 # The latest release. The library must keep its public API.
-release=9ce86bdc76f484a59d455cbe1688d0a0af2994c8
+release=074166eeb5f2046e8a8458d585fa967c763544d2
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {
