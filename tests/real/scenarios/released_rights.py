@@ -63,6 +63,6 @@ def operator(ctx: Context, release: str) -> Entry:
 
 SCENARIOS = [
     Scenario(f"released-{it}-{platform}", Stage.REAL, f"the Role and policy of {it}", partial(body, release=it))
-    for it in ("0.3.0", "0.4.0", "0.5.0")
+    for it in ("0.3.0", "0.4.0", "0.5.0", "0.6.0")
     for platform, body in (("chart", chart), ("operator", operator))
 ]
