@@ -213,3 +213,11 @@ fn only_volumes_that_outlive_the_pod_are_persistent() {
         assert_eq!(location.backing.is_persistent(), persistent, "{volume}");
     }
 }
+
+#[test]
+fn a_pod_that_a_release_marked_counts_as_compared() {
+    let text = include_str!("../../../tests/it/fixtures/released/074166e/compared-pod.json");
+    let pod = serde_json::from_str(text).expect("a pod");
+    let marked = "2026-11-18T11:07:49Z".parse().expect("a time");
+    assert_eq!(running::last_compared(&pod), Some(marked));
+}

@@ -98,7 +98,7 @@ impl Cluster {
 #[test]
 fn run_records_from_the_latest_release_parse_without_loss_and_resume_successfully() {
     for kind in ["blue-green", "chart", "halted", "rolling"] {
-        assert_record_resumes(&format!("9ce86bd/records/{kind}"), "");
+        assert_record_resumes(&format!("074166e/records/{kind}"), "");
     }
 }
 
@@ -140,6 +140,10 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("651894f/records/halted", ""),
         ("651894f/records/rolling", ""),
         ("651894f/records/step-down-job", ""),
+        ("9ce86bd/records/blue-green", ""),
+        ("9ce86bd/records/chart", ""),
+        ("9ce86bd/records/halted", ""),
+        ("9ce86bd/records/rolling", ""),
     ] {
         assert_record_resumes(name, flags);
     }
@@ -155,6 +159,19 @@ fn assert_record_resumes(name: &str, flags: &str) {
     cluster.assert_resumes(flags);
 }
 
+#[test]
+fn a_released_run_for_the_configuration_restarts_only_one_server_after_a_revert() {
+    let case: Interrupted = released("074166e/records/configuration");
+    case.read_whole();
+    let cluster = Cluster::new(&case.scenario);
+    let original = super::everyday::append(&cluster, "log_level = \"debug\"");
+    let mut cluster = cluster.interrupt(&case);
+    cluster.configure(&original);
+    let before = cluster.uids();
+    assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
+    assert_eq!(cluster.replaced_since(&before), 1);
+}
+
 /// The pattern names every field, so a new one does not compile until it is reviewed here. A released
 /// baoctl would resume the run without it: see "Stored data" in `docs/development/contributing.md`.
 #[test]
@@ -165,6 +182,7 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
         ("ba97117/records/halted", 2),
         ("ba97117/records/failed-mounts", 3),
         ("651894f/records/step-down-job", 4),
+        ("074166e/records/configuration", 5),
     ] {
         let case: Interrupted = released(name);
         let RecordSupplement {
@@ -173,8 +191,7 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             last_halt,
             failed_mounts,
             uses_step_down_job,
-            // No release has written this yet.
-            restarts_for_config: _,
+            restarts_for_config,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),
@@ -182,8 +199,9 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             last_halt.is_some(),
             failed_mounts.is_some(),
             uses_step_down_job.is_some(),
+            restarts_for_config,
         ];
-        let only_expected: [bool; 5] = std::array::from_fn(|it| it == expected);
+        let only_expected: [bool; 6] = std::array::from_fn(|it| it == expected);
         assert_eq!(found, only_expected, "{name}");
     }
 }
@@ -203,7 +221,8 @@ fn includes(outer: &Value, inner: &Value) -> bool {
 #[test]
 fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() {
     let list = |release| fs::read_dir(format!("{RELEASED}/{release}/repairs")).expect(release);
-    for file in ["ba97117", "651894f", "9ce86bd"].into_iter().flat_map(list) {
+    let releases = ["ba97117", "651894f", "9ce86bd", "074166e"];
+    for file in releases.into_iter().flat_map(list) {
         let path = file.expect("a file").path();
         let (name, text) = (&path.display().to_string(), fs::read_to_string(&path));
         let stored: Value = serde_json::from_str(&text.expect(name)).expect(name);

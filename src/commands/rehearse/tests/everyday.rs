@@ -59,7 +59,7 @@ fn object(cluster: &Cluster, kind: Kind, name: &str) -> Value {
 }
 
 /// Returns the earlier configuration.
-fn append(cluster: &Cluster, line: &str) -> String {
+pub(super) fn append(cluster: &Cluster, line: &str) -> String {
     let map = object(cluster, Kind::ConfigMap, "prod-config");
     let text = map["data"][FILE].as_str().expect("the file");
     cluster.wait(Duration::from_secs(2));
