@@ -112,7 +112,9 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
                 (record.order, order_reason) =
                     order_choice::choose(self.intent.order, record, &survey);
             }
-            if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
+            if !self.resumed
+                && let Some(all) = survey.services.known()
+            {
                 record.services = services::to_track(all, &survey.observed);
             }
             let (findings, restart, trial, changes) = self.findings(record, &survey).await;

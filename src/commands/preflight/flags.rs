@@ -43,9 +43,8 @@ pub(crate) fn with_flags(
         // too late: in an upgrade, once a newer version has led and no irreversible step remains.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
-        let file = snapshot.as_ref().filter(|_| is_due);
-        run.snapshot_wanted = match file {
-            Some(file) if !irreversible::is_too_late_for_snapshot(run, observed) => {
+        run.snapshot_wanted = match &snapshot {
+            Some(file) if is_due && !irreversible::is_too_late_for_snapshot(run, observed) => {
                 Some(unused(file, Some(&taken.file)).display().to_string())
             }
             _ => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),

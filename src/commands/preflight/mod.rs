@@ -392,10 +392,11 @@ async fn try_now<T: Transport, C: Clock + Clone + 'static>(
 /// strategy comes from the cluster's unfinished run or spec.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     // On a chart cluster, the image is part of the proposed template.
-    let image = arguments
-        .image
-        .clone()
-        .filter(|_| !cluster.platform().has_user_template());
+    let image = if cluster.platform().has_user_template() {
+        None
+    } else {
+        arguments.image.clone()
+    };
     let version = arguments.to.clone();
     match (arguments.strategy, strategy_of(cluster)) {
         (Some(StrategyArg::BlueGreen), _) | (None, FleetStrategy::BlueGreen) => {

@@ -212,10 +212,10 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     );
     let refused = refused(request, session, &plan, &findings)?;
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
-    if let Some(nothing) = otherwise.filter(|_| {
-        (refused.is_some() || !has_consent)
-            && lacks_only_flags(&findings, session.nodes.token_source().is_some())
-    }) {
+    if let Some(nothing) = otherwise
+        && (refused.is_some() || !has_consent)
+        && lacks_only_flags(&findings, session.nodes.token_source().is_some())
+    {
         let unapplied = unapplied(request, session, &plan, &findings);
         return Ok(without_run(
             request,
@@ -670,7 +670,7 @@ fn planned(
     let next = pinned(request, &plan)
         .without("--dry-run")
         .again(&plan.cluster);
-    let plan = Some(plan).filter(|_| refused.is_none());
+    let plan = refused.is_none().then_some(plan);
     let mut document = UpgradePlan::new(code, plan, findings);
     if refused.is_none() && request.goal.may_begin() {
         document.advise(vec![NextStep::run("To run this plan", next)]);

@@ -160,7 +160,10 @@ fn needs_operator(
     let cluster = &beginning.cluster.reference;
     // For `abort` and `rollback`, give advice on the unfinished run. The default advice, to upgrade
     // the pods, could make the upgrade irreversible when the user wants to undo it.
-    let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
+    let unfinished = match goal {
+        ColourGoal::Abort | ColourGoal::Rollback => stored,
+        _ => None,
+    };
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);
     match unfinished {

@@ -75,11 +75,11 @@ pub(crate) fn finishing(cluster: &Cluster, observed: &Observation) -> Command {
             .arg("--take-over")
             .args(downtime_flag(cluster))
     };
-    match corrected_image(cluster, observed).filter(|_| !cluster.spec.blue_green) {
-        Some(image) => start("upgrade rolling")
+    match corrected_image(cluster, observed) {
+        Some(image) if !cluster.spec.blue_green => start("upgrade rolling")
             .flag("--to", &cluster.spec.version)
             .flag("--image", image),
-        None => start("resume"),
+        _ => start("resume"),
     }
 }
 
@@ -134,7 +134,11 @@ pub(super) fn image(
     version: &Version,
 ) -> Option<String> {
     let is_declared = is(&cluster.spec.version, version) && differs(cluster, observed);
-    cluster.spec.image.clone().filter(|_| is_declared)
+    if is_declared {
+        cluster.spec.image.clone()
+    } else {
+        None
+    }
 }
 
 /// Returns the image that the cluster ran before the upgrade from version `from` to version `to`.
@@ -145,11 +149,17 @@ pub(super) fn previous_image(
     from: &Version,
     (to, target): (&Version, &str),
 ) -> Option<String> {
-    let runs_from = |pod: &&Pod| {
-        let tagged =
-            || image_version::by_tag(pod.image.as_deref()?, observed).filter(|_| from != to);
-        let reported = observed.node(&pod.pod.name).and_then(NodeView::version);
-        reported.cloned().or_else(tagged).as_ref() == Some(from)
+    let runs_from = |pod: &&Pod| match observed.node(&pod.pod.name).and_then(NodeView::version) {
+        Some(reported) => reported == from,
+        None => {
+            from != to
+                && pod
+                    .image
+                    .as_deref()
+                    .and_then(|it| image_version::by_tag(it, observed))
+                    .as_ref()
+                    == Some(from)
+        }
     };
     let pods = observed.voters.known().into_iter();
     let running = pods

@@ -62,12 +62,9 @@ pub(crate) fn choose_with(
             "{} uses {storage} storage, and baoctl upgrades only clusters with Raft storage",
             cluster.reference
         );
+        let migrate = StoreKind::named(storage).and(storage_advice::migrate(beginning.observed));
         return Err(Refusal::new(why)
-            .steps(
-                storage_advice::migrate(beginning.observed)
-                    .filter(|_| StoreKind::named(storage).is_some())
-                    .map(|it| NextStep::run("To move the data to Raft", it)),
-            )
+            .steps(migrate.map(|it| NextStep::run("To move the data to Raft", it)))
             .run(
                 "To check the change, and see the next steps",
                 Command::baoctl("preflight", &cluster.reference),

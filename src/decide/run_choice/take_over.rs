@@ -147,8 +147,8 @@ fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>
         run.from_image = cluster.spec.image.clone().or(run.from_image.take());
     }
     let name = green.statefulset(&cluster.reference.name);
-    let mut sets = observed.workloads();
-    let Some(image) = sets.find_map(|set| set.image.clone().filter(|_| set.name == name)) else {
+    let set = observed.workloads().find(|it| it.name == name);
+    let Some(image) = set.and_then(|it| it.image.clone()) else {
         return;
     };
     let version: Option<Version> = image_version::by_server(&image, observed).cloned();

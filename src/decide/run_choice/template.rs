@@ -266,8 +266,8 @@ pub(super) fn aimed_at(
     // Keep `template_image` only if the template still has the run's image. Otherwise another
     // client has changed the image, and the run no longer manages it.
     let is_its_own = run.target.is_image(Some(&target.image));
-    let written = run.template_image.filter(|_| is_its_own);
-    changed.template_image = written.map(|_| TemplateImage::Written);
+    changed.template_image =
+        (is_its_own && run.template_image.is_some()).then_some(TemplateImage::Written);
     changed.target = PinnedTarget {
         cluster_id: run.target.cluster_id.clone(),
         ..target
