@@ -142,7 +142,7 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
     let (screen, opened) = start(&cli.output);
     let files = reports::of(&cli.command);
     let files = files.as_ref();
-    let typed = check_ids::typed(&cli.command);
+    let typed = check_ids::reject_unknown(&cli.command);
     let ready = opened
         .and(typed)
         .and_then(|()| files.map_or(Ok(()), reports::check));

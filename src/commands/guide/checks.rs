@@ -10,7 +10,7 @@ use super::{
 use crate::{
     cli::{guide::GuideCli, preflight::PreflightArgs},
     commands::{
-        preflight::{self, Extras, flags::unused},
+        preflight::{self, Extras, flags::first_unused_path},
         snapshot::check_destination,
     },
     error::Error,
@@ -199,7 +199,7 @@ impl<E: Environment> Guide<'_, E> {
         self.user.begin(consequence);
         let default = files::private(&self.cluster, &format!("{}.snap", self.cluster.name));
         let default = default
-            .map(|it| unused(&it, None).display().to_string())
+            .map(|it| first_unused_path(&it, None).display().to_string())
             .unwrap_or_default();
         let objection = |file: &str| {
             let checked = check_destination(&expanded(file), false, "");

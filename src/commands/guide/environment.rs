@@ -79,7 +79,7 @@ impl Environment for Real {
         audience: Audience,
     ) -> Result<ExitCode, Error> {
         questions::discard_input();
-        upgrade::run_on(&request, session, audience).await
+        upgrade::run_in_session(&request, session, audience).await
     }
 
     async fn migrate(

@@ -8,7 +8,7 @@ use crate::{
     commands::{
         pause::{self, Rollout},
         preflight::{
-            flags::{file_at, unused},
+            flags::{first_unused_path, snapshot_path},
             proposal,
         },
         snapshot,
@@ -106,7 +106,7 @@ impl<E: Environment> Guide<'_, E> {
         let next = self
             .image
             .clone()
-            .or_else(|| proposal::image_of(to, &seen.observed));
+            .or_else(|| proposal::image_with_version(to, &seen.observed));
         let next = next.unwrap_or_else(|| format!("{}:{to}", image::repository(&current)));
         if current.contains('@') && !next.contains('@') {
             self.user.begin(
@@ -156,9 +156,9 @@ impl<E: Environment> Guide<'_, E> {
         let Some(path) = self.request()?.change.run.snapshot else {
             return Ok(());
         };
-        let mut name = file_at(&path, &self.cluster, session.kubernetes.clock.wall());
+        let mut name = snapshot_path(&path, &self.cluster, session.kubernetes.clock.wall());
         name.as_mut_os_string().push(".early");
-        let file = unused(&name, None);
+        let file = first_unused_path(&name, None);
         let saved = Box::pin(snapshot::download(session, self.user.screen, &file));
         session
             .leaving_no_token(self.user.unless_stopped(saved))

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The ID and description of every check, in report order.
-fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
+fn all_checks() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     preflight::CHECKS
         .iter()
         .chain(preflight::blue_green::CHECKS)
@@ -22,8 +22,8 @@ fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
 
 /// Rejects unknown check IDs before the cluster is contacted. A mistyped `--ignore-check` would
 /// waive nothing, and a mistyped `--only` would give an empty report that passes.
-pub(crate) fn typed(command: &Command) -> Result<(), Error> {
-    let is_id = |id: &str| all().any(|(check, _)| *check == id);
+pub(crate) fn reject_unknown(command: &Command) -> Result<(), Error> {
+    let is_id = |id: &str| all_checks().any(|(check, _)| *check == id);
     let (waivers, only): (Option<&WaiverArgs>, &[String]) = match command {
         Command::Preflight(typed) => (Some(&typed.waivers), &typed.only),
         Command::Upgrade(typed) => (Some(&typed.change().waivers), &[]),
@@ -41,16 +41,16 @@ pub(crate) fn typed(command: &Command) -> Result<(), Error> {
     };
     let ignored = waivers.map_or(&[][..], |waivers| &waivers.ignore_check);
     if let Some(id) = ignored.iter().find(|id| !is_id(id)) {
-        return Err(unknown("--ignore-check", id));
+        return Err(unknown_id_error("--ignore-check", id));
     }
-    let is_category = |id: &str| all().any(|(check, _)| category(check) == id);
+    let is_category = |id: &str| all_checks().any(|(check, _)| category(check) == id);
     let wrong = only.iter().find(|id| !is_id(id) && !is_category(id));
-    wrong.map_or(Ok(()), |id| Err(unknown("--only", id)))
+    wrong.map_or(Ok(()), |id| Err(unknown_id_error("--only", id)))
 }
 
 /// Returns an error message if `id`, from a fleet file, is not the ID of a check.
 pub(crate) fn why_unknown(id: &str) -> Option<String> {
-    let ids = || all().map(|(check, _)| *check);
+    let ids = || all_checks().map(|(check, _)| *check);
     let guess = nearest(id, ids()).map(|check| format!("; did you mean {check}?"));
     let why = format!("there is no check {id:?}{}", guess.unwrap_or_default());
     ids().all(|check| check != id).then_some(why)
@@ -63,7 +63,7 @@ pub(crate) fn is_selected(check: &str, only: &[String]) -> bool {
 }
 
 /// Fails if an ID in `--only` matches no finding, because an empty report would pass.
-pub(crate) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Error> {
+pub(crate) fn require_findings(findings: &[Finding], only: &[String]) -> Result<(), Error> {
     let is_there = |id: &String| {
         let id = std::slice::from_ref(id);
         findings.iter().any(|one| is_selected(&one.id, id))
@@ -76,7 +76,7 @@ pub(crate) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Err
 
 /// `baoctl preflight --list-checks`.
 pub(crate) fn list(screen: Screen) -> Result<ExitCode, Error> {
-    let checks = all().map(|(id, asks)| Check {
+    let checks = all_checks().map(|(id, asks)| Check {
         id: (*id).to_owned(),
         asks: (*asks).to_owned(),
     });
@@ -88,9 +88,9 @@ fn category(check: &str) -> &str {
     check.split('.').next().unwrap_or_default()
 }
 
-fn unknown(flag: &str, id: &str) -> Error {
+fn unknown_id_error(flag: &str, id: &str) -> Error {
     let error = Error::new(ExitCode::Usage, format!("{flag}: there is no check {id:?}"));
-    let error = match nearest(id, all().map(|(check, _)| *check)) {
+    let error = match nearest(id, all_checks().map(|(check, _)| *check)) {
         Some(check) => error.hint(format!("Did you mean {check}?")),
         None => error,
     };
@@ -108,7 +108,7 @@ mod tests {
 
     fn refused(line: &str) -> Option<String> {
         let cli = Cli::try_parse_from(line.split(' ')).expect(line);
-        typed(&cli.command).err().map(|error| {
+        reject_unknown(&cli.command).err().map(|error| {
             assert_eq!(error.exit_code(), ExitCode::Usage);
             let body = error.body();
             format!("{}; {}", body.message, body.hint.unwrap_or_default())

@@ -94,7 +94,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             let mut survey = Box::pin(survey).await;
             if let Some(proposal) = self.proposal {
                 proposal.apply(&mut survey.observed);
-                Box::pin(proposal.configure(session, &mut survey)).await;
+                Box::pin(proposal.replace_configuration(session, &mut survey)).await;
             }
             if survey.backends.is_none() {
                 survey.backends = Box::pin(settings::plugin_mounts(session, &survey)).await;
@@ -117,9 +117,12 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             {
                 record.services = services::to_track(all, &survey.observed);
             }
-            let (findings, restart, trial, changes) = self.findings(record, &survey).await;
+            let (findings, restart, trial, changes) = self.evaluate_once(record, &survey).await;
             let has_login_failure = session.nodes.login_failure().is_some();
-            if !retry.again(&findings, &survey, has_login_failure).await {
+            if !retry
+                .pause_for_retry(&findings, &survey, has_login_failure)
+                .await
+            {
                 return Evaluation {
                     survey,
                     findings,
@@ -135,7 +138,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
 
     /// Evaluates the checks again after the user has confirmed. Only then is baoctl allowed to
     /// create the ServiceAccount that it needs to log in.
-    pub(crate) async fn after_login(
+    pub(crate) async fn evaluate_after_login(
         &self,
         record: &RunRecord,
         survey: &mut Survey,
@@ -145,15 +148,18 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let mut retry = Retry::new(&self.session.kubernetes.clock, PATIENCE);
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
-            let (findings, ..) = self.findings(record, survey).await;
+            let (findings, ..) = self.evaluate_once(record, survey).await;
             let has_login_failure = self.session.nodes.login_failure().is_some();
-            if !retry.again(&findings, survey, has_login_failure).await {
+            if !retry
+                .pause_for_retry(&findings, survey, has_login_failure)
+                .await
+            {
                 return findings;
             }
         }
     }
 
-    async fn findings(
+    async fn evaluate_once(
         &self,
         run: &RunRecord,
         survey: &Survey,
@@ -173,7 +179,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let examiner = session.examiner();
         let (evidence, replacements) = futures::join!(
             examiner.examine(&survey.observed, Occasion::Preflight(survey, self.pending)),
-            Box::pin(self.replacements(run, &survey.observed)),
+            Box::pin(self.read_replacements(run, &survey.observed)),
         );
         let found = replacements
             .as_ref()
@@ -187,14 +193,14 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             .filter(|it| seen.insert(it.setting.clone()))
             .collect();
         let supplement = Supplement {
-            failed_probe: Box::pin(self.failed_probe(run, survey, found)).await,
+            failed_probe: Box::pin(self.test_changed_probes(run, survey, found)).await,
             replacements,
             pending_spec: session.kubernetes.kube.pending_spec(),
             servers: evidence.details().to_vec(),
             backends: session.nodes.backend_details(),
-            cleanup: Box::pin(settings::cleanup(session, &survey.observed)).await,
+            cleanup: Box::pin(settings::dead_server_cleanup(session, &survey.observed)).await,
             seal_log: Box::pin(settings::seal_log(session, &survey.observed)).await,
-            audit_table: Box::pin(settings::audit_table(session, survey)).await,
+            audit_table: Box::pin(settings::audit_devices_if_needed(session, survey)).await,
             reviewer_tokens: Box::pin(settings::reviewer_tokens(session, survey)).await,
             trial: match (session.is_simulated, self.is_trial_forced) {
                 (true, _) => TrialMode::Unavailable,
@@ -223,7 +229,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             .iter()
             .any(|it| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn)
         {
-            let failure = Box::pin(unseal_test::failure(session, &survey.observed)).await;
+            let failure = Box::pin(unseal_test::check_connection(session, &survey.observed)).await;
             update(&mut findings, Vec::from_iter(failure));
         }
         let trial = match supplement.restart {
@@ -241,7 +247,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         }
     }
 
-    async fn replacements(
+    async fn read_replacements(
         &self,
         run: &RunRecord,
         observed: &Observation,
@@ -263,7 +269,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
     }
 
     /// Without a spare server, a new one would show a wrong probe too late, so ask the running ones.
-    async fn failed_probe(
+    async fn test_changed_probes(
         &self,
         run: &RunRecord,
         survey: &Survey,

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Adds this invocation's waivers to the run, and decides which snapshot file it needs.
-pub(crate) fn with_flags(
+pub(crate) fn apply_to_record(
     run: &mut RunRecord,
     intent: &Intent,
     (resumed, overwrites): (bool, bool),
@@ -33,7 +33,7 @@ pub(crate) fn with_flags(
     let snapshot = intent
         .snapshot
         .as_deref()
-        .map(|it| file_at(it, &intent.cluster, now));
+        .map(|it| snapshot_path(it, &intent.cluster, now));
     if let Some(taken) = &run.snapshot {
         // The run already has a snapshot. Take a new one, which includes the later writes, only if
         // the old one is over an hour old, a rollback is starting, or a new one is already pending.
@@ -44,9 +44,11 @@ pub(crate) fn with_flags(
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
         run.snapshot_wanted = match &snapshot {
-            Some(file) if is_due && !irreversible::is_too_late_for_snapshot(run, observed) => {
-                Some(unused(file, Some(&taken.file)).display().to_string())
-            }
+            Some(file) if is_due && !irreversible::is_too_late_for_snapshot(run, observed) => Some(
+                first_unused_path(file, Some(&taken.file))
+                    .display()
+                    .to_string(),
+            ),
             _ => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
         };
         return;
@@ -60,7 +62,7 @@ pub(crate) fn with_flags(
             // the only snapshot from before the point of no return.
             let is_protected = !irreversible::is_known_reversible(run, observed);
             let file = if is_protected || resumed && !overwrites {
-                unused(file, None)
+                first_unused_path(file, None)
             } else {
                 file.clone()
             };
@@ -76,12 +78,12 @@ pub(crate) fn with_flags(
 }
 
 /// If `--snapshot` names a directory, returns a new file in it.
-pub(crate) fn file_at(path: &Path, cluster: &ClusterRef, now: Timestamp) -> PathBuf {
+pub(crate) fn snapshot_path(path: &Path, cluster: &ClusterRef, now: Timestamp) -> PathBuf {
     if !path.is_dir() && !path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         return path.to_owned();
     }
     let time = now.strftime("%Y%m%dT%H%M%SZ");
-    unused(
+    first_unused_path(
         &path.join(format!(
             "{}_{}_{time}.snap",
             cluster.namespace, cluster.name
@@ -92,7 +94,7 @@ pub(crate) fn file_at(path: &Path, cluster: &ClusterRef, now: Timestamp) -> Path
 
 /// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist and is not the
 /// `recorded` name. The recorded snapshot may exist on another machine.
-pub(crate) fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
+pub(crate) fn first_unused_path(file: &Path, recorded: Option<&str>) -> PathBuf {
     let numbered = |number: u32| {
         let mut name = file.as_os_str().to_owned();
         name.push(format!(".{number}"));
@@ -145,7 +147,7 @@ mod tests {
                 take_over: false,
                 end_pause: false,
             };
-            with_flags(run, &intent, (true, true), &world.observed, at(now));
+            apply_to_record(run, &intent, (true, true), &world.observed, at(now));
             assert!(run.snapshot.is_some());
             run.pending_snapshot().is_none()
         };
@@ -178,9 +180,9 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("baoctl-flags-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("a folder");
         let file = folder.join("prod.snap");
-        assert_eq!(unused(&file, None), file);
+        assert_eq!(first_unused_path(&file, None), file);
         std::fs::write(&file, "").expect("a file");
-        assert_eq!(unused(&file, None), folder.join("prod.snap.2"));
+        assert_eq!(first_unused_path(&file, None), folder.join("prod.snap.2"));
         std::fs::remove_dir_all(&folder).expect("removed");
     }
 }

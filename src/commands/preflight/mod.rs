@@ -18,9 +18,9 @@ use std::{collections::BTreeSet, time::Duration};
 use self::{
     evaluation::Checks,
     first_observation::FirstObservation,
-    flags::with_flags,
+    flags::apply_to_record,
     proposal::Proposal,
-    refusal::{refusal, warns},
+    refusal::{has_warning, refusal},
 };
 use super::{
     connect::{
@@ -224,7 +224,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     let is_optional = selection.is_optional() && !extras.is_guided;
     let (observed, cluster) = (first.observed, &first.cluster);
-    let document = |findings, from, to| document(arguments, cluster, findings, (from, to));
+    let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
     let waivers = trial::waivers(&arguments.waivers, extras.trial);
     let (Selection::Chosen(RunChoice::Run { mut run, resumed })
     | Selection::Configure {
@@ -233,7 +233,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     else {
         let seen = (&observed, &evidence, &pending);
         let trial_screen = if has_trial { extras.screen } else { None };
-        let findings = without_change(session, cluster, seen, &waivers, trial_screen);
+        let findings = check_idle_cluster(session, cluster, seen, &waivers, trial_screen);
         let findings = Box::pin(findings).await?;
         // The cluster already runs the target.
         let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
@@ -251,7 +251,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         take_over: extras.takes_over,
         end_pause: arguments.end_pause,
     };
-    with_flags(&mut run, &intent, (resumed, false), &observed, first.now);
+    apply_to_record(&mut run, &intent, (resumed, false), &observed, first.now);
     let checks = Checks {
         session,
         intent: &intent,
@@ -271,15 +271,15 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             asked: extras.is_guided,
         },
     };
-    let mut findings = Box::pin(findings_of(&checks, observed, &mut run, extras)).await;
+    let mut findings = Box::pin(check_change(&checks, observed, &mut run, extras)).await;
     if is_optional {
         missing_flags::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
     }
-    check_ids::all_found(&findings, &arguments.only)?;
+    check_ids::require_findings(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
 
-fn document(
+fn build_report(
     arguments: &PreflightArgs,
     cluster: &Cluster,
     mut findings: Vec<Finding>,
@@ -289,7 +289,9 @@ fn document(
     let refused = refusal(&findings);
     let code = match &refused {
         Some(error) => error.exit_code(),
-        None if arguments.fail_on == FailOn::Warn && warns(&findings) => ExitCode::PreflightWarned,
+        None if arguments.fail_on == FailOn::Warn && has_warning(&findings) => {
+            ExitCode::PreflightWarned
+        }
         None => ExitCode::Ok,
     };
     let mut report = PreflightReport::new(code, findings);
@@ -300,7 +302,7 @@ fn document(
 }
 
 /// Evaluates the checks, runs a trial that is due, and adds the steps of a seal migration.
-async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
+async fn check_change<T: Transport, C: Clock + Clone + 'static>(
     checks: &Checks<'_, T, C>,
     observed: Observation,
     run: &mut RunRecord,
@@ -316,7 +318,7 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
     if is_due && let Some((screen, planned)) = extras.screen.zip(planned) {
         let tried = match after_refused_seal(&findings) {
             Some(skipped) if !migrates_seal => vec![skipped],
-            _ => Box::pin(try_now(screen, session, &survey.observed, planned)).await,
+            _ => Box::pin(run_trial(screen, session, &survey.observed, planned)).await,
         };
         finding::update(&mut findings, tried);
     }
@@ -333,7 +335,7 @@ async fn findings_of<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// The findings of a cluster that has nothing to upgrade. A trial then tries a plain restart.
-async fn without_change<T: Transport, C: Clock + Clone + 'static>(
+async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     cluster: &Cluster,
     (observed, evidence, pending): (&Observation, &Evidence, &Pending),
@@ -343,8 +345,8 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
     let mut findings = preflight::without_change(&assess(observed, evidence), waivers);
     // A restart can make a cluster with a problem worse.
     if findings.is_empty() {
-        let unknown =
-            pending::unknown(pending, &cluster.reference).filter(|(_, steps)| !steps.is_empty());
+        let unknown = pending::unknown_change_warning(pending, &cluster.reference)
+            .filter(|(_, steps)| !steps.is_empty());
         findings.extend(
             unknown.map(|(why, steps)| Finding::warn(check_id::CONFIG_CHANGES, why).steps(steps)),
         );
@@ -363,12 +365,12 @@ async fn without_change<T: Transport, C: Clock + Clone + 'static>(
         findings.extend(
             replacement.filter(|it| !waivers.contains(&Waiver::IgnoreCheck(it.id.clone()))),
         );
-        findings.extend(Box::pin(try_now(screen, session, observed, planned)).await);
+        findings.extend(Box::pin(run_trial(screen, session, observed, planned)).await);
     }
     Ok(findings)
 }
 
-async fn try_now<T: Transport, C: Clock + Clone + 'static>(
+async fn run_trial<T: Transport, C: Clock + Clone + 'static>(
     screen: Screen,
     session: &Session<T, C>,
     observed: &Observation,

@@ -47,7 +47,7 @@ pub(crate) async fn read<C: Clock + 'static>(
 }
 
 /// Like [`read`], but repeats a request that fails, because a command must not report success then.
-pub(super) async fn read_patiently<C: Clock + 'static>(
+pub(super) async fn read_with_retries<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
     comparing: Comparing<'_>,
@@ -114,7 +114,7 @@ pub(crate) async fn select<C: Clock + 'static>(
             |it| !matches!(it, RunChoice::Run { run, .. } if run.template_image.is_some()),
         )
     {
-        read_patiently(kubernetes, observed, Comparing::ToApply).await?
+        read_with_retries(kubernetes, observed, Comparing::ToApply).await?
     } else {
         // The goal is refused, or gives every pod another image.
         Pending::NotRead
@@ -127,7 +127,10 @@ pub(crate) async fn select<C: Clock + 'static>(
 }
 
 /// What to tell a user whose command restarts nothing, if the change of a server is unknown.
-pub(crate) fn unknown(pending: &Pending, cluster: &ClusterRef) -> Option<(String, Vec<NextStep>)> {
+pub(crate) fn unknown_change_warning(
+    pending: &Pending,
+    cluster: &ClusterRef,
+) -> Option<(String, Vec<NextStep>)> {
     let doubt = pending.doubt()?;
     let restart =
         (doubt.follows_write() || pending.changes_template()).then(|| restart_anyway(cluster));

@@ -34,7 +34,7 @@ pub(crate) struct Proposal {
     objects: Option<Rc<RenderedObjects>>,
 }
 
-fn unusable(why: &str) -> Error {
+fn input_error(why: &str) -> Error {
     Error::new(
         ExitCode::Usage,
         format!("cannot use the input of --filename: {why}"),
@@ -50,11 +50,11 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Manifests>, Error> {
     let (mut manifests, mut size) = (Manifests::default(), 0);
     let mut pending: Vec<PathBuf> = paths.iter().rev().cloned().collect();
     while let Some(path) = pending.pop() {
-        let unread = |error: io::Error| unusable(&format!("{}: {error}", path.display()));
+        let unread = |error: io::Error| input_error(&format!("{}: {error}", path.display()));
         let text = if path == Path::new("-") {
             input::read_stdin(Limit::MANIFESTS)
         } else if path.is_dir() {
-            pending.extend(entries(&path).map_err(unread)?.into_iter().rev());
+            pending.extend(manifest_paths(&path).map_err(unread)?.into_iter().rev());
             continue;
         } else {
             input::read_text(&path, Limit::MANIFESTS)
@@ -62,21 +62,21 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Manifests>, Error> {
         let text = text.map_err(unread)?;
         size += text.len();
         if size > Limit::MANIFESTS.bytes() {
-            return Err(unusable(&Limit::MANIFESTS.exceeded().to_string()));
+            return Err(input_error(&Limit::MANIFESTS.exceeded().to_string()));
         }
         manifests
             .add(&text)
-            .map_err(|why| unusable(&format!("{}: {why}", path.display())))?;
+            .map_err(|why| input_error(&format!("{}: {why}", path.display())))?;
     }
     if paths.is_empty() {
         return Ok(None);
     }
-    manifests.check().map_err(unusable)?;
+    manifests.check().map_err(input_error)?;
     Ok(Some(manifests))
 }
 
 /// The manifests and the subdirectories in a directory, as `helm template --output-dir` writes them.
-fn entries(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
+fn manifest_paths(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
     let mut found = BTreeSet::new();
     for entry in directory.read_dir()? {
         let entry = entry?;
@@ -95,7 +95,7 @@ fn entries(directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
 }
 
 /// The template's image with the version `to`. Returns `None` unless it is known to have another one.
-pub(crate) fn image_of(to: &Version, observed: &Observation) -> Option<String> {
+pub(crate) fn image_with_version(to: &Version, observed: &Observation) -> Option<String> {
     let set = observed.voters.known()?;
     let current = set.image.as_deref()?;
     let running = set
@@ -129,7 +129,7 @@ impl Proposal {
             (Some(manifests), Some(cluster)) => {
                 let objects = manifests
                     .select(&cluster.reference)
-                    .map_err(|why| unusable(&why))?;
+                    .map_err(|why| input_error(&why))?;
                 Ok(Some(Self {
                     workload: objects.workload.clone(),
                     objects: Some(objects),
@@ -159,7 +159,7 @@ impl Proposal {
         let Some(objects) = self.objects() else {
             return Ok(Pending::NotRead);
         };
-        let read = pending::read_patiently(kubernetes, observed, Comparing::Proposal(objects));
+        let read = pending::read_with_retries(kubernetes, observed, Comparing::Proposal(objects));
         let pending = Box::pin(read).await?;
         let same = pending
             .pod_with_same_template()
@@ -174,7 +174,7 @@ impl Proposal {
 
     fn of_image(arguments: &PreflightArgs, observed: &Observation) -> Option<Self> {
         let set = observed.voters.known()?;
-        let derived = || image_of(arguments.to.as_ref()?, observed);
+        let derived = || image_with_version(arguments.to.as_ref()?, observed);
         let image = Some(arguments.image.clone().or_else(derived)?);
         let mut workload = set.clone();
         if image != set.image {
@@ -233,7 +233,7 @@ impl Proposal {
     }
 
     /// Replaces the configuration of the next pods with that of the manifests.
-    pub(super) async fn configure<T: Transport, C: Clock + 'static>(
+    pub(super) async fn replace_configuration<T: Transport, C: Clock + 'static>(
         &self,
         session: &Session<T, C>,
         survey: &mut Survey,

@@ -19,24 +19,24 @@ pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
 
 /// Like `refusal`, with the steps in `last` added after the remedies.
 pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
-    let causes = causes(findings);
+    let causes = stopping_findings(findings);
     let ((first, blocked), others) = causes.split_first()?;
     let message = first.message_blocking(*blocked);
     let message = format!("preflight failed: {}: {message}", first.id);
     let error = Error::new(ExitCode::PreflightFailed, message).steps(first.next_steps.clone());
-    Some(with_causes(error, others, last))
+    Some(add_other_failures(error, others, last))
 }
 
 /// Extends `error`, which reports that the servers' CA is missing, with the other checks that
 /// failed.
-pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
-    let mut others = causes(findings);
+pub(crate) fn extend_ca_error(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
+    let mut others = stopping_findings(findings);
     others
         .retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != check_id::BAO_TLS);
-    with_causes(error, &others, last)
+    add_other_failures(error, &others, last)
 }
 
-fn causes(findings: &[Finding]) -> Vec<(&Finding, usize)> {
+fn stopping_findings(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     let mut causes = reported(findings);
     causes.retain(|(finding, _)| finding.verdict.stops());
     // List failures first: they are more informative than checks that could not be evaluated.
@@ -44,7 +44,11 @@ fn causes(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     causes
 }
 
-fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextStep>) -> Error {
+fn add_other_failures(
+    mut error: Error,
+    causes: &[(&Finding, usize)],
+    last: Vec<NextStep>,
+) -> Error {
     for (finding, blocked) in causes {
         let message = finding.message_blocking(*blocked);
         error = error
@@ -55,7 +59,7 @@ fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextSte
 }
 
 /// Whether any check warns.
-pub(crate) fn warns(findings: &[Finding]) -> bool {
+pub(crate) fn has_warning(findings: &[Finding]) -> bool {
     findings
         .iter()
         .any(|finding| finding.verdict == Verdict::Warn)

@@ -47,22 +47,22 @@ impl<'a, C: Clock> Retry<'a, C> {
     }
 
     /// Returns whether to evaluate the checks again, and pauses first if so.
-    pub(super) async fn again(
+    pub(super) async fn pause_for_retry(
         &mut self,
         findings: &[Finding],
         survey: &Survey,
         has_login_failure: bool,
     ) -> bool {
         let is_refused = has_login_failure || is_login_forbidden(survey);
-        if is_refused && causes(findings).all(|id| id == check_id::AUTH_LOGIN) {
+        if is_refused && stopping_check_ids(findings).all(|id| id == check_id::AUTH_LOGIN) {
             self.refused_logins += 1;
         } else {
             self.refused_logins = 0;
         }
         // Permanently unreachable servers end the retries only if the seal or TLS check stops the
         // run. In a resumed run, or if the check is waived, such servers cause only a warning.
-        let needs_servers =
-            causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
+        let needs_servers = stopping_check_ids(findings)
+            .any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
             || (needs_servers && is_permanently_unreachable(&survey.observed));
         let waited = self.clock.monotonic().saturating_sub(self.began) + PAUSE;
@@ -80,13 +80,16 @@ impl<'a, C: Clock> Retry<'a, C> {
             .flat_map(|set| &set.pods)
             .any(|it| pod_failure::class(it).is_some());
         // The user must learn at once that Kubernetes replaces pods without any check.
-        let is_rolling = causes(findings).any(|id| id == check_id::CHART_STRATEGY);
-        let again =
-            if is_starting && !has_failed && !is_rolling && causes(findings).any(is_about_health) {
-                waited <= self.grown.1 + self.patience * STARTS
-            } else {
-                only_unknown(findings) && !cannot_clear && waited <= self.patience
-            };
+        let is_rolling = stopping_check_ids(findings).any(|id| id == check_id::CHART_STRATEGY);
+        let again = if is_starting
+            && !has_failed
+            && !is_rolling
+            && stopping_check_ids(findings).any(is_about_health)
+        {
+            waited <= self.grown.1 + self.patience * STARTS
+        } else {
+            only_unknown(findings) && !cannot_clear && waited <= self.patience
+        };
         if again {
             tracing::info!("a pod is starting, or some checks could not be evaluated; retrying");
             self.clock.sleep(PAUSE).await;
@@ -97,7 +100,7 @@ impl<'a, C: Clock> Retry<'a, C> {
 
 /// Returns the ID of each check that stops the run. If a check is blocked by another check, returns
 /// the ID of the blocking check instead.
-fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
+fn stopping_check_ids(findings: &[Finding]) -> impl Iterator<Item = &str> {
     let stopping = findings.iter().filter(|it| it.verdict.stops());
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
 }

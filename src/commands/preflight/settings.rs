@@ -62,7 +62,7 @@ pub(super) async fn audit_devices<T: Transport, C: Clock + 'static>(
 
 /// Reads the audit devices if the leader has not started with every stanza of the new pods. If the
 /// token may not read them, the leader's log can show their paths.
-pub(super) async fn audit_table<T: Transport, C: Clock + 'static>(
+pub(super) async fn audit_devices_if_needed<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     survey: &Survey,
 ) -> Option<Vec<AuditDevice>> {
@@ -103,7 +103,7 @@ pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
 /// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known
 /// to be large enough for cleanup to remove a server, if there is no leader to ask, or if the token
 /// may not read the settings.
-pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
+pub(super) async fn dead_server_cleanup<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> Option<Fact<Cleanup>> {

@@ -32,7 +32,7 @@ pub(super) fn list(
         .because(error)
     })?;
     let newer = data.releases().into_iter().filter(|to| **to > from);
-    let targets = newer.map(|to| target(data, &from, to)).collect();
+    let targets = newer.map(|to| describe_target(data, &from, to)).collect();
     let list = TargetList::new(cluster.reference, from, targets);
     let document = Document::TargetList(Box::new(list));
     let used = VersionDataUse::of(data);
@@ -42,7 +42,7 @@ pub(super) fn list(
 
 /// Describes one target version, with the known problems of upgrading to it, the most serious
 /// first.
-fn target(data: &VersionData, from: &Version, to: &Version) -> Target {
+fn describe_target(data: &VersionData, from: &Version, to: &Version) -> Target {
     let mut known = Vec::from_iter(data.bad_pair(from, to).map(str::to_owned));
     let mut refused = !known.is_empty();
     if is_one_way(from, to) {
@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn a_target_version_is_listed_with_its_known_upgrade_issues() {
-        let known = |from: Version, to: Version| target(VersionData::built_in(), &from, &to);
+        let known =
+            |from: Version, to: Version| describe_target(VersionData::built_in(), &from, &to);
         let irreversible = known(Version::new(2, 6, 2), Version::new(2, 7, 2));
         assert!(!irreversible.refused);
         assert!(irreversible.known[0].contains("--accept-one-way"));

@@ -7,7 +7,7 @@ use crate::{
 };
 
 /// Returns a warning if `bao status` fails with the same flags. Without `pods/exec`, nothing is tested.
-pub(crate) async fn failure<T, C: Clock + 'static>(
+pub(crate) async fn check_connection<T, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> Option<Finding> {

@@ -99,7 +99,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let mut warnings = plan.warnings;
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
-        let unseal = Box::pin(unseal_test::failure(self.session, &view.observed)).await;
+        let unseal = Box::pin(unseal_test::check_connection(self.session, &view.observed)).await;
         warnings.extend(unseal.map(|it| it.message));
         let mut planned = report(Some(&plan.repair), &view);
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;

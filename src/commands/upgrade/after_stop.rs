@@ -1,6 +1,6 @@
 //! The state and the next steps to report after a run has stopped or halted.
 
-use super::confirm::stopped;
+use super::confirm::stop_message;
 use crate::{
     commands::status::admission,
     decide::{
@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// Completes the result from the cluster as the run left it. `before` is the cluster at the start.
-pub(super) fn report(
+pub(super) fn complete_result(
     result: &mut UpgradeResult,
     (outcome, supplement): (&Outcome, &OutcomeSupplement),
     before: &Cluster,
@@ -43,7 +43,7 @@ pub(super) fn report(
                 let steps = std::mem::take(&mut halt.next_steps);
                 halt.advise(admission::after_run(&steps, last, user));
             }
-            unadvised(halt, run, &before.reference)
+            default_halt_steps(halt, run, &before.reference)
         }
         End::Stopped { why, .. } if !outcome.begun => {
             result.message = Some(format!("{}: nothing was changed", why.text()));
@@ -61,7 +61,7 @@ pub(super) fn report(
                     why.text()
                 )
             } else {
-                stopped(why, safe, run)
+                stop_message(why, safe, run)
             }];
             let pause = last
                 .cluster
@@ -80,7 +80,7 @@ pub(super) fn report(
             result.message = Some(messages.join("; "));
             causes
                 .flat_map(Problem::advice)
-                .chain(next_of(why, run, before, last))
+                .chain(steps_after_stop(why, run, before, last))
                 .collect()
         }
     };
@@ -88,7 +88,12 @@ pub(super) fn report(
 }
 
 /// The next steps after a requested stop. Only the run itself knows that it has reached a gate.
-fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster, last: &Observation) -> Vec<NextStep> {
+fn steps_after_stop(
+    why: StopReason,
+    run: &RunRecord,
+    seen: &Cluster,
+    last: &Observation,
+) -> Vec<NextStep> {
     let cluster = &seen.reference;
     let undo = |step| another_target::after_revert(step, run, Some(seen));
     let command = |subcommand| Command::baoctl(subcommand, cluster);
@@ -129,7 +134,7 @@ fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster, last: &Observation)
 
 /// Returns default next steps for a halt that has none. That happens if the cluster could not be
 /// read.
-fn unadvised(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+fn default_halt_steps(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     if !halt.next.is_empty() || halt.reason == HaltReason::ClusterGone {
         return Vec::new();
     }

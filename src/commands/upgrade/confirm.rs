@@ -17,7 +17,7 @@ use crate::{
 /// Asks for confirmation. If the user accepts an irreversible upgrade at the prompt, adds
 /// `--accept-one-way` to the record. The OpenBao login token is revoked before the prompt, because
 /// the user may take a long time or press Ctrl-C. The next request logs in again.
-pub(super) async fn consent<T: Transport, C: Clock + 'static>(
+pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
     record: &mut RunRecord,
@@ -25,7 +25,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     observed: &Observation,
 ) -> Result<Consent, Error> {
     let irreversible = irreversible::is_ahead(record, observed);
-    let question = question(
+    let question = prompt_text(
         &session
             .kubernetes
             .server
@@ -40,7 +40,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
             ""
         },
     );
-    let word = word(record, irreversible);
+    let word = version_to_type(record, irreversible);
     let (yes, look) = (request.change.run.yes, request.screen.err);
     if !(yes && word.is_none()) && prompt::can_ask() {
         session.forget_token().await;
@@ -53,7 +53,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
 }
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
-fn question(cluster: &str, run: &RunRecord, resumed: bool, way: &str) -> String {
+fn prompt_text(cluster: &str, run: &RunRecord, resumed: bool, way: &str) -> String {
     let verb = if resumed {
         "Continue"
     } else if run.took_over {
@@ -76,13 +76,13 @@ fn question(cluster: &str, run: &RunRecord, resumed: bool, way: &str) -> String 
 
 /// Returns the version that the user must type instead of "yes", if the upgrade is irreversible and
 /// `--accept-one-way` was not passed.
-fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
+fn version_to_type(run: &RunRecord, irreversible: bool) -> Option<String> {
     (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
         .then(|| run.target.version.to_string())
 }
 
 /// Returns the message for a run that stopped on request.
-pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
+pub(super) fn stop_message(why: StopReason, safe: bool, run: &RunRecord) -> String {
     let stop = why.text();
     let text = RunText::of(run);
     let paused = text.after_stop;
@@ -117,7 +117,7 @@ mod tests {
             let whys = [StopReason::Interrupted, StopReason::AtTheDoor];
             let ends = whys
                 .iter()
-                .flat_map(|why| [true, false].map(|safe| stopped(*why, safe, run)));
+                .flat_map(|why| [true, false].map(|safe| stop_message(*why, safe, run)));
             ends.collect::<Vec<String>>()
         };
         assert!(told(&run).iter().all(|end| end.contains("operator")));

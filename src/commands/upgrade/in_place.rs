@@ -17,7 +17,7 @@ use crate::{
     ports::{Clock, WriteMode, within},
 };
 
-fn describe(relabeling: &Relabeling) -> String {
+fn describe_update(relabeling: &Relabeling) -> String {
     let pods: Vec<&str> = relabeling
         .pods
         .iter()
@@ -37,7 +37,10 @@ pub(super) fn plan(cluster: &Cluster, relabeling: &Relabeling) -> Plan {
         order_reason: "no server restarts".to_owned(),
         leader: relabeling.leader.clone(),
         leader_moves: 0,
-        steps: vec![PlanStep::says(format!("update {}", describe(relabeling)))],
+        steps: vec![PlanStep::says(format!(
+            "update {}",
+            describe_update(relabeling)
+        ))],
         point_of_no_return: None,
         colours: None,
         waivers: Vec::new(),
@@ -83,7 +86,7 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
         "{} already runs {}; updated {}",
         cluster.reference,
         relabeling.run.from,
-        describe(relabeling)
+        describe_update(relabeling)
     );
     if let Some(pause) = &cluster.pause_requested {
         Box::pin(end_pause(kubernetes, pause)).await?;

@@ -22,7 +22,7 @@ use crate::{
 
 /// Runs the trial, if there is one. If no server is spare and nothing has shown that the seal works,
 /// also asks the leader.
-pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     trial: Option<&Planned<'_, C>>,
     (run, observed): (&RunRecord, &Observation),
@@ -53,7 +53,7 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// The confirmation and the trial take time, in which a pod can restart with the new version.
-pub(super) async fn outdated_plan<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn check_plan_is_current<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     (run, planned): (&RunRecord, &Observation),
 ) -> Option<Finding> {

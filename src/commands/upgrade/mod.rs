@@ -46,11 +46,11 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     }
     let session = open_session(&request, kubernetes, None).await?;
     session.announce_credentials(request.screen);
-    run_on(&request, &session, Audience::Anyone).await
+    run_in_session(&request, &session, Audience::Anyone).await
 }
 
 /// Like [`run`], on an open session.
-pub(super) async fn run_on(
+pub(super) async fn run_in_session(
     request: &Request,
     session: &Session<Tls, SystemClock>,
     audience: Audience,
@@ -269,11 +269,11 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             .warnings
             .extend(sealed.map(|problem| problem.message));
     }
-    ended(show, session, outcome, &supplement, &ready.user)
+    report_outcome(show, session, outcome, &supplement, &ready.user)
 }
 
 /// Presents how a run ended.
-fn ended<T: Transport, C: Clock + 'static>(
+fn report_outcome<T: Transport, C: Clock + 'static>(
     mut show: Show,
     session: &Session<T, C>,
     outcome: Outcome,
@@ -285,7 +285,7 @@ fn ended<T: Transport, C: Clock + 'static>(
     if supplement.last.cluster.known().is_some() {
         show.suggestions.typed = show.suggestions.typed.without("--end-pause");
     }
-    after_stop::report(
+    after_stop::complete_result(
         &mut show.result,
         (&outcome, supplement),
         &session.cluster,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{confirm::consent, in_place, last_checks};
+use super::{confirm::ask_for_consent, in_place, last_checks};
 use crate::{
     bao::Transport,
     cli::{trial::TrialArgs, typed::Typed},
@@ -17,9 +17,9 @@ use crate::{
         preflight::{
             evaluation::{Checks, Evaluation},
             first_observation::FirstObservation,
-            flags::with_flags,
+            flags::apply_to_record,
             pending,
-            refusal::{refusal, refusal_with, without_trust},
+            refusal::{extend_ca_error, refusal, refusal_with},
         },
         request::Request,
         trial::{self, Planned},
@@ -104,7 +104,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session.kubernetes.kube.start_watches();
     }
     let first = Box::pin(FirstObservation::take(session, nonce)).await?;
-    let (selection, pending) = Box::pin(select(request, session, &first)).await?;
+    let (selection, pending) = Box::pin(select_action(request, session, &first)).await?;
     let cluster = &first.cluster;
     if !matches!(
         selection,
@@ -125,13 +125,13 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             if !request.dry_run {
                 Box::pin(pending::record_comparison(&session.kubernetes, &pending)).await;
             }
-            let unknown = pending::unknown(&pending, &cluster.reference);
-            return Ok(without_run(request, show, cluster, nothing, unknown));
+            let unknown = pending::unknown_change_warning(&pending, &cluster.reference);
+            return Ok(finish_without_run(request, show, cluster, nothing, unknown));
         }
         Selection::Relabel(relabeling) => {
             pause_to_end(cluster, &first.user, request.change.run.end_pause)?;
             return Ok(if request.dry_run {
-                planned(
+                report_plan(
                     request,
                     in_place::plan(cluster, &relabeling),
                     Vec::new(),
@@ -197,27 +197,28 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
         invoker: invoker(request, &user),
     };
-    let mut evaluation = Box::pin(checks.evaluate(observed, &mut record, patience(session))).await;
+    let mut evaluation =
+        Box::pin(checks.evaluate(observed, &mut record, retry_duration(session))).await;
     // After a hand-over, the operator replaces the pods.
     if request.driver_change == DriverChange::ToOperator {
         evaluation.trial = None;
     }
     let trial = Box::pin(checks.plan_trial(&record, &mut evaluation)).await;
-    let mut plan = plan(request, session, &record, &evaluation);
+    let mut plan = build_plan(request, session, &record, &evaluation);
     let (mut survey, findings) = (evaluation.survey, evaluation.findings);
     add_first_steps(
         &mut plan,
         request,
         trial.as_ref().filter(|it| it.earlier(session).is_none()),
     );
-    let refused = refused(request, session, &plan, &findings)?;
+    let refused = preflight_error(request, session, &plan, &findings)?;
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
     if let Some(nothing) = otherwise
         && (refused.is_some() || !has_consent)
         && lacks_only_flags(&findings, session.nodes.token_source().is_some())
     {
-        let unapplied = unapplied(request, session, &plan, &findings);
-        return Ok(without_run(
+        let unapplied = unapplied_config_warning(request, session, &plan, &findings);
+        return Ok(finish_without_run(
             request,
             show,
             &cluster,
@@ -229,7 +230,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         if refused.is_none() {
             show.suggestions.own = None;
         }
-        return Ok(planned(request, plan, findings, refused));
+        return Ok(report_plan(request, plan, findings, refused));
     }
     emit_findings(events, session, &findings, &plan).await;
     if let Some(error) = refused {
@@ -238,9 +239,10 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     }
     // Finish printing the findings and the plan before the prompt appears.
     show.settle();
-    if consent(request, session, &mut record, resumed, &survey.observed).await? == Consent::Declined
+    if ask_for_consent(request, session, &mut record, resumed, &survey.observed).await?
+        == Consent::Declined
     {
-        return Ok(declined(show));
+        return Ok(report_declined(show));
     }
     let confirmed = Confirmed {
         request,
@@ -250,7 +252,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         events,
     };
     if let Some(end) =
-        Box::pin(confirmed.check(trial.as_ref(), &mut survey, findings, show)).await?
+        Box::pin(confirmed.run_last_checks(trial.as_ref(), &mut survey, findings, show)).await?
     {
         return Ok(end);
     }
@@ -264,7 +266,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     })))
 }
 
-fn declined(show: &mut Show) -> Prepared {
+fn report_declined(show: &mut Show) -> Prepared {
     show.result.message = Some("declined; nothing was changed".to_owned());
     Prepared::Over(ExitCode::Declined)
 }
@@ -280,7 +282,7 @@ struct Confirmed<'a, T, C> {
 
 impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
     /// Runs the checks that needed the confirmation. Returns `None` if the run may start.
-    async fn check(
+    async fn run_last_checks(
         &self,
         trial: Option<&Planned<'_, C>>,
         survey: &mut Survey,
@@ -298,11 +300,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
         session.kubernetes.kube.allow_account_creation();
         let (mut later, mut falls_short) = (Vec::new(), false);
         if survey.login_deferred {
-            later = Box::pin(checks.after_login(record, survey)).await;
+            later = Box::pin(checks.evaluate_after_login(record, survey)).await;
         }
         let run = (record, &survey.observed);
         if refusal(&later).is_none() {
-            let tried = Box::pin(last_checks::run(
+            let tried = Box::pin(last_checks::run_trial_and_seal_test(
                 session,
                 trial,
                 run,
@@ -313,16 +315,16 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
             finding::update(&mut later, tried.findings);
         }
         if refusal(&later).is_none() {
-            report_later(events, session, show, &findings, later.clone()).await;
+            report_late_findings(events, session, show, &findings, later.clone()).await;
             if falls_short && checks.invoker.asked {
                 show.settle();
                 session.forget_token().await;
                 if trial::consent_without(request.screen, false).await? == Consent::Declined {
-                    return Ok(Some(declined(show)));
+                    return Ok(Some(report_declined(show)));
                 }
             }
             if !checks.resumed && (trial.is_some() || checks.invoker.asked) {
-                later.extend(Box::pin(last_checks::outdated_plan(session, run)).await);
+                later.extend(Box::pin(last_checks::check_plan_is_current(session, run)).await);
             }
         }
         let Some(error) = refusal(&later) else {
@@ -349,19 +351,19 @@ fn apply_flags<T: Transport, C: Clock + 'static>(
         record,
         &cluster.reference,
     )?;
-    let intent = intent(request, cluster, record);
+    let intent = build_intent(request, cluster, record);
     let overwrites = request.change.run.force;
     if overwrites {
         session.nodes.allow_overwriting();
     }
-    with_flags(record, &intent, (resumed, overwrites), observed, now);
+    apply_to_record(record, &intent, (resumed, overwrites), observed, now);
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }
     Ok(intent)
 }
 
-fn only_pause(
+fn prepare_end_of_pause(
     request: &Request,
     show: &mut Show,
     cluster: &Cluster,
@@ -406,7 +408,7 @@ fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) -> Pre
 }
 
 /// Reports the warnings of the checks that ran after the confirmation, and what a trial has shown.
-async fn report_later<T, C: Clock>(
+async fn report_late_findings<T, C: Clock>(
     events: &Events,
     session: &Session<T, C>,
     show: &mut Show,
@@ -450,7 +452,7 @@ fn add_first_steps<C: Clock + Clone + 'static>(
 ///
 /// If the servers' CA is missing and there is no run to check, fails with the CA error. If there is
 /// a run, that error is reported after preflight instead, together with the other failed checks.
-async fn select<T, C: Clock + 'static>(
+async fn select_action<T, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
     first: &FirstObservation,
@@ -479,7 +481,7 @@ async fn select<T, C: Clock + 'static>(
 
 /// How long preflight retries. It does not retry if a flag is missing, because waiting cannot fix
 /// that.
-fn patience<T, C>(session: &Session<T, C>) -> Duration {
+fn retry_duration<T, C>(session: &Session<T, C>) -> Duration {
     if session.missing_flags.is_empty() {
         PATIENCE
     } else {
@@ -487,7 +489,7 @@ fn patience<T, C>(session: &Session<T, C>) -> Duration {
     }
 }
 
-fn plan<T, C>(
+fn build_plan<T, C>(
     request: &Request,
     session: &Session<T, C>,
     record: &RunRecord,
@@ -517,7 +519,7 @@ fn plan<T, C>(
 
 /// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
 /// because no flag can waive it.
-fn refused<T, C>(
+fn preflight_error<T, C>(
     request: &Request,
     session: &Session<T, C>,
     plan: &Plan,
@@ -528,19 +530,21 @@ fn refused<T, C>(
         .iter()
         .filter_map(|it| it.split(' ').next())
         .collect();
-    let typed = missing.iter().fold(pinned(request, plan), Typed::with);
+    let typed = missing
+        .iter()
+        .fold(command_with_version(request, plan), Typed::with);
     let complete = Vec::from_iter((!missing.is_empty()).then(|| {
         let description = format!("The complete command, with {}", names.join(", "));
         NextStep::run(description, typed.again(&plan.cluster))
     }));
     match &session.no_trust {
-        Some(error) => Err(without_trust(error.repeated(), findings, complete)),
+        Some(error) => Err(extend_ca_error(error.repeated(), findings, complete)),
         None => Ok(refusal_with(findings, complete)),
     }
 }
 
 /// The user's command with the plan's version, so that it cannot apply another one when it is pasted.
-fn pinned(request: &Request, plan: &Plan) -> Typed {
+fn command_with_version(request: &Request, plan: &Plan) -> Typed {
     let typed = request.typed.clone();
     match request.goal {
         Goal::To { .. } | Goal::Colours(ColourGoal::Declared { .. }) => {
@@ -564,7 +568,7 @@ fn missing_flags<'a, T, C>(session: &Session<T, C>, findings: &'a [Finding]) -> 
 
 /// The warning and the steps for a configuration that this command cannot apply. Pipelines that were
 /// written for an earlier release must not fail for that.
-fn unapplied<T, C>(
+fn unapplied_config_warning<T, C>(
     request: &Request,
     session: &Session<T, C>,
     plan: &Plan,
@@ -596,7 +600,7 @@ fn unapplied<T, C>(
     )
 }
 
-fn without_run(
+fn finish_without_run(
     request: &Request,
     show: &mut Show,
     cluster: &Cluster,
@@ -618,7 +622,7 @@ fn without_run(
         show.result.advise(steps);
     }
     match choice {
-        RunChoice::EndPause(pause) => return only_pause(request, show, cluster, pause),
+        RunChoice::EndPause(pause) => return prepare_end_of_pause(request, show, cluster, pause),
         RunChoice::Nothing(why) => show.result.message = Some(why),
         RunChoice::Run { .. } => {}
     }
@@ -627,7 +631,7 @@ fn without_run(
 
 /// Collects the request's options and the run's target version into an `Intent`, which preflight
 /// checks.
-fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
+fn build_intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     Intent {
         cluster: cluster.reference.clone(),
         version: record.target.version.clone(),
@@ -660,14 +664,14 @@ async fn emit_findings<T, C: Clock>(
     }
 }
 
-fn planned(
+fn report_plan(
     request: &Request,
     plan: Plan,
     findings: Vec<Finding>,
     refused: Option<Error>,
 ) -> Prepared {
     let code = refused.as_ref().map_or(ExitCode::Ok, Error::exit_code);
-    let next = pinned(request, &plan)
+    let next = command_with_version(request, &plan)
         .without("--dry-run")
         .again(&plan.cluster);
     let plan = refused.is_none().then_some(plan);
