@@ -159,7 +159,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         None => "To finish the upgrade",
     };
     let resume = match cluster.run {
-        Fact::Known(None) => declared::finishing(cluster, observed),
+        Fact::Known(None) => declared::command_to_finish(cluster, observed),
         _ => run.resume_command(&cluster.reference),
     };
     let resume = NextStep::run(description, resume.args(snapshot_flag(run, beginning)));

@@ -27,7 +27,7 @@ use crate::{
 
 /// The next step to take the lock, write the record and pause the operator. Returns `None` once all
 /// three are in place.
-pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     let stored = match stored_run(run, cluster) {
         Ok(stored) => stored,
@@ -237,7 +237,7 @@ fn is_locked_by(run: &RunRecord, cluster: &Cluster) -> bool {
 /// Waits until the paused operator has stopped working. Returns `None` once it has no active Job,
 /// and the OpenBaoCluster and StatefulSets have been unchanged for long enough. That time is longer
 /// if the operator has not acknowledged the pause.
-pub(crate) fn quiet(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(crate) fn wait_for_idle_operator(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if world.history.operator_quiet {
         return None;
     }

@@ -220,7 +220,7 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// The next step while this process has the operator unpaused: wait for the rendered template,
 /// record its image, and pause the operator again. If a StatefulSet's update strategy would let
 /// Kubernetes replace a pod, pause the operator at once.
-pub(crate) fn meanwhile(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(crate) fn while_unpaused(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let pause = pause_again(world)?;
     let mut pools = pools(world.observed).map(|(_, workload)| workload);
     let is_held = |it: &Workload| it.strategy == UpdateStrategy::OnDelete || is_partitioned(it);

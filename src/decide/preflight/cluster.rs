@@ -18,7 +18,7 @@ fn take_over(preflight: &Preflight<'_>, cluster: &Cluster) -> [NextStep; 2] {
     [
         NextStep::run(
             "Wait for the operator, or pause it and continue its upgrade",
-            declared::finishing(cluster, &preflight.survey.observed),
+            declared::command_to_finish(cluster, &preflight.survey.observed),
         ),
         NextStep::run(
             "To see why the upgrade is stuck and how to roll back",
@@ -232,7 +232,7 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         .steps([if lock.may_be_taken_over() {
             NextStep::run(
                 "Wait for the operation to finish. If the operator is stuck, take over",
-                declared::finishing(cluster, &preflight.survey.observed),
+                declared::command_to_finish(cluster, &preflight.survey.observed),
             )
         } else {
             NextStep::note(

@@ -265,7 +265,7 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         .steps(preflight.survey.observed.cluster.known().map(|it| {
             NextStep::run(
                 "To finish it with baoctl instead",
-                declared::finishing(it, &preflight.survey.observed),
+                declared::command_to_finish(it, &preflight.survey.observed),
             )
         }))
     }

@@ -45,7 +45,9 @@ pub(crate) fn obstacle(
     match choose_with(goal, driver_change, beginning) {
         Ok(RunChoice::Run { run, .. }) => {
             let newest = must_stay_on(&run, beginning, newer_leader)?;
-            Some(Obstacle::Direction(vec![return_to(newest, beginning)]))
+            Some(Obstacle::Direction(vec![step_to_return_to(
+                newest, beginning,
+            )]))
         }
         Ok(_) => None,
         Err(refusal) => {
@@ -72,10 +74,10 @@ fn must_stay_on<'a>(
     }
 }
 
-fn return_to(version: Option<&Version>, beginning: &Beginning<'_>) -> NextStep {
+fn step_to_return_to(version: Option<&Version>, beginning: &Beginning<'_>) -> NextStep {
     let name = version.map_or_else(|| "VERSION".to_owned(), ToString::to_string);
     if beginning.cluster.platform().has_user_template() {
-        let mut step = beginning.change_to(name);
+        let mut step = beginning.step_to_change_image(name);
         step.description
             .insert_str(0, "Do not downgrade the servers. ");
         return step;

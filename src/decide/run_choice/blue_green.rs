@@ -6,9 +6,9 @@ use super::{
     choice::RunChoice,
     goal::{ColourGoal, ColourOptions},
     new_run::{Beginning, upgrade_subcommand},
-    refusal::{Refusal, of_other_strategy, unfinished_run},
-    roll_forward::turned_forward,
-    rollback::{rolled_back, turned_back},
+    refusal::{Refusal, unfinished_run, wrong_strategy},
+    roll_forward::reverse_rollback,
+    rollback::{retarget_to_original, rolling_rollback_record},
 };
 use crate::{
     decide::diagnosis::{obstacles::obstacles, restore_path::Downgrade},
@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// Chooses the run for a blue/green goal. `stored` is the unfinished run, if there is one.
-pub(super) fn chosen(
+pub(super) fn choose_run(
     goal: &ColourGoal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
@@ -33,7 +33,7 @@ pub(super) fn chosen(
     if let ColourGoal::Declared { image, options } = goal {
         let version = beginning.declared_version(stored)?;
         let goal = ColourGoal::upgrade(Some(version), image.clone(), *options);
-        return Ok(chosen(&goal, stored, beginning)?.or_end_pause(beginning));
+        return Ok(choose_run(&goal, stored, beginning)?.or_end_pause(beginning));
     }
     let Some(run) = stored else {
         return match goal {
@@ -41,7 +41,7 @@ pub(super) fn chosen(
                 version,
                 image,
                 options,
-            } => begun(version, image.as_deref(), *options, beginning),
+            } => begin_run(version, image.as_deref(), *options, beginning),
             ColourGoal::Rollback if beginning.cluster.status.operation_lock.is_none() => {
                 Err(super::refusal::nothing_to_roll_back(
                     &beginning.cluster.reference,
@@ -51,18 +51,18 @@ pub(super) fn chosen(
             _ => Err(no_unfinished_run(beginning.cluster)),
         };
     };
-    continued(goal, run, beginning)
+    continue_run(goal, run, beginning)
 }
 
 /// Applies the goal to the unfinished run.
-fn continued(
+fn continue_run(
     goal: &ColourGoal,
     run: &RunRecord,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
     let forward = match goal {
-        ColourGoal::To { version, .. } => turned_forward(run, version, beginning),
+        ColourGoal::To { version, .. } => reverse_rollback(run, version, beginning),
         _ => None,
     };
     let run = forward.as_ref().unwrap_or(run);
@@ -72,7 +72,7 @@ fn continued(
             ColourGoal::Rollback if run.is_restart() => Err(unfinished_run(run, reference)),
             // Preflight refuses the rollback if the upgrade has passed its point of no return.
             ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
-            ColourGoal::Rollback => Ok(RunChoice::resumed(rolled_back(
+            ColourGoal::Rollback => Ok(RunChoice::resumed(rolling_rollback_record(
                 run,
                 None,
                 beginning.cluster,
@@ -84,7 +84,7 @@ fn continued(
                     .run("To roll it back", beginning.command("upgrade rollback"))
                     .run("To finish it", beginning.command("resume")))
             }
-            _ => Err(of_other_strategy(run, reference)),
+            _ => Err(wrong_strategy(run, reference)),
         };
     };
     let with = |until: Until, options: Option<ColourOptions>| {
@@ -100,7 +100,7 @@ fn continued(
         });
         RunChoice::resumed(changed)
     };
-    if !back && let Some(refusal) = behind_the_gate(goal, (beginning, colours)) {
+    if !back && let Some(refusal) = refuse_stop_after_promotion(goal, (beginning, colours)) {
         return Err(refusal);
     }
     match goal {
@@ -133,7 +133,7 @@ fn continued(
             .run("To finish it", beginning.command("resume")))
         }
         ColourGoal::Abort | ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
-        ColourGoal::Abort | ColourGoal::Rollback if is_going(beginning, colours) => {
+        ColourGoal::Abort | ColourGoal::Rollback if is_removing_blue(beginning, colours) => {
             Err(Refusal::new(
                 "a rollback is no longer possible, because the removal of blue has started",
             )
@@ -147,7 +147,9 @@ fn continued(
                 beginning.command("upgrade rollback"),
             ))
         }
-        ColourGoal::Abort | ColourGoal::Rollback => Ok(RunChoice::resumed(turned_back(run, None))),
+        ColourGoal::Abort | ColourGoal::Rollback => {
+            Ok(RunChoice::resumed(retarget_to_original(run, None)))
+        }
     }
 }
 
@@ -178,13 +180,13 @@ pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
 }
 
 /// Whether the removal of blue has begun.
-fn is_going(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
+fn is_removing_blue(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
     let status = beginning.cluster.status.blue_green.as_ref();
     status.is_some_and(|status| status.removes_blue(&colours.green))
 }
 
 /// Refuses a request to stop before promotion if promotion has already started.
-fn behind_the_gate(
+fn refuse_stop_after_promotion(
     goal: &ColourGoal,
     (beginning, colours): (&Beginning<'_>, &BlueGreenRun),
 ) -> Option<Refusal> {
@@ -196,7 +198,7 @@ fn behind_the_gate(
     (until == Some(Until::Ready) && is_promoting(beginning)).then(|| {
         let why = "green's promotion has already started, so the run cannot stop before it";
         let refusal = Refusal::new(why).run("To continue", beginning.command("resume"));
-        if is_going(beginning, colours) {
+        if is_removing_blue(beginning, colours) {
             return refusal;
         }
         refusal.run("To roll back", beginning.command("upgrade rollback"))
@@ -233,7 +235,7 @@ pub(crate) fn has_votes(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bo
     votes || begun
 }
 
-fn begun(
+fn begin_run(
     version: &Version,
     image: Option<&str>,
     options: ColourOptions,
@@ -250,12 +252,16 @@ fn begun(
             Command::baoctl("upgrade rolling", &cluster.reference).flag("--to", version),
         ));
     }
-    let Some(from) = beginning.leaves(version, image)? else {
-        return RunChoice::there_already(beginning, version, beginning.name_image(version));
+    let Some(from) = beginning.starting_version(version, image)? else {
+        return RunChoice::nothing_to_upgrade(
+            beginning,
+            version,
+            beginning.step_to_pass_image(version),
+        );
     };
     let image = beginning.image(image, &from, version);
     let green = Revision::of(&version.to_string(), &image, cluster.spec.replicas);
-    let colours = planned(green, options, cluster)?;
+    let colours = plan_blue_green(green, options, cluster)?;
     if colours.green == colours.blue {
         return Err(refused(format!(
             "green would have the same name as blue ({}), because the version, image and replicas \
@@ -272,7 +278,7 @@ fn begun(
 }
 
 /// The blue/green part of a new run record, from the flags and the OpenBaoCluster.
-pub(super) fn planned(
+pub(super) fn plan_blue_green(
     green: Revision,
     options: ColourOptions,
     cluster: &Cluster,
@@ -330,7 +336,7 @@ mod tests {
                 ..BlueGreenStatus::default()
             });
             let until = Until::Ready;
-            chosen(
+            choose_run(
                 &ColourGoal::Promote { until },
                 Some(&run),
                 &world.beginning(),

@@ -1,8 +1,8 @@
 //! Chooses the run on a Helm chart cluster.
 
 use super::{
-    Beginning, ColourGoal, Goal, Refusal, RunChoice, refusal::remove_record, restart, set_image,
-    template, unfinished,
+    Beginning, ColourGoal, Goal, Refusal, RunChoice, refusal::remove_record_command, restart,
+    set_image, template, unfinished,
 };
 use crate::{
     decide::{
@@ -17,13 +17,13 @@ use crate::{
 
 /// Refuses a run record that belongs to another cluster, and `--take-over` on a command that can
 /// start a run.
-pub(super) fn check(
+pub(super) fn validate_request(
     goal: &Goal,
     driver_change: DriverChange,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<(), Refusal> {
-    if let Some(refusal) = stored.and_then(|run| of_another_cluster(run, beginning)) {
+    if let Some(refusal) = stored.and_then(|run| refuse_foreign_run(run, beginning)) {
         return Err(refusal);
     }
     if driver_change.takes_over() && goal.may_begin() {
@@ -36,16 +36,17 @@ pub(super) fn check(
     Ok(())
 }
 
-pub(super) fn chosen(
+pub(super) fn choose_run(
     goal: &Goal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
     match (goal, stored) {
-        (Goal::Colours(goal), _) => Err(needs_operator(goal, stored, beginning)),
+        (Goal::Colours(goal), _) => Err(refuse_operator_command(goal, stored, beginning)),
         (Goal::To { version, image }, _) => {
-            let choice = template::chosen(version.as_ref(), image.as_deref(), stored, beginning)?;
+            let choice =
+                template::choose_run(version.as_ref(), image.as_deref(), stored, beginning)?;
             // A sync that changes no pod must still end the hold that its first hook set.
             let is_held = beginning
                 .observed
@@ -59,11 +60,11 @@ pub(super) fn chosen(
             })
         }
         (Goal::SetImage { version, image }, _) => {
-            set_image::chosen(version, image.as_deref(), stored, beginning)
+            set_image::choose_run(version, image.as_deref(), stored, beginning)
         }
         (Goal::Restart, None) => new_restart(beginning),
         (Goal::Restart, Some(run)) => {
-            restart::require(run, reference)?;
+            restart::refuse_during_upgrade(run, reference)?;
             if has_become_an_upgrade(run, beginning) {
                 let why = format!(
                     "the template of {reference} has changed since the restart started, so \
@@ -72,7 +73,7 @@ pub(super) fn chosen(
                 let resume = Command::baoctl("resume", reference);
                 return Err(Refusal::new(why).run("To apply the current template", resume));
             }
-            template::chosen(None, None, stored, beginning)
+            template::choose_run(None, None, stored, beginning)
         }
         (
             Goal::Resume {
@@ -80,12 +81,12 @@ pub(super) fn chosen(
                 end_pause,
             },
             None,
-        ) => unfinished::chosen(*driver_change, *end_pause, None, beginning),
+        ) => unfinished::choose_run(*driver_change, *end_pause, None, beginning),
         (Goal::Resume { driver_change, .. }, Some(run)) if *driver_change != DriverChange::None => {
             let why = "this cluster has no operator to take the upgrade from or hand it to";
             Err(Refusal::new(why).run("To finish it", run.resume_command(reference)))
         }
-        (Goal::Resume { .. }, Some(_)) => template::chosen(None, None, stored, beginning),
+        (Goal::Resume { .. }, Some(_)) => template::choose_run(None, None, stored, beginning),
     }
 }
 
@@ -98,7 +99,7 @@ pub(super) fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusa
     // only taken from the image's tag.
     let observed = beginning.observed;
     let reported = observed.nodes.values().find_map(NodeView::version);
-    let mut run = restart::begun(beginning, reported, apply)?;
+    let mut run = restart::new_record(beginning, reported, apply)?;
     run.target.revision = observed.voters.known().map(|it| it.update_revision.clone());
     run.superseded = None;
     Ok(RunChoice::new_run(run))
@@ -118,7 +119,7 @@ fn has_become_an_upgrade(run: &RunRecord, beginning: &Beginning<'_>) -> bool {
 /// and leader history do not apply to this cluster.
 ///
 /// The record is not discarded automatically, because the servers may only have lost their volumes.
-fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refusal> {
+fn refuse_foreign_run(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refusal> {
     let cluster = beginning.cluster;
     if cluster.uid == run.target.cluster_uid {
         return None;
@@ -138,11 +139,11 @@ fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refu
     );
     Some(Refusal::new(why).run(
         "If you reinstalled the cluster on purpose, discard that run",
-        remove_record(cluster),
+        remove_record_command(cluster),
     ))
 }
 
-fn is_at_its_template(beginning: &Beginning<'_>) -> bool {
+fn all_pods_match_template(beginning: &Beginning<'_>) -> bool {
     let voters = beginning.observed.voters.known();
     voters.is_some_and(|set| {
         set.pods
@@ -152,7 +153,7 @@ fn is_at_its_template(beginning: &Beginning<'_>) -> bool {
 }
 
 /// Refuses a command that needs the operator, and suggests the Helm chart equivalent.
-fn needs_operator(
+fn refuse_operator_command(
     goal: &ColourGoal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
@@ -186,7 +187,7 @@ fn needs_operator(
         )]),
         None if stored.is_none()
             && matches!(goal, ColourGoal::Rollback)
-            && is_at_its_template(beginning) =>
+            && all_pods_match_template(beginning) =>
         {
             super::refusal::nothing_to_roll_back(cluster, Downgrade::of(false, beginning.observed))
         }

@@ -28,7 +28,7 @@ pub enum RunChoice {
 impl RunChoice {
     /// Returns the result for a cluster with no pending change. This is normally `Nothing`. If a
     /// server reports a version other than `version`, it is a refusal that suggests `remedy`.
-    pub(super) fn there_already(
+    pub(super) fn nothing_to_upgrade(
         beginning: &Beginning<'_>,
         version: &Version,
         remedy: NextStep,
@@ -50,7 +50,7 @@ impl RunChoice {
     }
 
     /// Marks the run as new, because its record was built from the cluster and is not stored yet.
-    pub(super) fn unrecorded(self) -> Self {
+    pub(super) fn into_new_run(self) -> Self {
         match self {
             Self::Run { run, .. } => Self::Run {
                 run,

@@ -37,7 +37,7 @@ pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> 
     if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
         return Some(Stage::Started);
     }
-    differs(cluster, observed).then_some(Stage::Declared)
+    spec_has_other_target(cluster, observed).then_some(Stage::Declared)
 }
 
 /// A baoctl command, with the flags that it needs if the upgrade has no run record.
@@ -69,7 +69,7 @@ pub(crate) fn corrected_image(cluster: &Cluster, observed: &Observation) -> Opti
 }
 
 /// The command that finishes the operator's upgrade.
-pub(crate) fn finishing(cluster: &Cluster, observed: &Observation) -> Command {
+pub(crate) fn command_to_finish(cluster: &Cluster, observed: &Observation) -> Command {
     let start = |subcommand| {
         Command::baoctl(subcommand, &cluster.reference)
             .arg("--take-over")
@@ -101,7 +101,7 @@ pub(super) fn is_same_image(running: &str, declared: &str) -> bool {
 }
 
 /// Whether the spec names another version or image than the one that runs.
-pub(super) fn differs(cluster: &Cluster, observed: &Observation) -> bool {
+pub(super) fn spec_has_other_target(cluster: &Cluster, observed: &Observation) -> bool {
     let Some(current) = cluster.status.current_version.as_deref() else {
         return false;
     };
@@ -128,12 +128,13 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
 }
 
 /// Returns `spec.image` if the spec declares an upgrade to `version` that is not finished.
-pub(super) fn image(
+pub(super) fn pending_image(
     cluster: &Cluster,
     observed: &Observation,
     version: &Version,
 ) -> Option<String> {
-    let is_declared = is(&cluster.spec.version, version) && differs(cluster, observed);
+    let is_declared =
+        is(&cluster.spec.version, version) && spec_has_other_target(cluster, observed);
     if is_declared {
         cluster.spec.image.clone()
     } else {

@@ -90,48 +90,51 @@ pub(crate) fn choose_on_any_storage(
             return Err(
                 Refusal::new(format!("the run record cannot be read: {why}"))
                     .hint("If a newer baoctl started the run, resume it with that version")
-                    .run("To discard the record", refusal::remove_record(cluster)),
+                    .run(
+                        "To discard the record",
+                        refusal::remove_record_command(cluster),
+                    ),
             );
         }
     };
     if cluster.platform() == Platform::Chart {
-        chart::check(goal, driver_change, stored, beginning)?;
-        return Ok(chart::chosen(goal, stored, beginning)?.with_waivers_that_apply(stored));
+        chart::validate_request(goal, driver_change, stored, beginning)?;
+        return Ok(chart::choose_run(goal, stored, beginning)?.with_waivers_that_apply(stored));
     }
     match declared::stage(cluster, beginning.observed) {
         Some(_) if driver_change.takes_over() => {
             let mut run = take_over::record(beginning)?;
             run.cr_only = driver_change == DriverChange::FromOperatorLater;
-            Ok(for_goal(goal, Some(&run), beginning)?.unrecorded())
+            Ok(choose_under_operator(goal, Some(&run), beginning)?.into_new_run())
         }
         Some(_) => match goal {
             Goal::Colours(ColourGoal::Promote { .. }) if cluster.spec.blue_green => {
-                Err(take_over::required(beginning, "upgrade promote"))
+                Err(take_over::refuse_without_flag(beginning, "upgrade promote"))
             }
             Goal::Colours(ColourGoal::Abort) if cluster.spec.blue_green => {
-                Err(take_over::required(beginning, "upgrade abort"))
+                Err(take_over::refuse_without_flag(beginning, "upgrade abort"))
             }
-            Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => {
-                Err(take_over::required(beginning, "upgrade rollback"))
-            }
-            _ => for_goal(goal, None, beginning),
+            Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => Err(
+                take_over::refuse_without_flag(beginning, "upgrade rollback"),
+            ),
+            _ => choose_under_operator(goal, None, beginning),
         },
-        None => for_goal(goal, stored, beginning),
+        None => choose_under_operator(goal, stored, beginning),
     }
 }
 
 /// Applies the goal to an operator cluster and its unfinished run, if there is one.
-fn for_goal(
+fn choose_under_operator(
     goal: &Goal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
     let choice = match (
-        &target_image::in_current_variant(goal, beginning.cluster),
+        &target_image::with_vendor_suffix(goal, beginning.cluster),
         stored,
     ) {
-        (Goal::Colours(goal), _) => blue_green::chosen(goal, stored, beginning)?,
+        (Goal::Colours(goal), _) => blue_green::choose_run(goal, stored, beginning)?,
         (
             Goal::To {
                 version: None,
@@ -145,7 +148,7 @@ fn for_goal(
                 .as_ref()
                 .and(beginning.cluster.spec.image.as_deref());
             let version = corrected.map_or_else(|| beginning.declared_version(stored), Ok)?;
-            rolling::chosen(
+            rolling::choose_run(
                 &version,
                 image.as_deref().or(declared_image),
                 stored,
@@ -159,7 +162,7 @@ fn for_goal(
                 image,
             },
             _,
-        ) => rolling::chosen(version, image.as_deref(), stored, beginning)?,
+        ) => rolling::choose_run(version, image.as_deref(), stored, beginning)?,
         (Goal::SetImage { .. }, _) => {
             let why = "--set-image applies to Helm chart clusters only";
             let hint = "Omit the flag. On operator clusters, --to and --image always set the image";
@@ -168,11 +171,11 @@ fn for_goal(
         (Goal::Restart, None) => {
             let status = Command::baoctl("status", reference);
             let status = NextStep::run("To see the operator's progress", status);
-            RunChoice::new_run(restart::begun(beginning, None, status)?)
+            RunChoice::new_run(restart::new_record(beginning, None, status)?)
         }
         (Goal::Restart, Some(run)) => {
-            restart::require(run, reference)?;
-            unfinished::chosen(DriverChange::None, false, stored, beginning)?
+            restart::refuse_during_upgrade(run, reference)?;
+            unfinished::choose_run(DriverChange::None, false, stored, beginning)?
         }
         (
             Goal::Resume {
@@ -180,7 +183,7 @@ fn for_goal(
                 end_pause,
             },
             _,
-        ) => unfinished::chosen(*driver_change, *end_pause, stored, beginning)?,
+        ) => unfinished::choose_run(*driver_change, *end_pause, stored, beginning)?,
     };
     Ok(choice.with_waivers_that_apply(stored))
 }

@@ -4,8 +4,8 @@ use jiff::Timestamp;
 
 use super::{
     declared,
-    refusal::{Refusal, parse},
-    target_image::{derive, old_image},
+    refusal::{Refusal, parse_version},
+    target_image::{derive_from_current, old_image},
 };
 use crate::{
     decide::{facts::image_version, operator::at_rest::at_rest_with},
@@ -44,14 +44,14 @@ impl Beginning<'_> {
 
     /// The next step that tells the user to change the image in the tool that manages a Helm chart
     /// cluster's template.
-    pub(super) fn change_to(&self, target: impl std::fmt::Display) -> NextStep {
+    pub(super) fn step_to_change_image(&self, target: impl std::fmt::Display) -> NextStep {
         NextStep::run(
-            format!("{}, then run", self.image_change(target)),
+            format!("{}, then run", self.describe_image_change(target)),
             Command::baoctl("upgrade rolling", &self.cluster.reference),
         )
     }
 
-    pub(super) fn image_change(&self, target: impl std::fmt::Display) -> String {
+    pub(super) fn describe_image_change(&self, target: impl std::fmt::Display) -> String {
         match self.cluster.template_owner() {
             Some(owner) => {
                 format!("Change the image to {target} in your values for {owner}, and apply them")
@@ -61,7 +61,7 @@ impl Beginning<'_> {
     }
 
     /// The step that upgrades an operator cluster with an image that the user names.
-    pub(super) fn name_image(&self, version: &Version) -> NextStep {
+    pub(super) fn step_to_pass_image(&self, version: &Version) -> NextStep {
         let command = Command::baoctl(upgrade_subcommand(self.cluster), &self.cluster.reference);
         NextStep::run(
             format!("Replace IMAGE with an image that contains {version}, and run"),
@@ -74,7 +74,7 @@ impl Beginning<'_> {
         let current = current.ok_or_else(|| {
             Refusal::new("status.currentVersion is empty, so the running version is unknown")
         })?;
-        parse("status.currentVersion", current)
+        parse_version("status.currentVersion", current)
     }
 
     /// Returns the target of a command without `--to`: the unfinished run's target if there is one,
@@ -83,7 +83,7 @@ impl Beginning<'_> {
     pub(super) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
         match stored {
             Some(run) => Ok(run.target.version.clone()),
-            None => parse("spec.version", &self.cluster.spec.version),
+            None => parse_version("spec.version", &self.cluster.spec.version),
         }
     }
 
@@ -91,14 +91,15 @@ impl Beginning<'_> {
     /// from the current image. Empty if there is none.
     pub(super) fn image(&self, given: Option<&str>, from: &Version, version: &Version) -> String {
         let image = given.map(ToOwned::to_owned);
-        let image = image.or_else(|| declared::image(self.cluster, self.observed, version));
-        let image = image.or_else(|| derive(self.cluster, self.observed, from, version));
+        let image = image.or_else(|| declared::pending_image(self.cluster, self.observed, version));
+        let image =
+            image.or_else(|| derive_from_current(self.cluster, self.observed, from, version));
         image.unwrap_or_default()
     }
 
     /// The version that the upgrade starts from. Returns `None` if no image is given, and the
     /// cluster is idle and already at the requested version.
-    pub(super) fn leaves(
+    pub(super) fn starting_version(
         &self,
         version: &Version,
         image: Option<&str>,

@@ -59,7 +59,7 @@ impl Refusal {
 }
 
 /// Refuses a command that does not match the unfinished run's kind: rolling, blue/green or restart.
-pub(super) fn of_other_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
+pub(super) fn wrong_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let strategy = if run.kind().changes_membership() {
         "blue/green"
     } else {
@@ -85,13 +85,13 @@ pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
 }
 
 /// Parses a version read from the cluster. `what` names its source for the error.
-pub(super) fn parse(what: &str, text: &str) -> Result<Version, Refusal> {
+pub(super) fn parse_version(what: &str, text: &str) -> Result<Version, Refusal> {
     let parsed = text.parse();
     parsed.map_err(|error| Refusal::new(format!("{what} cannot be read: {error}")))
 }
 
 /// The command that removes the run record.
-pub(super) fn remove_record(cluster: &Cluster) -> Command {
+pub(super) fn remove_record_command(cluster: &Cluster) -> Command {
     let name = &cluster.reference.name;
     let annotate = Command::kubectl(&cluster.reference.namespace, "annotate");
     let command = match cluster.chart {

@@ -2,7 +2,7 @@
 
 use super::{
     new_run::Beginning,
-    refusal::{Refusal, parse, unfinished_run},
+    refusal::{Refusal, parse_version, unfinished_run},
 };
 use crate::model::{
     cluster::Cluster,
@@ -16,7 +16,7 @@ use crate::model::{
 };
 
 /// Refuses `--restart` while an upgrade is unfinished.
-pub(super) fn require(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refusal> {
+pub(super) fn refuse_during_upgrade(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refusal> {
     if run.is_restart() {
         Ok(())
     } else {
@@ -27,7 +27,7 @@ pub(super) fn require(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refus
 /// Builds the record of a new restart. Every pod must match its template, because the restart would
 /// otherwise apply a change; `if_changed` is the next step to suggest if one does not. If `version`
 /// is given, it is used instead of the version in the status.
-pub(super) fn begun(
+pub(super) fn new_record(
     beginning: &Beginning<'_>,
     version: Option<&Version>,
     if_changed: NextStep,
@@ -36,7 +36,7 @@ pub(super) fn begun(
         cluster, observed, ..
     } = *beginning;
     let reference = &cluster.reference;
-    if let Some(why) = not_at_rest(cluster, observed) {
+    if let Some(why) = describe_unfinished_rollout(cluster, observed) {
         return Err(Refusal::new(why).steps([if_changed]));
     }
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
@@ -51,7 +51,7 @@ pub(super) fn begun(
     let told = observed.nodes.values().find_map(NodeView::version);
     let version = match (version, running.parse::<Version>(), told) {
         (Some(version), ..) | (_, Err(_), Some(version)) => version.clone(),
-        _ => parse("the running version", running)?,
+        _ => parse_version("the running version", running)?,
     };
     let image = cluster.spec.image.clone().or_else(|| voters.image.clone());
     let mut run = beginning.run(version.clone(), version, image.unwrap_or_default());
@@ -59,14 +59,16 @@ pub(super) fn begun(
         .image
         .clone()
         .filter(|image| *image != run.target.image);
-    run.restarts = pods(observed).map(|(_, pod)| pod.pod.uid.clone()).collect();
+    run.restarts = all_pods(observed)
+        .map(|(_, pod)| pod.pod.uid.clone())
+        .collect();
     if !run.is_restart() {
         return Err(Refusal::new(format!("{reference} has no pod to restart")));
     }
     Ok(run)
 }
 
-fn pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
+fn all_pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
     [Pool::ReadReplicas, Pool::Voters]
         .into_iter()
         .filter_map(|pool| observed.workload(pool))
@@ -74,7 +76,7 @@ fn pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
 }
 
 /// Describes the upgrade or rollout that is in progress or unfinished, if there is one.
-fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
+fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Option<String> {
     if let Some(upgrade) = &cluster.status.upgrade {
         let (from, to) = (&upgrade.from_version, &upgrade.target_version);
         return Some(format!(
@@ -88,7 +90,7 @@ fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
     let behind = |(workload, pod): &(&Workload, &Pod)| {
         !workload.is_observed() || pod.revision != workload.update_revision
     };
-    let (workload, pod) = pods(observed).find(behind)?;
+    let (workload, pod) = all_pods(observed).find(behind)?;
     Some(format!(
         "{} does not match the template of StatefulSet {}, so a restart would also apply that \
          change",
@@ -102,14 +104,14 @@ mod tests {
     use crate::decide::example::Example;
     use crate::decide::run_choice::{Goal, RunChoice, choose};
 
-    fn begun(world: &Example) -> Result<RunChoice, Refusal> {
+    fn new_record(world: &Example) -> Result<RunChoice, Refusal> {
         choose(&Goal::Restart, &world.beginning())
     }
 
     #[test]
     fn a_restart_covers_every_pod_and_keeps_the_version_and_image() {
         let world = Example::three("2.7.2");
-        let Ok(RunChoice::Run { run, resumed }) = begun(&world) else {
+        let Ok(RunChoice::Run { run, resumed }) = new_record(&world) else {
             panic!("no run");
         };
         assert!(!resumed);
@@ -123,7 +125,7 @@ mod tests {
     fn a_restart_uses_the_server_version_if_the_status_version_is_unknown() {
         let mut world = Example::three("2.7.2");
         world.cluster().status.current_version = Some("unknown".to_owned());
-        let Ok(RunChoice::Run { run, .. }) = begun(&world) else {
+        let Ok(RunChoice::Run { run, .. }) = new_record(&world) else {
             panic!("no run");
         };
         assert_eq!(run.target.version.to_string(), "2.7.2");
@@ -133,7 +135,7 @@ mod tests {
     fn a_restart_is_refused_if_a_pod_has_an_outdated_revision() {
         let mut world = Example::three("2.7.2");
         world.voters_mut().pods[1].revision = "older".to_owned();
-        let refusal = begun(&world).expect_err("a refusal");
+        let refusal = new_record(&world).expect_err("a refusal");
         assert!(refusal.message.contains("prod-1"), "{refusal:?}");
     }
 
@@ -142,7 +144,7 @@ mod tests {
         let mut world = Example::three("2.7.2");
         let mut other = Example::under_way("2.6.2", crate::model::intent::Order::LeaderLast);
         world.cluster().status.upgrade = other.cluster().status.upgrade.take();
-        let refusal = begun(&world).expect_err("a refusal");
+        let refusal = new_record(&world).expect_err("a refusal");
         assert!(refusal.message.contains("is unfinished"), "{refusal:?}");
     }
 }

@@ -1,6 +1,6 @@
 //! Turns a rollback that can no longer succeed back into the original upgrade.
 
-use super::{new_run::Beginning, target_image::derive};
+use super::{new_run::Beginning, target_image::derive_from_current};
 use crate::{
     decide::{facts::leadership, operator::rendering, safety::irreversible},
     model::{
@@ -12,7 +12,7 @@ use crate::{
 /// Retargets a rollback to `version`, the version that it was rolling back from. Returns `None` if
 /// the run is not a rollback from that version, or if nothing suggests that it is too late to roll
 /// back.
-pub(super) fn turned_forward(
+pub(super) fn reverse_rollback(
     run: &RunRecord,
     version: &Version,
     beginning: &Beginning<'_>,
@@ -70,7 +70,7 @@ fn abandoned_image(
         .filter(|pod| runs(&pod.pod.name));
     let mut images = [version, &run.from]
         .into_iter()
-        .filter_map(|present| derive(cluster, observed, present, version))
+        .filter_map(|present| derive_from_current(cluster, observed, present, version))
         .chain(theirs.filter_map(|pod| pod.image.clone()));
     // Green's name is a hash that includes its image. For a blue/green run, accept only an image
     // that reproduces the recorded name.

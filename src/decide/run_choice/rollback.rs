@@ -6,8 +6,12 @@ use crate::{
 };
 
 /// The rollback of a rolling upgrade.
-pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
-    let mut back = turned_back(run, image);
+pub(super) fn rolling_rollback_record(
+    run: &RunRecord,
+    image: Option<&str>,
+    cluster: &Cluster,
+) -> RunRecord {
+    let mut back = retarget_to_original(run, image);
     // If the operator refused to render the target's pod template, the upgrade may have bypassed it
     // with `--ignore-check operator.template`. Drop that waiver for the rollback: the operator does
     // render the old version's template, and an admission policy may require the image digest that
@@ -19,7 +23,7 @@ pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluste
 }
 
 /// The run, retargeted to its original version.
-pub(super) fn turned_back(run: &RunRecord, image: Option<&str>) -> RunRecord {
+pub(super) fn retarget_to_original(run: &RunRecord, image: Option<&str>) -> RunRecord {
     let mut changed = run.clone();
     changed.abandoned = Some(run.target.version.clone());
     changed.cr_only = false;

@@ -6,14 +6,14 @@ use super::{
     choice::RunChoice,
     declared,
     new_run::Beginning,
-    refusal::{Refusal, of_other_strategy, unfinished_run},
-    roll_forward::turned_forward,
-    rollback::rolled_back,
+    refusal::{Refusal, unfinished_run, wrong_strategy},
+    roll_forward::reverse_rollback,
+    rollback::rolling_rollback_record,
     target_image::swap_tag,
 };
 
 /// Continues the unfinished run if there is one, and otherwise creates a new run.
-pub(super) fn chosen(
+pub(super) fn choose_run(
     version: &Version,
     image: Option<&str>,
     stored: Option<&RunRecord>,
@@ -22,14 +22,18 @@ pub(super) fn chosen(
     let cluster = beginning.cluster;
     if let Some(run) = stored {
         return if run.kind().changes_membership() {
-            Err(of_other_strategy(run, &cluster.reference))
+            Err(wrong_strategy(run, &cluster.reference))
         } else {
-            let forward = turned_forward(run, version, beginning);
+            let forward = reverse_rollback(run, version, beginning);
             retarget(forward.as_ref().unwrap_or(run), version, image, beginning)
         };
     }
-    let Some(from) = beginning.leaves(version, image)? else {
-        return RunChoice::there_already(beginning, version, beginning.name_image(version));
+    let Some(from) = beginning.starting_version(version, image)? else {
+        return RunChoice::nothing_to_upgrade(
+            beginning,
+            version,
+            beginning.step_to_pass_image(version),
+        );
     };
     let image = beginning.image(image, &from, version);
     let run = beginning.run(from, version.clone(), image);
@@ -65,7 +69,9 @@ fn retarget(
         return Ok(RunChoice::resumed(changed));
     }
     if *version == run.from {
-        return Ok(RunChoice::resumed(rolled_back(run, image, cluster)));
+        return Ok(RunChoice::resumed(rolling_rollback_record(
+            run, image, cluster,
+        )));
     }
     let mut versions = beginning
         .observed
@@ -86,7 +92,7 @@ fn retarget(
         changed.cr_only = false;
         changed.target.version = version.clone();
         let derived = || swap_tag(run.from_image.as_deref()?, &run.from, version);
-        let declared = || declared::image(cluster, beginning.observed, version);
+        let declared = || declared::pending_image(cluster, beginning.observed, version);
         let image = image
             .map(ToOwned::to_owned)
             .or_else(declared)

@@ -5,7 +5,7 @@ use super::{
     choice::RunChoice,
     new_run::Beginning,
     refusal::{Refusal, unfinished_run},
-    target_image::derive,
+    target_image::derive_from_current,
     template,
 };
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Chooses the run, taking into account the template's owner and any unfinished run.
-pub(super) fn chosen(
+pub(super) fn choose_run(
     version: &Version,
     image: Option<&str>,
     stored: Option<&RunRecord>,
@@ -38,24 +38,24 @@ pub(super) fn chosen(
         );
         return Err(Refusal::new(why).hint(format!(
             "{}, then run this command without --set-image or --image",
-            beginning.image_change(version)
+            beginning.describe_image_change(version)
         )));
     }
-    let voters = template::voters(beginning)?;
+    let voters = template::observed_statefulset(beginning)?;
     if let Some(run) = stored.filter(|run| has_set_its_image(run, voters))
         && run.target.version == *version
         && image.is_none_or(|image| image == run.target.image)
     {
         return Ok(RunChoice::resumed(run.clone()));
     }
-    if let Some(run) = stored.filter(|run| is_overruled(run, voters)) {
-        return Err(overruled(run, voters, reference));
+    if let Some(run) = stored.filter(|run| has_foreign_image_change(run, voters)) {
+        return Err(refuse_foreign_image_change(run, voters, reference));
     }
     // If the current tag is not a version, no image can be derived and the user must specify one.
     let present = cluster.spec.version.parse::<Version>().ok();
     let image = image.map(ToOwned::to_owned).or_else(|| {
         let present = present.as_ref()?;
-        derive(cluster, beginning.observed, present, version)
+        derive_from_current(cluster, beginning.observed, present, version)
     });
     let before = || {
         let run = stored.filter(|run| run.from == *version)?;
@@ -63,15 +63,15 @@ pub(super) fn chosen(
     };
     let image = image.or_else(before).unwrap_or_default();
     if voters.image.as_ref() == Some(&image) {
-        return template::chosen(Some(version), None, stored, beginning);
+        return template::choose_run(Some(version), None, stored, beginning);
     }
-    let target = template::target(version.clone(), image, voters, beginning);
+    let target = template::pin_target(version.clone(), image, voters, beginning);
     let (mut run, resumed) = if let Some(run) = stored {
-        (template::aimed_at(run, target, beginning)?, true)
+        (template::retarget(run, target, beginning)?, true)
     } else {
-        let left = template::leaves(voters.pods.iter(), version, beginning)?;
+        let left = template::starting_version(voters.pods.iter(), version, beginning)?;
         let left = left.unwrap_or_else(|| (version.clone(), voters.image.clone()));
-        (template::begun(left, target, beginning), false)
+        (template::new_record(left, target, beginning), false)
     };
     run.template_image = Some(TemplateImage::Pending);
     Ok(RunChoice::Run {
@@ -82,13 +82,13 @@ pub(super) fn chosen(
 
 /// Whether another client has changed the template's image since the run stopped. A user or
 /// pipeline that repeats the same command may be unaware of that change.
-fn is_overruled(run: &RunRecord, voters: &Workload) -> bool {
+fn has_foreign_image_change(run: &RunRecord, voters: &Workload) -> bool {
     run.target.revision.as_ref() != Some(&voters.update_revision)
         && !run.target.is_image(voters.image.as_deref())
         && !has_set_its_image(run, voters)
 }
 
-fn overruled(run: &RunRecord, voters: &Workload, on: &ClusterRef) -> Refusal {
+fn refuse_foreign_image_change(run: &RunRecord, voters: &Workload, on: &ClusterRef) -> Refusal {
     let ClusterRef { namespace, name } = on;
     let who = voters.template_by.as_deref().unwrap_or("another client");
     let image = voters.image.as_deref().unwrap_or("nothing");

@@ -7,9 +7,9 @@ use super::{
     blue_green, declared,
     goal::ColourOptions,
     new_run::Beginning,
-    refusal::{Refusal, parse},
-    rollback::turned_back,
-    target_image::derive,
+    refusal::{Refusal, parse_version},
+    rollback::retarget_to_original,
+    target_image::derive_from_current,
 };
 use crate::{
     decide::{
@@ -36,10 +36,10 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
         cluster, observed, ..
     } = *beginning;
     let from = match &cluster.status.upgrade {
-        Some(upgrade) => parse("status.upgrade.fromVersion", &upgrade.from_version)?,
+        Some(upgrade) => parse_version("status.upgrade.fromVersion", &upgrade.from_version)?,
         None => beginning.current_version()?,
     };
-    let to = parse("spec.version", &cluster.spec.version)?;
+    let to = parse_version("spec.version", &cluster.spec.version)?;
     // Start from the oldest running version if the status is wrong. If the image is pinned to an
     // old digest, the status names a version that the servers have never run.
     let running = image_version::of_responding_voters(observed);
@@ -47,20 +47,20 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     let oldest = running.min().filter(|oldest| is_stale && **oldest < from);
     let from = oldest.cloned().unwrap_or(from);
     let image = cluster.spec.image.clone();
-    let image = image.or_else(|| derive(cluster, observed, &from, &to));
+    let image = image.or_else(|| derive_from_current(cluster, observed, &from, &to));
     let image = image.or_else(|| observed.voters.known()?.image.clone());
     let mut run = beginning.run(from, to, image.unwrap_or_default());
     run.took_over = true;
     if cluster.spec.blue_green {
-        blue_green(run, beginning)
+        blue_green_record(run, beginning)
     } else {
-        Ok(rolling(run, beginning))
+        Ok(rolling_record(run, beginning))
     }
 }
 
 /// Completes the record of a rolling upgrade. If the spec was set back to the old version, marks
 /// the run as a rollback.
-fn rolling(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
+fn rolling_record(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
     if run.target.version == run.from {
         let upgrade = beginning.cluster.status.upgrade.as_ref();
         let published = upgrade.and_then(|upgrade| upgrade.target_version.parse().ok());
@@ -74,7 +74,7 @@ fn rolling(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
     run
 }
 
-fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
+fn blue_green_record(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
@@ -85,11 +85,11 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     let green = green.unwrap_or_else(|| declared.clone());
     let is_green_declared = green == declared;
     if !is_green_declared {
-        aim_at_green(&mut run, &green, beginning);
+        take_target_from_green(&mut run, &green, beginning);
     }
-    let mut colours = blue_green::planned(green, ColourOptions::DEFAULT, cluster)?;
-    if colours.blue == colours.green && !declared::differs(cluster, observed) {
-        return Ok(reverted(run, colours, beginning));
+    let mut colours = blue_green::plan_blue_green(green, ColourOptions::DEFAULT, cluster)?;
+    if colours.blue == colours.green && !declared::spec_has_other_target(cluster, observed) {
+        return Ok(blue_green_rollback_record(run, colours, beginning));
     }
     if colours.blue == colours.green {
         // The operator stopped after it had recorded green as the new blue, so compute the old
@@ -108,7 +108,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     );
     let can_roll_back = !is_committed && irreversible::shut_by(&run.from, &run, observed).is_none();
     if can_roll_back && (is_rolling_back || !is_green_declared) {
-        run = turned_back(&run, None);
+        run = retarget_to_original(&run, None);
     }
     Ok(run)
 }
@@ -116,7 +116,11 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
 /// Builds the rollback for a blue/green upgrade whose spec was reverted to the old version. In that
 /// case the operator removes green from the status but keeps its lock. It also leaves the new image
 /// in `status.blueGreen.blueImage`, so green's name can be derived from that field.
-fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning<'_>) -> RunRecord {
+fn blue_green_rollback_record(
+    mut run: RunRecord,
+    mut colours: BlueGreenRun,
+    beginning: &Beginning<'_>,
+) -> RunRecord {
     let status = beginning.cluster.status.blue_green.as_ref();
     let image = status.and_then(|status| status.blue_image.as_deref());
     let image = image
@@ -139,7 +143,7 @@ fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning
 
 /// Sets the run's target from the image of green's StatefulSet, because the spec has changed since
 /// green was created.
-fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>) {
+fn take_target_from_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>) {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
@@ -160,7 +164,7 @@ fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>
 }
 
 /// The refusal of a command that would change the operator's upgrade without `--take-over`.
-pub(super) fn required(beginning: &Beginning<'_>, subcommand: &'static str) -> Refusal {
+pub(super) fn refuse_without_flag(beginning: &Beginning<'_>, subcommand: &'static str) -> Refusal {
     let cluster = beginning.cluster;
     let from = cluster.status.current_version.as_deref();
     let to = cluster.operator_upgrade().unwrap_or(&cluster.spec.version);
@@ -177,7 +181,7 @@ pub(super) fn required(beginning: &Beginning<'_>, subcommand: &'static str) -> R
     .run(
         purpose,
         match subcommand {
-            "resume" => declared::finishing(cluster, beginning.observed),
+            "resume" => declared::command_to_finish(cluster, beginning.observed),
             _ => beginning.command(subcommand),
         },
     )

@@ -9,7 +9,7 @@ use super::goal::{ColourGoal, Goal};
 
 /// If the goal has a version but no image, adds the vendor suffix of the current `spec.version` to
 /// that version. The operator requires `spec.version` to match the image tag.
-pub(super) fn in_current_variant(goal: &Goal, cluster: &Cluster) -> Goal {
+pub(super) fn with_vendor_suffix(goal: &Goal, cluster: &Cluster) -> Goal {
     let mut goal = goal.clone();
     if let Goal::To {
         version: Some(version),
@@ -42,7 +42,7 @@ pub(super) fn old_image(observed: &Observation) -> Option<String> {
 /// Derives the target image by replacing the version in the current image's tag, keeping its vendor
 /// suffix. Returns `None` if the tag is not the current version, if the image has a digest, or if
 /// the target is not valid in a tag, such as `2.7.2+hsm`.
-pub(super) fn derive(
+pub(super) fn derive_from_current(
     cluster: &Cluster,
     observed: &Observation,
     from: &Version,

@@ -22,21 +22,21 @@ use crate::{
 /// Chooses the run from the template and any unfinished run. `asked` is the value of `--to`: it
 /// must not contradict the image's tag, and supplies the version if the tag shows none. `image` is
 /// the value of `--image`, which is refused.
-pub(super) fn chosen(
+pub(super) fn choose_run(
     asked: Option<&Version>,
     image: Option<&str>,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
-    let voters = voters(beginning)?;
+    let voters = observed_statefulset(beginning)?;
     if let Some(image) = image {
         let why = format!(
             "{reference} uses the Helm chart, so the StatefulSet's template sets the image"
         );
         let refusal = Refusal::new(why).hint(format!(
             "{}, then run this command without --image",
-            beginning.image_change(image)
+            beginning.describe_image_change(image)
         ));
         return Err(if beginning.cluster.template_owner().is_none() {
             refusal.hint("Or add --set-image to let baoctl change the template")
@@ -52,33 +52,33 @@ pub(super) fn chosen(
         return Ok(RunChoice::resumed(run.clone()));
     }
     let image = voters.image.clone().unwrap_or_default();
-    let target = target(
-        version((asked, stored), voters, beginning)?,
+    let target = pin_target(
+        template_version((asked, stored), voters, beginning)?,
         image,
         voters,
         beginning,
     );
     if let Some(run) = stored {
-        return aimed_at(run, target, beginning).map(RunChoice::resumed);
+        return retarget(run, target, beginning).map(RunChoice::resumed);
     }
     let behind = voters.pods.iter();
     let behind = behind.filter(|pod| pod.revision != voters.update_revision);
-    let (from, from_image) = match leaves(behind, &target.version, beginning)? {
+    let (from, from_image) = match starting_version(behind, &target.version, beginning)? {
         Some(from) => from,
         None if is_fully_ready(voters) => {
-            let remedy = beginning.change_to(&target.version);
-            return RunChoice::there_already(beginning, &target.version, remedy);
+            let remedy = beginning.step_to_change_image(&target.version);
+            return RunChoice::nothing_to_upgrade(beginning, &target.version, remedy);
         }
         // Start a run even though no pod is outdated. A pod is missing or not Ready and may never
         // recover, so "nothing to do" would be misleading.
         None => (target.version.clone(), voters.image.clone()),
     };
-    let run = begun((from, from_image), target, beginning);
+    let run = new_record((from, from_image), target, beginning);
     Ok(RunChoice::new_run(run))
 }
 
 /// The voters' StatefulSet. Refuses if its controller has not processed the latest template.
-pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refusal> {
+pub(super) fn observed_statefulset<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refusal> {
     let voters = match &beginning.observed.voters {
         Fact::Known(voters) => voters,
         Fact::Unknown(why) => {
@@ -100,7 +100,7 @@ pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refu
 }
 
 /// The run's target, pinned to the template's current revision.
-pub(super) fn target(
+pub(super) fn pin_target(
     version: Version,
     image: String,
     voters: &Workload,
@@ -118,7 +118,7 @@ pub(super) fn target(
 }
 
 /// The record of a new run.
-pub(super) fn begun(
+pub(super) fn new_record(
     (from, from_image): (Version, Option<String>),
     target: PinnedTarget,
     beginning: &Beginning<'_>,
@@ -142,7 +142,7 @@ fn has_yet_to_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 }
 
 /// The OpenBao version of the template's image.
-fn version(
+fn template_version(
     (asked, stored): (Option<&Version>, Option<&RunRecord>),
     voters: &Workload,
     beginning: &Beginning<'_>,
@@ -166,7 +166,7 @@ fn version(
         ))
         .hint(format!(
             "{}, then run this command again",
-            beginning.image_change(asked)
+            beginning.describe_image_change(asked)
         ))),
         (None, Some(version)) => Ok(version),
         (None, None) => Err(Refusal::new(format!(
@@ -197,7 +197,7 @@ fn recorded_version<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a V
 ///
 /// # Errors
 /// If neither a pod's server nor its image shows its version.
-pub(super) fn leaves<'a>(
+pub(super) fn starting_version<'a>(
     pods: impl Iterator<Item = &'a Pod>,
     to: &Version,
     beginning: &Beginning<'_>,
@@ -238,7 +238,7 @@ pub(super) fn is_fully_ready(voters: &Workload) -> bool {
 /// Retargets the unfinished run to the current template. If the template has the run's original
 /// version, the run becomes a rollback. Any other version older than what the pods may already run
 /// is refused as a downgrade.
-pub(super) fn aimed_at(
+pub(super) fn retarget(
     run: &RunRecord,
     target: PinnedTarget,
     beginning: &Beginning<'_>,
@@ -251,7 +251,7 @@ pub(super) fn aimed_at(
              already run {newest}",
             run.id, run.from, target.version
         ))
-        .steps([beginning.change_to(newest)]);
+        .steps([beginning.step_to_change_image(newest)]);
         let is_shut = irreversible::shut_by(&run.from, run, beginning.observed).is_some();
         return Err(if is_shut {
             refusal

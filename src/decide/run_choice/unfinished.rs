@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// Chooses what to resume, based on who started the unfinished upgrade and who should finish it.
-pub(super) fn chosen(
+pub(super) fn choose_run(
     driver_change: DriverChange,
     end_pause: bool,
     stored: Option<&RunRecord>,
@@ -72,7 +72,7 @@ pub(super) fn chosen(
         None if is_started && driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(
             "the operator already owns the unfinished upgrade".to_owned(),
         )),
-        None if is_started => Err(take_over::required(beginning, "resume")),
+        None if is_started => Err(take_over::refuse_without_flag(beginning, "resume")),
         // A run was killed after taking the lock, but before writing its record.
         None if is_locked_by_baoctl(cluster) => Err(blue_green::no_unfinished_run(cluster)),
         None => Ok(RunChoice::Nothing(

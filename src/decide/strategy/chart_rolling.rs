@@ -25,7 +25,7 @@ use crate::{
 /// The next step of the run. The last step removes the run record, once a single observation shows
 /// every pod healthy and on the target (S8). It also restores the update strategy.
 pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
-    before_the_pods(world, cluster)
+    steps_before_replacement(world, cluster)
         .or_else(|| common::guards(world, cluster))
         .or_else(|| no_old_leader::next(world))
         .or_else(|| statefulset_step::first(world))
@@ -35,7 +35,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
 /// The steps before any pod is replaced: checks that the template is still the one in the run
 /// record (S9), writes the record, waits for snapshot Jobs, and takes the snapshot. Returns `None`
 /// once the run can proceed to the pods.
-fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
     // then recreate it.
@@ -58,7 +58,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if world.history.begun && stored.is_none() {
         // If every pod is upgraded, this run removed the record as its last step. Otherwise it was
         // removed externally.
-        return Some(if is_rolled(world, voters) {
+        return Some(if all_pods_are_replaced(world, voters) {
             Decision::Done
         } else {
             Decision::Halt(record_removed())
@@ -67,7 +67,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if let Some(decision) = changed_record::decided_by(world, cluster) {
         return Some(decision);
     }
-    if let Some(what) = moved(world, voters) {
+    if let Some(what) = describe_target_change(world, voters) {
         return Some(Decision::Halt(Halt::new(HaltReason::TargetChanged, what)));
     }
     if !world.history.begun && (stored != Some(run) || cluster.pause_requested.is_some()) {
@@ -78,7 +78,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if let Some(hold) = chart_partition::hold_between_pods(world, voters) {
         return Some(Decision::Act(hold));
     }
-    if let Some(decision) = image_set(world, voters) {
+    if let Some(decision) = steps_after_setting_image(world, voters) {
         return Some(decision);
     }
     match &world.observed.active_jobs {
@@ -95,7 +95,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// The steps after baoctl sets the image: store the new revision in the run record, then remove
 /// baoctl's `managedFields` entry for the template. The order matters, because that entry may be
 /// the only evidence that baoctl set the image.
-fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
+fn steps_after_setting_image(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     let run = world.run;
     // baoctl may have just set the image. Wait until the StatefulSet controller has observed the
     // template, because the new revision may be the only sign of that write.
@@ -123,7 +123,7 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
 }
 
 /// Describes any change to the replica count or template since the run started or resumed.
-fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
+fn describe_target_change(world: &World<'_>, voters: &Workload) -> Option<String> {
     let target = &world.run.target;
     if voters.replicas != target.replicas {
         return Some(format!(
@@ -154,7 +154,7 @@ fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
     })
 }
 
-fn is_rolled(world: &World<'_>, voters: &Workload) -> bool {
+fn all_pods_are_replaced(world: &World<'_>, voters: &Workload) -> bool {
     // The controller may not have observed the restored update strategy yet, which changes no revision.
     let voters = &Workload {
         observed_generation: voters.generation,

@@ -4,7 +4,7 @@ use crate::{
     decide::{
         Decision,
         operator::{
-            operation_lock::{is_only_locked, own, quiet},
+            operation_lock::{is_only_locked, lock_and_pause, wait_for_idle_operator},
             pinned_target::target_changed,
             rendering,
         },
@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Takes control of the cluster from the operator, then applies the [`guards`].
-pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(super) fn take_control_and_guard(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if cluster.deleting || cluster.uid != world.run.target.cluster_uid {
         return Some(Decision::Halt(Halt::new(
             HaltReason::ClusterGone,
@@ -37,9 +37,9 @@ pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Dec
     cr_only::next(world, cluster)
         .or_else(|| is_new.then(changed).flatten())
         .or_else(|| changed_record::decided_by(world, cluster))
-        .or_else(|| own(world, cluster))
+        .or_else(|| lock_and_pause(world, cluster))
         .or_else(changed)
-        .or_else(|| quiet(world, cluster))
+        .or_else(|| wait_for_idle_operator(world, cluster))
         .or_else(|| guards(world, cluster))
 }
 
@@ -47,17 +47,17 @@ pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Dec
 /// the old version may be unable to lead, pause the operator again after it has rendered the
 /// template, and evict a leader whose step-down hangs.
 pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    learned(world)
+    record_new_facts(world)
         .or_else(|| no_old_leader::during_rollback(world))
         .or_else(|| irreversible::halt(world).map(Decision::Halt))
-        .or_else(|| rendering::meanwhile(world, cluster))
+        .or_else(|| rendering::while_unpaused(world, cluster))
         .or_else(|| irreversible::unknown(world))
         .or_else(|| hung_step_down::next(world))
 }
 
 /// Immediately records two facts that a later run might be unable to observe: the target image
 /// after any rewrite by an admission webhook or the operator, and the newest version that has led.
-fn learned(world: &World<'_>) -> Option<Decision> {
+fn record_new_facts(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let stored = world.observed.cluster.known()?.run.known()?.as_ref();
     if stored.is_some_and(|stored| stored.target.admitted_image != run.target.admitted_image) {

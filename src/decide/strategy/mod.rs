@@ -23,10 +23,10 @@ fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
         (RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart, _) => {
             chart_rolling::next(world, cluster)
         }
-        (_, Some(run)) => common::under_operator(world, cluster).unwrap_or_else(|| {
+        (_, Some(run)) => common::take_control_and_guard(world, cluster).unwrap_or_else(|| {
             blue_green::next(world, cluster, run, supplement.kept_claims(world.run))
         }),
-        (_, None) => common::under_operator(world, cluster)
+        (_, None) => common::take_control_and_guard(world, cluster)
             .unwrap_or_else(|| operator_rolling::next(world, cluster)),
     }
 }

@@ -74,7 +74,7 @@ pub fn safe_point(
 
 /// Whether a wait has lasted so long that a signal or `--timeout` should stop the run without
 /// waiting for a safe point.
-pub(crate) fn is_out_of_reach(world: &World<'_>) -> bool {
+pub(crate) fn has_waited_too_long(world: &World<'_>) -> bool {
     const PATIENCE: Duration = Duration::from_secs(45);
     /// The time allowed after `--step-down-timeout` for the run to end an outage that it caused.
     const RECOVERY: Duration = Duration::from_secs(60);

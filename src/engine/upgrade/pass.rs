@@ -414,7 +414,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             return Some(End::Stopped { why, safe: false });
         }
         let is_urgent = is_signal || why == StopReason::TimedOut;
-        if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
+        if is_urgent && safe_point::has_waited_too_long(&self.world(run_state, observed)) {
             return Some(End::Stopped { why, safe: false });
         }
         // This process has not started the upgrade, so it was an earlier process that left the
