@@ -13,10 +13,13 @@ use crate::{
 };
 
 /// Adds this invocation's waivers to the run, and decides which snapshot file it needs.
+///
+/// A resumed run avoids an existing file, which it may have written before it was killed. So does a run
+/// that only applies a configuration, because a pipeline with a fixed name must not fail for that.
 pub(crate) fn apply_to_record(
     run: &mut RunRecord,
     intent: &Intent,
-    (resumed, overwrites): (bool, bool),
+    avoids_existing_file: bool,
     observed: &Observation,
     now: Timestamp,
 ) {
@@ -54,14 +57,11 @@ pub(crate) fn apply_to_record(
         return;
     }
     match &snapshot {
-        // The file may already exist, unverified, if the run was killed between writing the
-        // snapshot and recording it. A resumed run keeps that file and uses another name, unless
-        // `--force` was passed.
         Some(file) => {
             // Unless the run is known to be reversible, never overwrite an existing file: it may be
             // the only snapshot from before the point of no return.
             let is_protected = !irreversible::is_known_reversible(run, observed);
-            let file = if is_protected || resumed && !overwrites {
+            let file = if is_protected || avoids_existing_file {
                 first_unused_path(file, None)
             } else {
                 file.clone()
@@ -147,7 +147,7 @@ mod tests {
                 take_over: false,
                 end_pause: false,
             };
-            apply_to_record(run, &intent, (true, true), &world.observed, at(now));
+            apply_to_record(run, &intent, false, &world.observed, at(now));
             assert!(run.snapshot.is_some());
             run.pending_snapshot().is_none()
         };

@@ -251,7 +251,13 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         take_over: extras.takes_over,
         end_pause: arguments.end_pause,
     };
-    apply_to_record(&mut run, &intent, (resumed, false), &observed, first.now);
+    apply_to_record(
+        &mut run,
+        &intent,
+        resumed || is_optional,
+        &observed,
+        first.now,
+    );
     let checks = Checks {
         session,
         intent: &intent,

@@ -180,7 +180,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     let intent = apply_flags(
         request,
         session,
-        (&mut record, resumed),
+        (&mut record, resumed || otherwise.is_some()),
         (&cluster, &observed),
         first.now,
     )?;
@@ -342,7 +342,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
 fn apply_flags<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
-    (record, resumed): (&mut RunRecord, bool),
+    (record, avoids_existing_file): (&mut RunRecord, bool),
     (cluster, observed): (&Cluster, &Observation),
     now: Timestamp,
 ) -> Result<Intent, Error> {
@@ -356,7 +356,13 @@ fn apply_flags<T: Transport, C: Clock + 'static>(
     if overwrites {
         session.nodes.allow_overwriting();
     }
-    apply_to_record(record, &intent, (resumed, overwrites), observed, now);
+    apply_to_record(
+        record,
+        &intent,
+        avoids_existing_file && !overwrites,
+        observed,
+        now,
+    );
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }

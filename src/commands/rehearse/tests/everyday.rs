@@ -12,7 +12,10 @@ use crate::{
         rehearse::process::USER,
     },
     model::{assessment::ProblemId, remark, rights::Purpose},
-    sim::kubernetes::{Key, Kind},
+    sim::{
+        kubernetes::{Key, Kind},
+        repair::Scratch,
+    },
 };
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
@@ -361,6 +364,20 @@ fn a_directory_gets_a_new_snapshot_for_each_run_that_restarts_a_server() {
         assert_eq!(directory.read_dir().expect("the directory").count(), files);
     }
     fs::remove_dir_all(directory).expect("removed");
+}
+
+#[test]
+fn an_existing_snapshot_file_stays_and_does_not_keep_a_configuration_unapplied() {
+    let directory = Scratch::new();
+    let file = directory.0.join("prod.snap");
+    fs::write(&file, "old").expect("written");
+    let flags = format!("--allow-downtime --snapshot {}", file.display());
+    let mut cluster = pipeline(1, "");
+    append(&cluster, DEBUG);
+    assert_eq!(cluster.preflight(&flags, None), [""; 0]);
+    assert_eq!(restarts(&mut cluster, &format!("{UPGRADE} {flags}")), 1);
+    assert_eq!(fs::read(&file).expect("the old file"), b"old");
+    assert!(directory.0.join("prod.snap.2").exists());
 }
 
 #[test]
