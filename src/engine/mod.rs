@@ -11,10 +11,10 @@ mod leader_evidence;
 mod lease;
 mod lease_state;
 mod observe;
-pub(crate) mod relabel;
 pub(crate) mod repair;
 mod stop;
 pub(crate) mod trial;
+pub(crate) mod unrecorded;
 mod upgrade;
 mod with_deadlines;
 

@@ -21,9 +21,10 @@ pub(crate) struct Assessment {
     /// baoctl could not check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) notes: Vec<String>,
-    /// What to do before a cordoned node is drained.
+    /// What to do before a drain or a restart. Scripts take a next step for an unfinished upgrade, so only
+    /// text has this one.
     #[serde(skip)]
-    pub(crate) before_drain: Option<NextStep>,
+    pub(crate) before_restart: Option<NextStep>,
     /// Why the servers of lost nodes may have nowhere to start.
     #[serde(skip)]
     pub(crate) node_shortage: Option<NodeShortage>,
@@ -42,6 +43,9 @@ pub(crate) struct Assessment {
     /// Whether a server would lose its volume if its pod stopped, because its claim is being deleted.
     #[serde(skip)]
     pub(crate) has_endangered_volume: bool,
+    /// The servers that do not serve, and that an upgrade replaces first.
+    #[serde(skip)]
+    pub(crate) to_cure: Vec<PodName>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -81,6 +81,8 @@ pub(crate) struct Difference {
     /// Whether a source of the configuration was written after the pod was created.
     pub(crate) is_config_newer: bool,
     pub(crate) copy: ChartCopy,
+    /// A key file of the seal that has changed since the server started.
+    pub(crate) changed_key: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,6 +7,7 @@ use super::{
     blue_green_run::BlueGreenRun,
     intent::Order,
     names::{ClusterRef, PodName, Pool},
+    record::RunRecord,
     server_config::ConfigChange,
     version::Version,
     waiver::Waiver,
@@ -62,6 +63,33 @@ pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
 }
 
 impl Plan {
+    /// The plan of a change that stores no run record, and moves no leader.
+    pub(crate) fn without_record(
+        cluster: &ClusterRef,
+        run: &RunRecord,
+        leader: Option<PodName>,
+        order_reason: &str,
+        steps: Vec<PlanStep>,
+    ) -> Self {
+        Self {
+            cluster: cluster.clone(),
+            from: run.from.clone(),
+            to: run.target.version.clone(),
+            image: run.target.image.clone(),
+            order: run.order,
+            order_reason: order_reason.to_owned(),
+            leader,
+            leader_moves: 0,
+            steps,
+            point_of_no_return: None,
+            colours: None,
+            waivers: Vec::new(),
+            config_changes: Vec::new(),
+            client_impact: None,
+            step_down_fallback: None,
+        }
+    }
+
     /// Returns the expected duration in minutes, if pods start within seconds and nothing blocks
     /// the run. With three pods, a rolling upgrade was measured at 45 to 60 s, and blue/green at 67
     /// to 103 s (`docs/facts/operator.md` P38).

@@ -31,6 +31,7 @@ pub(crate) enum Reason {
     Irreversible,
     UnknownVersion,
     NewAuditDevice,
+    ChangedKey,
     Requested,
 }
 
@@ -41,6 +42,7 @@ impl fmt::Display for Reason {
             Self::Irreversible => "the upgrade is irreversible",
             Self::UnknownVersion => "the upgrade may be irreversible",
             Self::NewAuditDevice => "only a leader creates a new audit device",
+            Self::ChangedKey => "the seal's key file has changed",
             Self::Requested => "you passed --trial",
         })
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use futures::future::LocalBoxFuture;
 
-use super::{PortError, SendBy};
+use super::{Inspection, PortError, SendBy};
 use crate::model::{
     evidence::Configuration, evidence::PodDetails, names::PodName, pending_change::Difference,
     probe::Probe, replacement::Replacement, workload::Workload,
@@ -17,6 +17,7 @@ pub(crate) trait Replacements {
         &'a self,
         workload: &'a Workload,
         configuration: &'a Configuration,
+        inspection: Inspection,
     ) -> LocalBoxFuture<'a, Result<Vec<Difference>, PortError>>;
 
     fn replacements<'a>(

@@ -11,7 +11,7 @@ use crate::{
     commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
-    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    model::{exit_code::ExitCode, halt_cause::SharedCause, names::PodName},
     ports::Clock,
     ui::{
         Renderer,
@@ -27,6 +27,8 @@ pub(crate) struct Show {
     /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
     pub(crate) cause: SharedCause,
+    /// The pods that were replaced before any run, because their servers did not serve.
+    pub(crate) replaced: Vec<PodName>,
 }
 
 impl Show {
@@ -41,6 +43,21 @@ impl Show {
             suggestions,
             result: UpgradeResult::new(ExitCode::Ok),
             cause: SharedCause::default(),
+            replaced: Vec::new(),
+        }
+    }
+
+    /// The end of a sentence that says that nothing was changed.
+    pub(crate) fn besides_cures(&self) -> String {
+        match self
+            .replaced
+            .iter()
+            .map(PodName::as_str)
+            .collect::<Vec<_>>()
+            .join(", ")
+        {
+            names if names.is_empty() => names,
+            names => format!(", apart from replacing {names}"),
         }
     }
 

@@ -11,7 +11,7 @@ use crate::{
         trial::Planned,
     },
     decide::{
-        facts::downtime,
+        facts::{downtime, pending::changed_key},
         preflight::{Invoker, Preflight, Restart, Subject, Supplement, check_with, trial},
         safety::{irreversible, replacement, services},
         steps::order_choice,
@@ -219,6 +219,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             snapshot_file: self
                 .check_saved_snapshot(run, &survey.observed)
                 .or_else(|| self.check_snapshot_file(run)),
+            has_changed_key: changed_key(self.pending, &survey.observed).is_some(),
             chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),

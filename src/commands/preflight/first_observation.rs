@@ -12,7 +12,7 @@ use crate::{
         },
         process::run_id::run_id,
     },
-    decide::run_choice::Beginning,
+    decide::{facts::cure, run_choice::Beginning},
     engine,
     error::Error,
     model::{cluster::Cluster, observation::Observation},
@@ -34,7 +34,8 @@ impl FirstObservation {
     /// template is known.
     ///
     /// `helm upgrade` returns before the StatefulSet controller has processed the new template.
-    /// Until the controller does so, every pod wrongly appears up to date.
+    /// Until the controller does so, every pod wrongly appears up to date. Likewise, a server that
+    /// keeps crashing appears to run for a moment.
     pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
         session: &Session<T, C>,
         nonce: &str,
@@ -44,12 +45,11 @@ impl FirstObservation {
         let observed = loop {
             let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
             let waited = clock.monotonic().saturating_sub(began);
-            if observed.knows_the_template() || waited + PAUSE > PATIENCE {
+            let is_settled = observed.knows_the_template() && !cure::is_undecided(&observed);
+            if is_settled || waited + PAUSE > PATIENCE {
                 break observed;
             }
-            tracing::info!(
-                "the StatefulSet controller has not observed the template yet; retrying"
-            );
+            tracing::info!("the template is not observed yet, or a server may be down; retrying");
             clock.sleep(PAUSE).await;
         };
         let user = session.kubernetes.user().await?;

@@ -1,6 +1,7 @@
 //! `baoctl preflight`: runs the checks without changing the cluster.
 
 pub(super) mod check_ids;
+pub(super) mod cure;
 pub(super) mod evaluation;
 pub(super) mod first_observation;
 pub(super) mod flags;
@@ -201,12 +202,22 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         goal.driver_change()
     };
     let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
-    let (selection, pending) = match proposed {
-        Some(pending) => (
+    let cure = Box::pin(cure::find(session, &first, &goal, proposed.as_ref())).await?;
+    let (selection, pending) = match (cure, proposed) {
+        (Some(cure), _) => (
+            Ok(Selection::Chosen(RunChoice::Run {
+                run: Box::new(cure.run),
+                resumed: false,
+            })),
+            cure.pending,
+        ),
+        (None, Some(pending)) => (
             select_for_proposal(&goal, &first.beginning(), choose),
             pending,
         ),
-        None => Box::pin(pending::select(&session.kubernetes, &first, &goal, choose)).await?,
+        (None, None) => {
+            Box::pin(pending::select(&session.kubernetes, &first, &goal, choose)).await?
+        }
     };
     let mut selection = selection?;
     let mut evidence = Evidence::unread();

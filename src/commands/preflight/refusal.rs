@@ -14,10 +14,13 @@ use crate::{
 ///
 /// The error must make sense on its own, because a dry run and `--quiet` print no findings.
 pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
-    refusal_with(findings, Vec::new())
+    refusal_with(
+        findings,
+        vec![NextStep::note("This command changed nothing")],
+    )
 }
 
-/// Like `refusal`, with the steps in `last` added after the remedies.
+/// Like `refusal`, with the steps in `last` after the remedies.
 pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
     let causes = stopping_findings(findings);
     let ((first, blocked), others) = causes.split_first()?;
@@ -55,7 +58,7 @@ fn add_other_failures(
             .hint(format!("Also fix {}: {message}", finding.id))
             .steps(finding.next_steps.clone());
     }
-    error.steps(last).hint("This command changed nothing")
+    error.steps(last)
 }
 
 /// Whether any check warns.

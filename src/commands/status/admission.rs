@@ -32,6 +32,8 @@ use crate::{
 struct Admission<'a> {
     beginning: Beginning<'a>,
     newer_leader: Option<NewerLeader>,
+    /// Whether an upgrade first replaces a server, whose pod then says nothing about the version.
+    has_cure: bool,
     /// The flags that a command needs, if it has them.
     flags: Vec<&'static str>,
     /// Impersonates the operator in a kubectl command, if its admission policy would deny that.
@@ -78,6 +80,7 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         .then_some("--allow-root-token");
     let admission = Admission {
         beginning,
+        has_cure: !assessment.to_cure.is_empty(),
         newer_leader: assessment.newer_leader.clone(),
         flags: access_flags(kubernetes, cluster, is_locked)
             .chain(root)
@@ -209,7 +212,7 @@ impl Admission<'_> {
     fn obstacle(&self, command: &Command) -> Option<Obstacle> {
         let words = [&command.program].into_iter().chain(&command.args);
         let words: Vec<OsString> = words.map(Into::into).collect();
-        if !typed::accepts(command, "--end-pause") {
+        if self.has_cure || !typed::accepts(command, "--end-pause") {
             return None;
         }
         let (cli, screen) = (

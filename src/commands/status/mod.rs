@@ -25,8 +25,10 @@ use crate::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
         facts::{
-            absence::nobody_answers, absent_servers, image_version, leadership,
-            pending::restart_anyway, storage_advice, storage_type, versions,
+            absence::nobody_answers,
+            absent_servers, image_version, leadership,
+            pending::{changed_key, restart_anyway},
+            storage_advice, storage_type, versions,
         },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
@@ -148,7 +150,7 @@ pub(super) async fn run(
         let code = status.exit_code;
         // Scripts take a next step for an unfinished upgrade, so only text has these.
         if let Some(step) = assessment
-            .before_drain
+            .before_restart
             .clone()
             .filter(|_| screen.format == Format::Human)
         {
@@ -302,6 +304,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         ));
     } else if status.run.is_none() {
         report_pending(&mut status, &mut assessment, &observed, &evidence.pending);
+    }
+    if let Some((note, trial)) = changed_key(&evidence.pending, &observed) {
+        assessment.notes.push(note);
+        assessment.before_restart = Some(trial);
     }
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
     status.next_steps.extend(leftovers);

@@ -6,7 +6,7 @@ use crate::{
     decide::run_choice::pending::Relabeling,
     engine::{
         Events,
-        relabel::{self, Failure},
+        unrecorded::{self, Failure},
     },
     error::Error,
     model::{
@@ -27,27 +27,14 @@ fn describe_update(relabeling: &Relabeling) -> String {
 }
 
 pub(super) fn plan(cluster: &Cluster, relabeling: &Relabeling) -> Plan {
-    let run = &relabeling.run;
-    Plan {
-        cluster: cluster.reference.clone(),
-        from: run.from.clone(),
-        to: run.target.version.clone(),
-        image: run.target.image.clone(),
-        order: run.order,
-        order_reason: "no server restarts".to_owned(),
-        leader: relabeling.leader.clone(),
-        leader_moves: 0,
-        steps: vec![PlanStep::says(format!(
-            "update {}",
-            describe_update(relabeling)
-        ))],
-        point_of_no_return: None,
-        colours: None,
-        waivers: Vec::new(),
-        config_changes: Vec::new(),
-        client_impact: None,
-        step_down_fallback: None,
-    }
+    let step = PlanStep::says(format!("update {}", describe_update(relabeling)));
+    Plan::without_record(
+        &cluster.reference,
+        &relabeling.run,
+        relabeling.leader.clone(),
+        "no server restarts",
+        vec![step],
+    )
 }
 
 /// Updates the labels, and ends the cluster's pause as a run would. Returns the result's message.
@@ -63,7 +50,7 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
         .revision
         .as_deref()
         .unwrap_or_default();
-    let updated = relabel::run(
+    let updated = unrecorded::relabel(
         session.ports(),
         process,
         (cluster, relabeling),
@@ -77,6 +64,7 @@ pub(super) async fn run<T: Transport, C: Clock + Clone + 'static>(
     Box::pin(updated).await.map_err(|failure| {
         let (code, why) = match failure {
             Failure::Lease(halt) => (halt.reason.exit_code(), halt.message),
+            Failure::Claim(risk) => (ExitCode::PreflightFailed, risk.message()),
             Failure::Request(error) => (ExitCode::Unreachable, error.to_string()),
         };
         Error::new(code, format!("cannot update the labels of the pods: {why}"))

@@ -2,6 +2,7 @@
 
 mod after_stop;
 mod confirm;
+mod cure;
 mod in_place;
 mod last_checks;
 mod prepare;
@@ -11,7 +12,7 @@ use std::{pin::pin, sync::Arc};
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::prepare::{Prepared, prepare};
+use self::prepare::{Prepared, Preparing, prepare};
 use super::{
     connect::{
         Destinations, GivenToken, Tls, Use,
@@ -191,7 +192,16 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     let (events, mut show) = (invocation.events, invocation.show);
     let (nonce, stop) = (invocation.nonce, invocation.stop);
     let prepared = {
-        let preparing = pin!(prepare(request, session, &events, &mut show, &nonce));
+        let preparing = pin!(prepare(
+            Preparing {
+                request,
+                session,
+                events: &events,
+                nonce: &nonce,
+                begun: &invocation.begun
+            },
+            &mut show
+        ));
         match select(preparing, pin!(stop.asked())).await {
             Either::Left((prepared, _)) => prepared?,
             Either::Right((why, _)) => Prepared::Stopped(why),
@@ -218,7 +228,11 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         Prepared::Over(code) => return show.close(session, code),
         Prepared::Planned(document) => return show.close_with(*document),
         Prepared::Stopped(why) => {
-            show.result.message = Some(format!("{}: nothing was changed", why.text()));
+            show.result.message = Some(format!(
+                "{}: nothing was changed{}",
+                why.text(),
+                show.besides_cures()
+            ));
             return show.close(session, why.exit_code());
         }
     };

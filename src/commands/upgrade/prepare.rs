@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
+use tokio::sync::Notify;
 
 use super::{confirm::ask_for_consent, in_place, last_checks};
 use crate::{
@@ -26,7 +27,10 @@ use crate::{
         verify,
     },
     decide::{
-        facts::{pending::print_role, versions::may_be_one_way},
+        facts::{
+            pending::{changed_key, print_role},
+            versions::may_be_one_way,
+        },
         operator::hand_over,
         planning::outline::outline_with,
         preflight::{Invoker, Subject, missing_flags::lacks_only_flags},
@@ -90,20 +94,39 @@ pub(super) struct Ready {
     pub(super) user: String,
 }
 
-/// Chooses the run, evaluates preflight and asks for confirmation. It does not start the run, so it
-/// can be cancelled at any point.
+/// What the steps before a run share.
+pub(super) struct Preparing<'a, T, C> {
+    pub(super) request: &'a Request,
+    pub(super) session: &'a Session<T, C>,
+    pub(super) events: &'a Events,
+    pub(super) nonce: &'a str,
+    pub(super) begun: &'a Notify,
+}
+
+/// Cures the servers that are down, chooses the run, evaluates preflight and asks for confirmation. It
+/// does not start the run, so it can be cancelled at any point.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
-    request: &Request,
-    session: &Session<T, C>,
-    events: &Events,
+    preparing: Preparing<'_, T, C>,
     show: &mut Show,
-    nonce: &str,
 ) -> Result<Prepared, Error> {
+    let Preparing {
+        request,
+        session,
+        events,
+        nonce,
+        ..
+    } = preparing;
     refuse_migration(&session.cluster)?;
     if !request.dry_run {
         session.kubernetes.kube.start_watches();
     }
-    let first = Box::pin(FirstObservation::take(session, nonce)).await?;
+    let mut first = Box::pin(FirstObservation::take(session, nonce)).await?;
+    if request.driver_change == DriverChange::None
+        && unapproved_pause(request, &first.cluster, &first.user).is_none()
+        && let Some(end) = Box::pin(preparing.cure(&mut first, show)).await?
+    {
+        return Ok(end);
+    }
     let (selection, pending) = Box::pin(select_action(request, session, &first)).await?;
     let cluster = &first.cluster;
     if !matches!(
@@ -112,6 +135,13 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     ) && let Some(pause) = unapproved_pause(request, cluster, &first.user)
     {
         return Ok(report_pause(show, cluster, pause));
+    }
+    // A run has a trial of its own.
+    if !selection.has_run()
+        && let Some((warning, trial)) = changed_key(&pending, &first.observed)
+    {
+        show.result.warnings.push(warning);
+        show.result.advise(vec![trial]);
     }
     let for_config = matches!(selection, Selection::Configure { .. });
     let (run, resumed, otherwise) = match selection {
@@ -211,7 +241,7 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         request,
         trial.as_ref().filter(|it| it.earlier(session).is_none()),
     );
-    let refused = preflight_error(request, session, &plan, &findings)?;
+    let refused = preflight_error(request, session, &plan, &findings, show)?;
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
     if let Some(nothing) = otherwise
         && (refused.is_some() || !has_consent)
@@ -266,8 +296,11 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     })))
 }
 
-fn report_declined(show: &mut Show) -> Prepared {
-    show.result.message = Some("declined; nothing was changed".to_owned());
+pub(super) fn report_declined(show: &mut Show) -> Prepared {
+    show.result.message = Some(format!(
+        "declined; nothing was changed{}",
+        show.besides_cures()
+    ));
     Prepared::Over(ExitCode::Declined)
 }
 
@@ -525,11 +558,12 @@ fn build_plan<T, C>(
 
 /// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
 /// because no flag can waive it.
-fn preflight_error<T, C>(
+pub(super) fn preflight_error<T, C>(
     request: &Request,
     session: &Session<T, C>,
     plan: &Plan,
     findings: &[Finding],
+    show: &Show,
 ) -> Result<Option<Error>, Error> {
     let missing = missing_flags(session, findings);
     let names: Vec<&str> = missing
@@ -539,13 +573,17 @@ fn preflight_error<T, C>(
     let typed = missing
         .iter()
         .fold(command_with_version(request, plan), Typed::with);
-    let complete = Vec::from_iter((!missing.is_empty()).then(|| {
+    let mut last = Vec::from_iter((!missing.is_empty()).then(|| {
         let description = format!("The complete command, with {}", names.join(", "));
         NextStep::run(description, typed.again(&plan.cluster))
     }));
+    last.push(NextStep::note(format!(
+        "This command changed nothing{}",
+        show.besides_cures()
+    )));
     match &session.no_trust {
-        Some(error) => Err(extend_ca_error(error.repeated(), findings, complete)),
-        None => Ok(refusal_with(findings, complete)),
+        Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
+        None => Ok(refusal_with(findings, last)),
     }
 }
 
@@ -637,7 +675,7 @@ fn finish_without_run(
 
 /// Collects the request's options and the run's target version into an `Intent`, which preflight
 /// checks.
-fn build_intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
+pub(super) fn build_intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     Intent {
         cluster: cluster.reference.clone(),
         version: record.target.version.clone(),
@@ -652,7 +690,7 @@ fn build_intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Int
 }
 
 /// Emits the findings, and the plan if they allow the run.
-async fn emit_findings<T, C: Clock>(
+pub(super) async fn emit_findings<T, C: Clock>(
     events: &Events,
     session: &Session<T, C>,
     findings: &[Finding],
@@ -670,7 +708,7 @@ async fn emit_findings<T, C: Clock>(
     }
 }
 
-fn report_plan(
+pub(super) fn report_plan(
     request: &Request,
     plan: Plan,
     findings: Vec<Finding>,

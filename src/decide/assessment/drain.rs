@@ -61,7 +61,7 @@ pub(super) fn add_note(assessment: &mut Assessment, context: Context<'_>) {
         }
     };
     assessment.notes.push(verdict);
-    assessment.before_drain = step;
+    assessment.before_restart = step;
 }
 
 fn obstacle(node: &String, assessment: &Assessment, context: Context<'_>) -> Option<String> {

@@ -4,6 +4,7 @@ mod addresses;
 mod certificate;
 mod claims;
 mod clusters;
+mod cure;
 mod drain;
 mod gate;
 mod infrastructure;
@@ -121,7 +122,8 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             .chain(unchecked(context))
             .collect(),
         node_shortage: placement::shortage(&servers, context),
-        before_drain: None,
+        before_restart: None,
+        to_cure: Vec::new(),
         servers,
         problems,
         health,
@@ -145,6 +147,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         clusters::take_no_side(&mut assessment, observed);
     }
     seal::add_stage(&mut assessment, context);
+    cure::add_steps(&mut assessment, context);
     assessment.withhold_restarts();
     assessment
         .problems

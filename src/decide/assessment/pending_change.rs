@@ -78,6 +78,7 @@ pub(super) fn describe(
     };
     let server = evidence.servers().iter().find(|it| it.pod == *name);
     match change {
+        _ if difference.changed_key.is_some() => Some("a changed seal key".to_owned()),
         PendingChange::Nothing
         | PendingChange::Labels(_)
         | PendingChange::Unknown(Doubt::Hidden(_)) => None,

@@ -2,6 +2,7 @@
 //! of `tests/real/scenarios/unhealthy.py`.
 
 mod clients;
+mod cure;
 mod maintenance;
 mod uncertain;
 

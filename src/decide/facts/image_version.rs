@@ -1,6 +1,6 @@
 //! Which OpenBao version an image contains. The tag is only a hint.
 
-use super::pod_failure;
+use super::cure;
 use crate::model::{
     image::{repository, tag},
     node::NodeView,
@@ -83,7 +83,7 @@ pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     let started = voters
         .pods
         .iter()
-        .filter(|pod| !pod_failure::never_ran(pod));
+        .filter(|pod| cure::may_have_served(pod, observed));
     let versions = started.filter_map(|pod| of_pod(pod, observed));
     versions.max().filter(|newest| *newest > template)
 }

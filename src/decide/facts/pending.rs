@@ -173,6 +173,22 @@ impl Pending {
     }
 }
 
+/// The warning and the step for a server that runs with a seal key whose file has changed since.
+pub(crate) fn changed_key(pending: &Pending, observed: &Observation) -> Option<(String, NextStep)> {
+    let (pod, file) = pending.pods().find_map(|(it, _)| {
+        observed.node(&it.pod.name).filter(|it| it.is_unsealed())?;
+        Some((&it.pod.name, it.changed_key.as_ref()?))
+    })?;
+    let trial = Command::baoctl("preflight", &observed.user_managed()?.reference).arg("--trial");
+    Some((
+        format!(
+            "the seal's key file {file} has changed since {pod} started. Restart no server before \
+             a trial has passed"
+        ),
+        NextStep::run("To try the key", trial),
+    ))
+}
+
 /// The step that prints the Role with which baoctl restarts only the servers that change.
 pub(crate) fn print_role(cluster: &ClusterRef) -> NextStep {
     NextStep::run(

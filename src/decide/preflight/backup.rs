@@ -4,7 +4,10 @@ use std::path::Path;
 
 use super::{Preflight, Supplement, evaluate_fact, if_applicable, is_before_point_of_no_return};
 use crate::{
-    decide::safety::irreversible,
+    decide::{
+        facts::{cure, leadership},
+        safety::irreversible,
+    },
     model::{
         check_id,
         cluster::{Backup, Cluster},
@@ -136,7 +139,17 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
     } else {
         "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
+    let has_no_server = cure::candidates(&preflight.survey.observed)
+        .next()
+        .is_some()
+        && !leadership::is_claimed(&preflight.survey.observed);
     match &preflight.intent.snapshot {
+        _ if has_no_server && !waived && is_before_point_of_no_return(preflight) => {
+            Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(format!(
+                "Return to {} first. If you already have a snapshot, pass --allow-no-snapshot",
+                preflight.run.from
+            ))
+        }
         Some(file) => {
             let file = preflight
                 .run

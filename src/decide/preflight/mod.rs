@@ -139,6 +139,8 @@ pub(crate) struct Supplement {
     pub(crate) restart: Restart,
     /// What is wrong with the file of the run's snapshot on this machine.
     pub(crate) snapshot_file: Option<Finding>,
+    /// Whether a running server has an earlier seal key than its replacement would.
+    pub(crate) has_changed_key: bool,
     pub(crate) chart_hold: ChartHold,
     /// `None` if the run stops no pod.
     pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
@@ -218,6 +220,7 @@ fn check_assessed(
         &evidence.pending,
         Scaling::of(preflight, supplement, evidence, assessment),
     );
+    let has_cure = matches!(supplement.subject, Subject::Cure) || !assessment.to_cure.is_empty();
     let conclude = |finding| {
         let finding = occasion::conclude(
             preflight,
@@ -227,11 +230,18 @@ fn check_assessed(
         );
         match scaling.as_ref().and_then(|it| it.exemption(&finding.id)) {
             Some(why) if finding.verdict.stops() => Finding::skipped(&finding.id, why),
+            _ if has_cure => occasion::before_cure(&supplement.subject, finding),
             _ => finding,
         }
     };
     let mut findings: Vec<Finding> = findings.into_iter().map(conclude).collect();
-    let last = proposal::check(preflight, supplement, pending, scaling.as_ref(), &findings);
+    let last = proposal::check(
+        preflight,
+        supplement,
+        (pending, &assessment.to_cure),
+        scaling.as_ref(),
+        &findings,
+    );
     finding::update(&mut findings, last);
     findings
 }

@@ -97,9 +97,13 @@ impl<'a> Problems<'a> {
         mut assessment: Assessment,
     ) -> Self {
         let observed = &preflight.survey.observed;
-        // The remedy for a failing container assumes that its correction is applied.
+        // The remedy for a failing pod assumes that its correction is applied.
         for problem in &mut assessment.problems {
-            if subject.has_manifests() && needs_new_values(problem, observed) {
+            let is_cured = problem
+                .pods
+                .iter()
+                .any(|it| assessment.to_cure.contains(it));
+            if subject.has_manifests() && (is_cured || needs_new_values(problem, observed)) {
                 problem.evidence.clear();
                 problem.next_steps = vec![NextStep::run(
                     "If these values correct that, apply them, and then follow",

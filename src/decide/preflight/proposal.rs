@@ -7,6 +7,7 @@ use crate::{
         check_id,
         fact::Fact,
         finding::{Finding, Verdict},
+        names::PodName,
         pending_change::Pending,
         remark,
         server_config::{SHAMIR, Server},
@@ -112,7 +113,7 @@ fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
 pub(super) fn check(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
-    pending: &Pending,
+    (pending, to_cure): (&Pending, &[PodName]),
     scaling: Option<&Scaling<'_>>,
     others: &[Finding],
 ) -> Vec<Finding> {
@@ -132,7 +133,7 @@ pub(super) fn check(
             findings.push(without_restart(pending));
         }
     } else if without_raft::storage(preflight).is_none() {
-        findings.push(answer(preflight, pending, others));
+        findings.push(answer(preflight, pending, to_cure, others));
     }
     findings
 }
@@ -192,7 +193,12 @@ pub(crate) fn without_restart(pending: &Pending) -> Finding {
 }
 
 /// Says what changes, how many servers restart, and what that costs.
-fn answer(preflight: &Preflight<'_>, pending: &Pending, findings: &[Finding]) -> Finding {
+fn answer(
+    preflight: &Preflight<'_>,
+    pending: &Pending,
+    to_cure: &[PodName],
+    findings: &[Finding],
+) -> Finding {
     let (run, servers) = (preflight.run, servers(preflight));
     let is_irreversible = is_one_way(&run.from, &run.target.version);
     let (restarts, settings) = (pending.restarts(), pending.settings());
@@ -211,19 +217,24 @@ fn answer(preflight: &Preflight<'_>, pending: &Pending, findings: &[Finding]) ->
             .collect();
         return Finding::pass(check_id::CHART_BEHIND, parts.join("; "));
     }
-    let mut parts = vec![format!(
-        "{} {}, {} downtime",
-        remark::RESTARTS,
-        match run.target.replicas {
-            1 => "the only server".to_owned(),
-            all => format!("{restarts} of {all} servers"),
-        },
-        if downtime::is_unavoidable(run) {
-            "with"
-        } else {
-            "without"
-        },
-    )];
+    let only_cures = restarts <= to_cure.len();
+    let mut parts = vec![if only_cures {
+        format!("{} only the servers that do not serve", remark::RESTARTS)
+    } else {
+        format!(
+            "{} {}, {} downtime",
+            remark::RESTARTS,
+            match run.target.replicas {
+                1 => "the only server".to_owned(),
+                all => format!("{restarts} of {all} servers"),
+            },
+            if downtime::is_unavoidable(run) {
+                "with"
+            } else {
+                "without"
+            },
+        )
+    }];
     let mut names: Vec<String> = settings
         .iter()
         .take(NAMED)
@@ -244,7 +255,9 @@ fn answer(preflight: &Preflight<'_>, pending: &Pending, findings: &[Finding]) ->
     if is_irreversible {
         parts.push(format!("only a snapshot can return it to {}", run.from));
     }
-    let waived = findings.iter().filter(|it| it.verdict == Verdict::Skipped);
+    let waived = findings
+        .iter()
+        .filter(|it| it.verdict == Verdict::Skipped && !only_cures);
     let mut flags: Vec<&str> = waived
         .flat_map(|it| &it.missing_flags)
         .map(|it| {

@@ -138,6 +138,7 @@ impl<'a> Scaling<'a> {
                 check_id::OF_SERVERS,
                 check_id::OF_TOKEN,
                 OF_MEMBERS,
+                &[check_id::WORKLOAD_VOLUMES],
             ];
             return of_health
                 .iter()

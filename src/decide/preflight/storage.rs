@@ -4,6 +4,7 @@ use crate::model::{
     check_id,
     command::Command,
     finding::Finding,
+    observation::Observation,
     server_config::{Server, ServerConfig},
     storage::Backing,
 };
@@ -17,7 +18,10 @@ const ID: &str = check_id::WORKLOAD_STORAGE;
 
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     evaluate_pending(preflight, ID, |servers| {
-        if let Some(failure) = servers.iter().find_map(|server| data_loss(server)) {
+        if let Some(failure) = servers
+            .iter()
+            .find_map(|server| data_loss(server, &preflight.survey.observed))
+        {
             return failure;
         }
         let next = servers.iter().map(|server| &server.next);
@@ -48,8 +52,19 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
     })
 }
 
-fn data_loss(server: &Server) -> Option<Finding> {
+fn data_loss(server: &Server, observed: &Observation) -> Option<Finding> {
     let pod = &server.pod;
+    // An empty server has no data where it looks now, so a revert may give it another place.
+    let is_empty = observed
+        .node(pod)
+        .and_then(|it| it.health.known())
+        .is_some_and(|it| !it.initialized);
+    if is_empty {
+        return ephemeral(&server.next).map(|why| {
+            Finding::fail(ID, format!("with the new template, {pod} {why}"))
+                .remedy("Keep the Raft path under server.dataStorage.mountPath")
+        });
+    }
     if let Some(why) = server.running.as_ref().and_then(ephemeral) {
         let message = format!("{pod} {why}, so replacing the pod deletes its data");
         return Some(

@@ -27,7 +27,8 @@ pub(crate) fn assignment(
         versions,
         seal::is_migrated(preflight)
             .then_some(Reason::Irreversible)
-            .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice)),
+            .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
+            .or(supplement.has_changed_key.then_some(Reason::ChangedKey)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
     if run

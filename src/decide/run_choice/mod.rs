@@ -4,6 +4,7 @@ pub(crate) mod admission;
 mod blue_green;
 mod chart;
 mod choice;
+pub(crate) mod cure;
 pub(crate) mod declared;
 mod goal;
 mod new_run;

@@ -142,7 +142,7 @@ fn has_yet_to_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 }
 
 /// The OpenBao version of the template's image.
-fn template_version(
+pub(super) fn template_version(
     (asked, stored): (Option<&Version>, Option<&RunRecord>),
     voters: &Workload,
     beginning: &Beginning<'_>,

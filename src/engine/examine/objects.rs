@@ -78,11 +78,19 @@ impl<K: Kube + RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
         if let Occasion::Preflight(_, pending) = occasion {
             return pending.clone();
         }
+        // A run or a repair must not wait for a command in each pod.
+        let inspection = match occasion {
+            Occasion::Report => Inspection::Containers,
+            _ => Inspection::Objects,
+        };
         match (pending::comparable(observed), configuration) {
             (Err(pending), _) => pending,
             (Ok(_), Fact::Unknown(why)) => Pending::Failed(why.clone()),
             (Ok((_, set)), Fact::Known(configuration)) => {
-                match self.read(self.kube.differences(set, configuration)).await {
+                match self
+                    .read(self.kube.differences(set, configuration, inspection))
+                    .await
+                {
                     Ok(differences) => Pending::of(&differences, observed),
                     Err(error) => Pending::Failed(error.to_string()),
                 }

@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, rc::Rc};
 
 use futures::future::{LocalBoxFuture, try_join_all};
 use k8s_openapi::api::{
-    apps::v1::{ControllerRevision, StatefulSet},
+    apps::v1::StatefulSet,
     core::v1::{Pod, PodTemplateSpec},
 };
 use kube::ResourceExt as _;
@@ -27,7 +27,6 @@ use self::changes::Baseline;
 pub(crate) use self::pending::Comparing;
 use super::{
     adapter::Kube,
-    client::wire,
     names::{CONTAINER, is_name},
     server_config::RenderedObjects,
 };
@@ -43,7 +42,9 @@ use crate::{
         replacement::Replacement,
         workload::Workload,
     },
-    ports::{Clock, Freshness, PortError, Replacements, SendBy, examine::ExamineKube as _},
+    ports::{
+        Clock, Freshness, Inspection, PortError, Replacements, SendBy, examine::ExamineKube as _,
+    },
 };
 
 /// Where the replacements of a StatefulSet's pods come from.
@@ -235,10 +236,7 @@ impl<C: Clock + 'static> Kube<C> {
         let found = if is_live {
             Some(template(live))
         } else if is_name(name) {
-            let namespace = &self.reference.namespace;
-            let path = format!("/apis/apps/v1/namespaces/{namespace}/controllerrevisions/{name}");
-            let read =
-                wire::get::<ControllerRevision>(&self.own, "controllerrevisions", &path).await;
+            let read = self.read_revision(name).await;
             let data = if_permitted(read)?.flatten().and_then(|it| it.data);
             data.and_then(|it| from_value(it.0.pointer("/spec/template")?.clone()).ok())
         } else {
@@ -256,8 +254,9 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
         &'a self,
         workload: &'a Workload,
         configuration: &'a Configuration,
+        inspection: Inspection,
     ) -> LocalBoxFuture<'a, Result<Vec<Difference>, PortError>> {
-        Box::pin(self.differences_from(workload, configuration, Comparing::ToReport))
+        Box::pin(self.differences_from(workload, configuration, Comparing::ToReport(inspection)))
     }
 
     fn replacements<'a>(

@@ -1,5 +1,7 @@
 //! Reads how each pod of a chart cluster differs from its replacement, and updates labels in place.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
@@ -27,9 +29,10 @@ use crate::{
         evidence::Configuration,
         names::{PodRef, Pool},
         pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
+        sanitize::sanitized,
         server_config::{Gap, Server},
         server_details::{ChartCopy, ServerDetails},
-        workload::Workload,
+        workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError, WriteMode},
 };
@@ -37,12 +40,16 @@ use crate::{
 /// Helm keeps this annotation of `kubectl rollout restart`, although its manifests lack it.
 const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 
+/// A request to a pod on a lost node would hang.
+const STAT_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Why the pods are compared.
 #[derive(Clone, Copy)]
 pub(crate) enum Comparing<'a> {
     /// This user will act on the result, so a dry run also tests the update of the labels.
     ToApply,
-    ToReport,
+    /// The inspection says whether the containers are asked about their key files.
+    ToReport(Inspection),
     Proposal(&'a RenderedObjects),
 }
 
@@ -50,7 +57,7 @@ impl<'a> Comparing<'a> {
     const fn proposed(self) -> Option<&'a RenderedObjects> {
         match self {
             Self::Proposal(objects) => Some(objects),
-            Self::ToApply | Self::ToReport => None,
+            Self::ToApply | Self::ToReport(_) => None,
         }
     }
 }
@@ -118,6 +125,10 @@ impl<C: Clock + 'static> Kube<C> {
                 }
             }
             differences.push(Difference {
+                changed_key: match comparing {
+                    Comparing::ToReport(Inspection::Objects) => None,
+                    _ => Box::pin(self.changed_key(set, details)).await,
+                },
                 pod,
                 template,
                 config: of_config(server, details),
@@ -133,6 +144,29 @@ impl<C: Clock + 'static> Kube<C> {
             });
         }
         Ok(differences)
+    }
+
+    /// The kubelet gives a mounted file a new time only if the contents of its Secret change.
+    async fn changed_key(&self, set: &Workload, details: &ServerDetails) -> Option<String> {
+        let pod = set
+            .pods
+            .iter()
+            .find(|it| it.pod.name == details.pod && !it.has_silent_kubelet())?;
+        let ContainerState::Running { since: Some(since) } = pod.container else {
+            return None;
+        };
+        let references = details.running.as_ref()?.key_references.iter();
+        for file in references.filter_map(|it| it.strip_prefix("file://")) {
+            let words = ["stat", "-L", "-c", "%Y", "--", file];
+            let time = self
+                .exec_within(STAT_TIMEOUT, details.pod.as_str(), &words)
+                .await
+                .ok()?;
+            if time.trim().parse::<i64>().ok()? > since.as_second() {
+                return Some(sanitized(file, 253));
+            }
+        }
+        None
     }
 
     /// The kind and the spec of each object that can select pods, and that the user may list.
@@ -302,8 +336,8 @@ fn of_config(server: &Server, details: &ServerDetails) -> Result<Vec<String>, Do
     let [was_invalid, is_invalid] =
         [running, next].map(|it| it.syntax_error.is_some() || it.invalid_setting.is_some());
     match running.copy {
-        // No server can have started with that file.
-        _ if is_invalid && !was_invalid => whole(),
+        // No server can have started with one of the two files.
+        _ if is_invalid != was_invalid => whole(),
         ChartCopy::Outdated => whole(),
         ChartCopy::Denied => Err(Doubt::Denied(gap)),
         ChartCopy::Failed => Err(Doubt::Failed(gap)),

@@ -1,10 +1,16 @@
 //! Reads the ControllerRevisions of a StatefulSet.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt as _;
 
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
+    k8s::{
+        adapter::Kube,
+        client::{errors::clean, wire},
+        names::{CONTAINER, is_name},
+    },
     model::{template_revision::TemplateRevision, workload::Workload},
     ports::{Clock, PortError},
 };
@@ -20,6 +26,29 @@ impl<C: Clock + 'static> Kube<C> {
             .iter()
             .filter(|it| it.owner_references().iter().any(|it| it.uid == set.uid));
         Ok(owned.map(|it| parse(it)).collect())
+    }
+
+    /// The revisions that the StatefulSet and its pods name, for a Role that may not list them.
+    pub(crate) async fn read_named_revisions(
+        &self,
+        set: &Workload,
+    ) -> Result<Vec<TemplateRevision>, PortError> {
+        let mut names = BTreeSet::from([&set.current_revision, &set.update_revision]);
+        names.extend(set.pods.iter().map(|it| &it.revision));
+        let mut found = Vec::new();
+        for name in names.into_iter().filter(|it| is_name(it)) {
+            found.extend(self.read_revision(name).await?.as_ref().map(parse));
+        }
+        Ok(found)
+    }
+
+    pub(in crate::k8s) async fn read_revision(
+        &self,
+        name: &str,
+    ) -> Result<Option<ControllerRevision>, PortError> {
+        let namespace = &self.reference.namespace;
+        let path = format!("/apis/apps/v1/namespaces/{namespace}/controllerrevisions/{name}");
+        wire::get(&self.own, "controllerrevisions", &path).await
     }
 }
 

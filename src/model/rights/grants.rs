@@ -174,6 +174,12 @@ impl Grants {
                 "to show what the pod template changes",
             ),
             (
+                "apps",
+                "controllerrevisions",
+                "list",
+                "to find the version that a server last ran, if its pod cannot start",
+            ),
+            (
                 "",
                 "resourcequotas",
                 "list",

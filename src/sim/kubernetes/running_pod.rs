@@ -1,5 +1,6 @@
 //! What a running pod has started with: the template of its revision, and the chart's configuration.
 
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{Kubernetes, answer::Answer, kind::Kind, object::Key, status_body::Refusal};
@@ -41,10 +42,15 @@ impl Kubernetes {
             .sets
             .values()
             .filter(|it| it.key.namespace == namespace);
-        let template = sets.find_map(|it| it.templates.get(name))?;
+        let (set, template) = sets.find_map(|it| Some((it, it.templates.get(name)?)))?;
+        // A template that is applied again gets a new number. Only the order of the times is simulated.
+        let first = set.applied.iter().position(|it| it == name)?;
+        let created = Timestamp::from_second(i64::try_from(first).ok()?).ok()?;
+        let number = set.applied.iter().rposition(|it| it == name)? + 1;
         let revision = json!({
-            "apiVersion": "apps/v1", "kind": "ControllerRevision", "metadata": { "name": name },
-            "revision": 1, "data": { "spec": { "template": template } },
+            "apiVersion": "apps/v1", "kind": "ControllerRevision",
+            "metadata": { "name": name, "creationTimestamp": created },
+            "revision": number, "data": { "spec": { "template": template } },
         });
         Some(Answer::json(200, &revision))
     }

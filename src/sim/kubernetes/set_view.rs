@@ -27,6 +27,8 @@ pub(super) struct Set {
     pub(super) retention: ClaimRetention,
     /// The pod templates by revision. Pods below the partition are recreated from an old template.
     pub(super) templates: BTreeMap<String, Arc<Value>>,
+    /// The revision of each template that was applied, in order.
+    pub(super) applied: Vec<String>,
     pub(super) update_revision: String,
     pub(super) current_revision: String,
     pub(super) observed: i64,
@@ -53,6 +55,7 @@ impl Set {
             volumes: Vec::new(),
             retention: ClaimRetention::default(),
             templates: BTreeMap::new(),
+            applied: Vec::new(),
             update_revision: String::new(),
             current_revision: String::new(),
             observed: 0,
@@ -93,6 +96,9 @@ impl Set {
         self.retention = serde_json::from_value(retention).unwrap_or_default();
         let template = &spec["template"];
         self.update_revision = revision::name(&self.key.name, template);
+        if self.applied.last() != Some(&self.update_revision) {
+            self.applied.push(self.update_revision.clone());
+        }
         if !self.templates.contains_key(&self.update_revision) {
             let name = self.update_revision.clone();
             self.templates.insert(name, Arc::new(template.clone()));

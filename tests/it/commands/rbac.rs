@@ -125,8 +125,8 @@ fn each_command_works_with_its_least_privilege_role() {
         server.world().go_on_alone(soon);
         let (output, mut refused) =
             run_as(&server, (kind, Purpose::Status), "status prod -n vault");
-        // The printed Role adds this optional read to the library's.
-        refused.retain(|it| it != "get controllerrevisions");
+        // These reads are optional, and the library's Role lacks them.
+        refused.retain(|it| it != "get controllerrevisions" && it != "get pods/exec");
         let told = String::from_utf8_lossy(&output.stdout);
         assert!(told.contains("2.6.1"), "{output:?}");
         assert_eq!(refused, nodes, "{name}: status");
@@ -150,6 +150,7 @@ fn each_command_works_with_its_least_privilege_role() {
         let optional = [
             "create pods",
             "get controllerrevisions",
+            "get pods/exec",
             "list resourcequotas",
         ];
         let refused: Vec<_> = refused

@@ -168,7 +168,7 @@ const WITHOUT_DRY_RUN: &[&str] = &[
     "touch",
 ];
 
-/// The files that may write to a cluster: `Action` executors, the Lease, `baoctl pause`, and
+/// The files that may write to a cluster: `Action` executors, the Lease, a cure, `baoctl pause`, and
 /// preflight, which checks that the leader can commit a Raft entry.
 const WRITERS: &[&str] = &[
     "src/engine/upgrade/execute.rs",
@@ -178,6 +178,7 @@ const WRITERS: &[&str] = &[
     "src/engine/repair/helper.rs",
     // `prepare.rs` sends only dry-run writes.
     "src/engine/repair/prepare.rs",
+    "src/engine/unrecorded.rs",
     "src/engine/upgrade/survey.rs",
     "src/commands/pause/hold.rs",
     "src/commands/pause/mod.rs",

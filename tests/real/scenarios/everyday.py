@@ -98,7 +98,7 @@ class Pipeline:
         return Baoctl(self.ctx, *self._upgrade, *flags, kill_at=kill_at, **self.writer)
 
 
-def _check_applied(cluster: ChartCluster) -> None:
+def check_applied(cluster: ChartCluster) -> None:
     values = cluster.values
     for pod in cluster.shape.pods():
         found = cluster.object("pods", pod)
@@ -134,7 +134,7 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
     after = pod_uids(cluster)
     restarted = [pod for pod in pods if pods[pod] != after[pod]]
     check(restarted == (list(pods) if commit.restarts else []), f"{restarted} restarted")
-    _check_applied(cluster)
+    check_applied(cluster)
     again = pipeline.upgrade(*flags).finish()
     check(not again.events and not again.result.get("warnings"), f"the repeated command did something: {again.stdout}")
     check(pod_uids(cluster) == after, "the repeated command restarted a server")
@@ -144,14 +144,14 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
     return run
 
 
-def _pipeline(ctx: Context, **values: Any) -> Pipeline:
+def new_pipeline(ctx: Context, **values: Any) -> Pipeline:
     values.update(tls=True, http_readiness=True, chart_version="0.28.6", extra_config=_BASE)
     return Pipeline(ctx, installed(ctx, **values))
 
 
 def history(ctx: Context, commits: Sequence[Commit], **values: Any) -> Entry:
     """Each commit restarts exactly the servers that it changes, and repeating the command changes nothing."""
-    pipeline = _pipeline(ctx, **values)
+    pipeline = new_pipeline(ctx, **values)
     cluster = pipeline.cluster
     ctx.stack.ensure_images(*(it.values["image"] for it in commits if "image" in it.values))
     with KeyHolder(cluster) if cluster.values.shamir else contextlib.nullcontext():
@@ -166,7 +166,7 @@ def _printed(run: Baoctl, word: str) -> list[str]:
 
 def released_pipeline(ctx: Context) -> Entry:
     """A pipeline with the Role of 0.5.0 and without --allow-downtime follows the printed commands."""
-    pipeline = _pipeline(ctx, replicas=1)
+    pipeline = new_pipeline(ctx, replicas=1)
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     pipeline.writer["kubeconfig"] = released_role(ctx, "0.5.0", "chart")
     cluster.helm_upgrade(**_BUMP.values)
@@ -174,7 +174,7 @@ def released_pipeline(ctx: Context) -> Entry:
     role = Baoctl(ctx, *rbac, "--subject", "serviceaccount:pipeline", output="json").finish().result
     ctx.stack.apply(*role["items"])
     pipeline.upgrade().finish()
-    _check_applied(cluster)
+    check_applied(cluster)
     ca = ("--ca-cert", ca_file(ctx, cluster))
     status = Baoctl(ctx, "status", *ON, *ca, "--check", output="json", **pipeline.reader).finish().result
     check(not status["template"].get("outdatedConfig"), f"the read-only Role sees a change: {status['template']}")
@@ -186,26 +186,26 @@ def released_pipeline(ctx: Context) -> Entry:
     Baoctl(ctx, *complete, **{**pipeline.writer, "environment": {"BAO_TOKEN": "s.expired"}}).finish(3)
     check(pod_uids(cluster) == pods, "the server restarted without consent")
     run = Baoctl(ctx, *complete, **pipeline.writer).finish()
-    _check_applied(cluster)
+    check_applied(cluster)
     return entry(FROM, FROM, [run], replicas=1)
 
 
 def scale_up(ctx: Context) -> Entry:
     """A commit that only adds servers passes both jobs, and restarts nothing."""
-    pipeline = _pipeline(ctx, replicas=1, retry_join=(0,))
+    pipeline = new_pipeline(ctx, replicas=1, retry_join=(0,))
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     answer = pipeline.review(replace(cluster.values, replicas=3))
     check("restarts no server" in answer and "Fix " not in answer, answer)
     cluster.helm_upgrade(replicas=3)
     run = pipeline.upgrade().finish()
     check(pods.items() <= pod_uids(cluster).items(), "the first server restarted")
-    _check_applied(cluster)
+    check_applied(cluster)
     return entry(FROM, FROM, [run])
 
 
 def scale_back(ctx: Context) -> Entry:
     """No node accepts the added server. That is no outage, and the revert passes both jobs."""
-    pipeline = _pipeline(ctx, replicas=1, anti_affinity=True)
+    pipeline = new_pipeline(ctx, replicas=1, anti_affinity=True)
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     cluster.helm_upgrade(replicas=3)
     until(lambda: "Unschedulable" in str(cluster.object("pods", "prod-1")["status"]), 60, "prod-1 is Pending")
@@ -226,7 +226,7 @@ def sidecar(ctx: Context, replicas: int) -> Entry:
     script = "until [ -e /home/openbao/broken ]; do sleep 1; done; exit 1"
     container = {"name": "shipper", "image": image_of(FROM), "command": ["sh", "-c", f"trap exit TERM; {script}"]}
     mounts = {"volumeMounts": [{"name": "home", "mountPath": "/home/openbao"}]}
-    pipeline = _pipeline(ctx, replicas=replicas, extra_containers=({**container, **mounts},))
+    pipeline = new_pipeline(ctx, replicas=replicas, extra_containers=({**container, **mounts},))
     cluster, pod = pipeline.cluster, f"prod-{replicas - 1}"
     ctx.stack.kubectl("exec", "-n", NAMESPACE, pod, "-c", "openbao", "--", "touch", "/home/openbao/broken")
     until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", pod)["status"]), 120, "the sidecar crashes")
@@ -239,13 +239,13 @@ def sidecar(ctx: Context, replicas: int) -> Entry:
         return next((it["command"]["args"] for it in steps if "rolling" in str(it.get("command"))), [])
 
     run = Baoctl(ctx, *until(printed, 30, "status prints the upgrade"), "--yes", **pipeline.writer).finish()
-    _check_applied(cluster)
+    check_applied(cluster)
     return entry(FROM, FROM, [run], replicas=replicas)
 
 
 def correction(ctx: Context) -> Entry:
     """A setting that only a server rejects halts the run, and the revert replaces only that server."""
-    pipeline = _pipeline(ctx, policy="Parallel")
+    pipeline = new_pipeline(ctx, policy="Parallel")
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     cluster.helm_upgrade(extra_config=_BASE + 'log_format = "loud"')
     halt = pipeline.upgrade().finish(5).result["halt"]
@@ -256,7 +256,7 @@ def correction(ctx: Context) -> Entry:
     run = pipeline.upgrade().finish()
     restarted = [pod for pod, uid in pod_uids(cluster).items() if uid != pods[pod]]
     check(restarted == [broken], f"{restarted} restarted")
-    _check_applied(cluster)
+    check_applied(cluster)
     return entry(FROM, FROM, [run])
 
 

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
+pub(super) const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
 const FILE: &str = "extraconfig-from-values.hcl";
 const DEBUG: &str = "log_level = \"debug\"";
 const CHECK: &str = "--only config --only version --only workload --only chart";
@@ -44,7 +44,7 @@ pub(super) fn with_role(mut cluster: Cluster, purpose: Purpose, trial: TrialArgs
     cluster
 }
 
-fn pipeline(replicas: u32, rest: &str) -> Cluster {
+pub(super) fn pipeline(replicas: u32, rest: &str) -> Cluster {
     with_role(
         installed(replicas, rest),
         Purpose::Rolling,
@@ -52,7 +52,7 @@ fn pipeline(replicas: u32, rest: &str) -> Cluster {
     )
 }
 
-fn object(cluster: &Cluster, kind: Kind, name: &str) -> Value {
+pub(super) fn object(cluster: &Cluster, kind: Kind, name: &str) -> Value {
     let world = cluster.world.lock();
     world
         .kubernetes
@@ -88,7 +88,7 @@ fn bump(cluster: &Cluster) {
 
 /// Runs a command that must succeed, and returns the number of pods that it has replaced.
 #[track_caller]
-fn restarts(cluster: &mut Cluster, line: &str) -> usize {
+pub(super) fn restarts(cluster: &mut Cluster, line: &str) -> usize {
     let before = cluster.uids();
     assert_eq!(cluster.paste(line), DONE, "{}", cluster.report());
     cluster.wait(Duration::from_secs(2));

@@ -38,10 +38,11 @@ use crate::{
 
 /// Permissions that baoctl can work without. The first two are cluster-scoped. It reads the CRD only
 /// to learn the field names of the installed operator version. The others check the new pods.
-const OPTIONAL: [&str; 5] = [
+const OPTIONAL: [&str; 6] = [
     "get customresourcedefinitions",
     "get nodes",
     "create pods",
+    "create pods/exec",
     "get controllerrevisions",
     "list resourcequotas",
 ];

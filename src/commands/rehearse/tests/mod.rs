@@ -6,6 +6,7 @@ mod blue_green;
 mod cluster;
 mod compatibility;
 mod configurations;
+mod cure;
 mod deletion_gate;
 mod diagnosis;
 mod everyday;

@@ -15,7 +15,7 @@ use crate::model::{
 
 impl Case {
     /// A chart cluster that `prod-0` leads, with one server on each node.
-    fn on_three_nodes(cordoned: &[u32]) -> Self {
+    pub(super) fn on_three_nodes(cordoned: &[u32]) -> Self {
         let mut case = Self::healthy();
         case.world.cluster().chart = Some(Chart {
             selector: String::new(),
@@ -82,6 +82,7 @@ impl Case {
             )),
             is_config_newer: false,
             copy: ChartCopy::Unneeded,
+            changed_key: None,
         };
         let differences: Vec<_> = case.world.voters().pods.iter().map(difference).collect();
         case.evidence.pending = Pending::of(&differences, &case.world.observed);
@@ -100,13 +101,13 @@ fn only_one_node_is_safe_to_drain_and_the_leader_moves_first() {
     assert!(
         notes.contains("node-1 is safe to drain")
             && !notes.contains("node-2")
-            && assessed.before_drain.is_none(),
+            && assessed.before_restart.is_none(),
         "{notes}"
     );
     let assessed = Case::on_three_nodes(&[0]).assessed();
     assert!(
         assessed.notes.concat().contains("do not drain node node-0")
-            && assessed.before_drain.is_some()
+            && assessed.before_restart.is_some()
     );
     assert!(
         !Case::on_three_nodes(&[])

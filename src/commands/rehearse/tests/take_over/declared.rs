@@ -305,7 +305,7 @@ fn recreate(cluster: &Cluster, pod: &str) {
 }
 
 #[test]
-fn the_suggested_pod_deletion_unblocks_an_upgrade_after_a_bad_tag_is_corrected() {
+fn an_upgrade_replaces_the_broken_pod_after_a_bad_tag_is_corrected() {
     on_a_thread(|| {
         let mut cluster = super::between(
             "strategy: chart, leader: 0",
@@ -314,15 +314,6 @@ fn the_suggested_pod_deletion_unblocks_an_upgrade_after_a_bad_tag_is_corrected()
         );
         recreate(&cluster, "prod-1");
         set_template_image(&cluster, &image("2.7.2"));
-        let steps = cluster.checked("workload.replicas-ready").next_steps;
-        let printed = steps.iter().find_map(|it| it.command.as_ref());
-        let printed = printed.expect("a command").to_string();
-        recreate(
-            &cluster,
-            printed
-                .strip_prefix("kubectl -n vault delete pod ")
-                .expect(&printed),
-        );
         let ended = cluster
             .paste("baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot");
         assert_eq!(ended, DONE, "{}", cluster.report());

@@ -1,0 +1,166 @@
+//! A pod restarts into a bad commit, and the next commit corrects it.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::{
+    cluster::{Cluster, KILLED, REFUSED},
+    everyday::{UPGRADE, object, pipeline, restarts},
+};
+use crate::{
+    engine::StopReason,
+    model::exit_code::ExitCode,
+    sim::{executor::Ended, kubernetes::Kind},
+};
+
+fn set_tag(cluster: &Cluster, tag: &str) -> String {
+    let mut spec = object(cluster, Kind::StatefulSet, "prod")["spec"]["template"]["spec"].take();
+    let (repository, _) = spec["containers"][0]["image"]
+        .as_str()
+        .and_then(|it| it.rsplit_once(':'))
+        .expect("an image");
+    let image = format!("{repository}:{tag}");
+    spec["containers"][0]["image"] = json!(image);
+    cluster.edit(
+        Kind::StatefulSet,
+        "prod",
+        json!({ "spec": { "template": { "spec": spec } } }),
+    );
+    image
+}
+
+/// The servers of these pods have restarted with a tag that crashes.
+fn crashing(replicas: u32, tag: &str, pods: &[&str], rest: &str) -> Cluster {
+    let cluster = pipeline(replicas, rest);
+    let image = set_tag(&cluster, tag);
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .faults()
+        .crashing
+        .insert(image, 1);
+    for pod in pods {
+        let path = format!("/api/v1/namespaces/vault/pods/{pod}");
+        assert!(
+            cluster
+                .world
+                .lock()
+                .by_somebody(http::Method::DELETE, &path, Vec::new())
+        );
+    }
+    cluster.wait(Duration::from_secs(90));
+    cluster
+}
+
+#[test]
+fn the_printed_step_cures_a_revert_without_any_flag() {
+    for (replicas, pods) in [
+        (1, &["prod-0"][..]),
+        (3, &["prod-1"]),
+        (3, &["prod-2", "prod-1"]),
+    ] {
+        let mut cluster = crashing(replicas, "2.7.2", pods, "");
+        let broken = object(&cluster, Kind::StatefulSet, "prod").to_string();
+        assert_eq!(
+            cluster.preflight("", Some(&broken.replace("2.7.2", "2.6.2"))),
+            [""; 0]
+        );
+        set_tag(&cluster, "2.6.2");
+        let problems = cluster.status_report(&mut None).assessment.problems;
+        let mut commands = problems
+            .iter()
+            .flat_map(|it| &it.next_steps)
+            .filter_map(|it| it.command.as_ref());
+        assert!(
+            commands.any(|it| it.to_string() == UPGRADE),
+            "{problems:#?}"
+        );
+        assert_eq!(cluster.plan(UPGRADE).steps.len(), 2);
+        assert!((1..=pods.len()).contains(&restarts(&mut cluster, UPGRADE)));
+        assert_eq!(cluster.status_report(&mut None).assessment.problems, []);
+        assert_eq!(restarts(&mut cluster, UPGRADE), 0);
+    }
+}
+
+#[test]
+fn a_correction_replaces_the_broken_server_before_the_others() {
+    let mut cluster = crashing(3, "2.6.3", &["prod-1"], "");
+    set_tag(&cluster, "2.6.4");
+    assert_eq!(restarts(&mut cluster, UPGRADE), 3);
+    assert!(cluster.result().warnings[0].starts_with("prod-1 did not serve"));
+}
+
+#[test]
+fn a_cure_is_no_way_around_a_downgrade_or_an_irreversible_upgrade() {
+    for (replicas, tag, id) in [
+        (1, "2.6.1", "version.no-downgrade"),
+        (3, "2.6.1", "version.no-downgrade"),
+        (1, "2.7.3", "version.one-way-pair"),
+        (3, "2.7.3", "version.one-way-pair"),
+    ] {
+        let mut cluster = crashing(replicas, "2.7.2", &[&format!("prod-{}", replicas - 1)], "");
+        set_tag(&cluster, tag);
+        let before = cluster.uids();
+        assert_eq!(cluster.paste(UPGRADE), REFUSED);
+        assert!(cluster.finding(id).verdict.stops(), "{replicas} {tag}");
+        assert_eq!(cluster.uids(), before);
+    }
+}
+
+#[test]
+fn a_cure_does_not_delete_a_pod_with_its_claim_or_move_its_data() {
+    let harms: [fn(&Cluster); 2] = [
+        |it| {
+            let path = "/api/v1/namespaces/vault/persistentvolumeclaims/data-prod-1";
+            assert!(
+                it.world
+                    .lock()
+                    .by_somebody(http::Method::DELETE, path, Vec::new())
+            );
+        },
+        |it| it.configure(&super::configurations::RAFT.replace("/bao/data", "/home/openbao")),
+    ];
+    for harm in harms {
+        let mut cluster = crashing(3, "2.6.3", &["prod-1"], "");
+        set_tag(&cluster, "2.6.2");
+        harm(&cluster);
+        let before = cluster.uids();
+        assert_eq!(cluster.paste(UPGRADE), REFUSED);
+        assert_eq!(cluster.uids(), before);
+    }
+}
+
+#[test]
+fn a_replacement_that_fails_too_is_no_success_and_is_not_repeated() {
+    let mut cluster = crashing(1, "2.6.3", &["prod-0"], "");
+    let image = set_tag(&cluster, "2.6.4");
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .faults()
+        .crashing
+        .insert(image, 1);
+    assert_eq!(cluster.paste(UPGRADE), Ended::With(ExitCode::HaltedAtRisk));
+    let before = cluster.uids();
+    assert_eq!(cluster.paste(UPGRADE), REFUSED);
+    assert_eq!(cluster.uids(), before);
+}
+
+#[test]
+fn an_interrupted_cure_is_finished_by_the_same_command() {
+    let kill = "faults: [{ when: { write: 2 }, what: { crash: {} } }]";
+    for (rest, delay) in [(kill, None), ("", Some(Duration::from_secs(3)))] {
+        let mut cluster = crashing(3, "2.6.3", &["prod-1"], rest);
+        set_tag(&cluster, "2.6.2");
+        let before = cluster.uids();
+        cluster.terminate_after = delay;
+        let expected = delay.map_or(KILLED, |_| Ended::With(StopReason::Terminated.exit_code()));
+        assert_eq!(cluster.paste(UPGRADE), expected, "{}", cluster.report());
+        cluster.terminate_after = None;
+        restarts(&mut cluster, UPGRADE);
+        assert_eq!(cluster.replaced_since(&before), 1);
+    }
+}

@@ -1,0 +1,157 @@
+"""A pod restarts into a bad commit, and the example pipeline applies the revert."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import secrets
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
+from .chart import ca_file
+from .chart_case import FROM, Entry
+from .events import on
+from .everyday import Pipeline, check_applied, new_pipeline
+from .rest import pod_uids
+
+
+@dataclass(frozen=True)
+class Mistake:
+    """`symptom` appears in the status of a pod that has these values."""
+
+    values: dict[str, Any]
+    symptom: str
+    is_killed: bool = False
+
+
+_FORMAT = Mistake({"log_format": "text"}, "CrashLoopBackOff")
+_MISTAKES = (
+    _FORMAT,
+    Mistake({"image": image_of("2.6.99")}, "ImagePullBackOff"),
+    Mistake({"image": image_of("2.7.2"), "log_format": "text"}, "CrashLoopBackOff", is_killed=True),
+)
+
+
+def _restart(pipeline: Pipeline, pod: str) -> None:
+    pipeline.ctx.stack.kubectl("delete", "pod", "-n", NAMESPACE, pod)
+    until(lambda: pod in pod_uids(pipeline.cluster), 30, f"{pod} is created")
+
+
+def _status(pipeline: Pipeline) -> dict[str, Any]:
+    flags = (*ON, "--ca-cert", ca_file(pipeline.ctx, pipeline.cluster))
+    return dict(Baoctl(pipeline.ctx, "status", *flags, **pipeline.writer).finish((0, 10)).result["assessment"])
+
+
+def _printed_upgrade(pipeline: Pipeline) -> list[str]:
+    steps = (step for it in _status(pipeline)["problems"] for step in it["nextSteps"])
+    return next((it["command"]["args"] for it in steps if "rolling" in str(it.get("command"))), [])
+
+
+def _check_only_restarted(pipeline: Pipeline, before: dict[str, str], pod: str) -> None:
+    restarted = [name for name, uid in pod_uids(pipeline.cluster).items() if uid != before[name]]
+    check(restarted == [pod], f"{restarted} restarted")
+    check_applied(pipeline.cluster)
+    again = pipeline.upgrade().finish()
+    check(not again.events, f"the repeated command did something: {again.stdout}")
+    pipeline.cluster.wait()
+
+
+def _revert(pipeline: Pipeline, mistake: Mistake, pod: str) -> Baoctl:
+    cluster, good = pipeline.cluster, pipeline.cluster.values
+    cluster.helm_upgrade(**mistake.values)
+    _restart(pipeline, pod)
+    until(lambda: mistake.symptom in str(cluster.object("pods", pod)["status"]), 90, f"{pod} shows {mistake.symptom}")
+    before = pod_uids(cluster)
+    pipeline.review(good)
+    cluster.helm_upgrade(**{name: getattr(good, name) for name in mistake.values})
+    flags = ["--wait-for-unseal"] if good.shamir else []
+    if mistake.is_killed:
+        pipeline.upgrade(kill_at=on("warning")).finish(-9)
+        run = pipeline.upgrade("--allow-downtime").finish()
+    else:
+        printed = until(partial(_printed_upgrade, pipeline), 30, "status prints the upgrade")
+        run = Baoctl(pipeline.ctx, *printed, "--yes", *flags, **pipeline.writer).finish()
+    _check_only_restarted(pipeline, before, pod)
+    pipeline.ctx.say(f"  {', '.join(mistake.values)}: cured in {run.seconds:.1f} s")
+    return run
+
+
+def reverted(ctx: Context, mistakes: Sequence[Mistake], **values: Any) -> Entry:
+    """The check passes each revert, and the step replaces only the broken pod."""
+    pipeline = new_pipeline(ctx, **values)
+    cluster = pipeline.cluster
+    ctx.stack.ensure_images(image_of("2.7.2"))
+    with KeyHolder(cluster) if cluster.values.shamir else contextlib.nullcontext():
+        runs = [_revert(pipeline, it, f"prod-{cluster.values.replicas // 2}") for it in mistakes]
+    return entry(FROM, FROM, runs, replicas=cluster.values.replicas)
+
+
+def corrected(ctx: Context) -> Entry:
+    """A correction that keeps the new version is still an irreversible upgrade."""
+    pipeline = new_pipeline(ctx, replicas=1)
+    cluster = pipeline.cluster
+    ctx.stack.ensure_images(image_of("2.7.2"))
+    cluster.helm_upgrade(**_MISTAKES[2].values)
+    _restart(pipeline, "prod-0")
+    until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 90, "prod-0 crashes")
+    before = pod_uids(cluster)
+    pipeline.review(replace(cluster.values, log_format=""), expect=3)
+    cluster.helm_upgrade(log_format="")
+    for flags, expected in (((), "--accept-one-way"), (("--accept-one-way",), "--allow-no-snapshot")):
+        error = str(pipeline.upgrade(*flags).finish(3).result["error"])
+        check(expected in error and pod_uids(cluster) == before, error)
+    run = pipeline.upgrade("--accept-one-way", "--allow-no-snapshot").finish()
+    _check_only_restarted(pipeline, before, "prod-0")
+    return entry(FROM, "2.7.2", [run], replicas=1)
+
+
+def seal_key(ctx: Context) -> Entry:
+    """An overwritten key is reported while the server runs. Once it is restored, the step replaces the sealed pod."""
+    pipeline = new_pipeline(ctx, replicas=1)
+    cluster = pipeline.cluster
+    key = base64.b64decode(cluster.object("secrets", "prod-seal")["data"]["key"]).decode()
+
+    def mount(value: str) -> None:
+        cluster.patch("secrets", "prod-seal", {"stringData": {"key": value}})
+        # A change of the pod makes the kubelet update its volumes at once.
+        cluster.patch("pods", "prod-0", {"metadata": {"annotations": {"sync": secrets.token_hex(4)}}})
+        read = partial(ctx.stack.kubectl, "exec", "-n", NAMESPACE, "prod-0", "--", "cat", "/seal/key")
+        until(lambda: read().stdout == value, 120, "the pod has the key")
+
+    mount(secrets.token_hex(32))
+    check("/seal/key has changed" in str(_status(pipeline).get("notes")), "status does not report the key")
+    result = pipeline.upgrade().finish().result
+    check("/seal/key has changed" in str(result["warnings"]), f"the step does not report the key: {result}")
+    error = Baoctl(ctx, *result["nextSteps"][0]["command"]["args"], **pipeline.writer).finish(3).result["error"]
+    check("cannot decrypt" in str(error), f"the printed trial reports {error}")
+
+    _restart(pipeline, "prod-0")
+    until(lambda: "unseal-failing" in str(_status(pipeline)["problems"]), 90, "prod-0 cannot unseal")
+    before = pod_uids(cluster)
+    pipeline.upgrade("--allow-downtime").finish(3)
+    check(pod_uids(cluster) == before, "the pod was replaced although its key is the same")
+    mount(key)
+    run = pipeline.upgrade().finish()
+    _check_only_restarted(pipeline, before, "prod-0")
+    return entry(FROM, FROM, [run], replicas=1)
+
+
+SCENARIOS = [
+    Scenario("everyday-revert-1", Stage.CHART, "the only server is cured", partial(reverted, mistakes=_MISTAKES, replicas=1)),
+    Scenario("everyday-revert-3", Stage.CHART, "one of three is cured", partial(reverted, mistakes=_MISTAKES)),
+    Scenario(
+        "everyday-revert-shamir",
+        Stage.CHART,
+        "the only Shamir server is cured",
+        partial(reverted, mistakes=(_FORMAT,), replicas=1, shamir=True),
+    ),
+    Scenario("everyday-revert-forward", Stage.CHART, "a correction that keeps 2.7 needs consent", corrected),
+    Scenario("everyday-seal-key", Stage.CHART, "the static seal's key is overwritten and restored", seal_key),
+]
