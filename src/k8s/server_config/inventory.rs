@@ -19,6 +19,8 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
         let labels = match key.as_str() {
             "audit" | "plugin" => 2,
             "telemetry" => 0,
+            // A server that has data never runs these again.
+            "initialize" => continue,
             _ => 1,
         };
         if bodies(value).next().is_some() {

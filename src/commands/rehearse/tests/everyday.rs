@@ -147,6 +147,19 @@ fn status_advises_against_a_drain_only_if_more_than_labels_differ() {
 }
 
 #[test]
+fn an_initialize_stanza_restarts_nothing() {
+    let mut cluster = pipeline(1, "");
+    append(
+        &cluster,
+        r#"initialize "auth" { request "enable" { path = "sys/auth/jwt" } }"#,
+    );
+    assert_eq!(
+        restarts(&mut cluster, &format!("{UPGRADE} --allow-downtime")),
+        0
+    );
+}
+
+#[test]
 fn a_chart_bump_ends_the_hold_without_a_restart() {
     let mut cluster = pipeline(3, "");
     cluster.world.lock().use_rolling_update(None);
