@@ -216,7 +216,11 @@ fn allow_new_volumes(
             group: "storage.k8s.io",
             ..any("storageclasses", &["get", "list"], BINDS)
         },
-        any("nodes", &["get"], "to recognize a lost node"),
+        any(
+            "nodes",
+            &["get", "list"],
+            "to recognize a lost node, and to find a free one",
+        ),
     ];
     rules.extend(only(
         storage.map(|it| &it.volumes),
