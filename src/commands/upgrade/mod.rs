@@ -34,7 +34,7 @@ use crate::{
     engine,
     engine::{End, Engine, Events, Inspectors, Outcome, OutcomeSupplement, Stop, Verifier},
     error::Error,
-    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    model::{cluster::Cluster, exit_code::ExitCode, halt_cause::SharedCause},
     ports::{Clock, Freshness},
     ui::{Renderer, audience::Audience, background::Background, document::Document},
 };
@@ -191,50 +191,48 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let (events, mut show) = (invocation.events, invocation.show);
     let (nonce, stop) = (invocation.nonce, invocation.stop);
-    let prepared = {
-        let preparing = pin!(prepare(
-            Preparing {
-                request,
-                session,
-                events: &events,
-                nonce: &nonce,
-                begun: &invocation.begun
-            },
-            &mut show
-        ));
-        match select(preparing, pin!(stop.asked())).await {
-            Either::Left((prepared, _)) => prepared?,
-            Either::Right((why, _)) => Prepared::Stopped(why),
-        }
-    };
-    let ready = match prepared {
-        Prepared::Run(ready) => ready,
-        Prepared::EndPause(pause) => {
-            end_pause(&session.kubernetes, &pause).await?;
-            let ended = Conventions::of(&session.cluster).pause.ended;
-            show.result.message = Some(if request.goal.may_begin() {
-                let (name, version) = (&session.cluster.reference, &session.cluster.spec.version);
-                format!("{name} already runs {version}; {ended}")
-            } else {
-                ended.to_owned()
-            });
-            return show.close(session, ExitCode::Ok);
-        }
-        Prepared::InPlace(cluster, relabeling) => {
-            let work = in_place::run(session, (&events, &nonce), (&cluster, &relabeling));
-            show.result.message = Some(show.during(Box::pin(work)).await?);
-            return show.close(session, ExitCode::Ok);
-        }
-        Prepared::Over(code) => return show.close(session, code),
-        Prepared::Planned(document) => return show.close_with(*document),
-        Prepared::Stopped(why) => {
-            show.result.message = Some(format!(
-                "{}: nothing was changed{}",
-                why.text(),
-                show.besides_cures()
-            ));
-            return show.close(session, why.exit_code());
-        }
+    let mut may_repeat = true;
+    let ready = loop {
+        let preparing = Preparing {
+            request,
+            session,
+            events: &events,
+            nonce: &nonce,
+            begun: &invocation.begun,
+            may_repeat,
+        };
+        let prepared =
+            match select(Box::pin(prepare(preparing, &mut show)), pin!(stop.asked())).await {
+                Either::Left((prepared, _)) => prepared?,
+                Either::Right((why, _)) => Prepared::Stopped(why),
+            };
+        let (message, code) = match prepared {
+            Prepared::Run(ready) => break ready,
+            Prepared::Again => {
+                may_repeat = false;
+                continue;
+            }
+            Prepared::Planned(document) => return show.close_with(*document),
+            Prepared::Over(code) => return show.close(session, code),
+            Prepared::EndPause(pause) => {
+                end_pause(&session.kubernetes, &pause).await?;
+                (pause_ended(request, &session.cluster), ExitCode::Ok)
+            }
+            Prepared::InPlace(cluster, relabeling) => {
+                let work = in_place::run(session, (&events, &nonce), (&cluster, &relabeling));
+                (show.during(Box::pin(work)).await?, ExitCode::Ok)
+            }
+            Prepared::Stopped(why) => (
+                format!(
+                    "{}: nothing was changed{}",
+                    why.text(),
+                    show.besides_cures()
+                ),
+                why.exit_code(),
+            ),
+        };
+        show.result.message = Some(message);
+        return show.close(session, code);
     };
     invocation.begun.notify_one();
     let engine = Engine {
@@ -284,6 +282,18 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             .extend(sealed.map(|problem| problem.message));
     }
     report_outcome(show, session, outcome, &supplement, &ready.user)
+}
+
+fn pause_ended(request: &Request, cluster: &Cluster) -> String {
+    let ended = Conventions::of(cluster).pause.ended;
+    if request.goal.may_begin() {
+        format!(
+            "{} already runs {}; {ended}",
+            cluster.reference, cluster.spec.version
+        )
+    } else {
+        ended.to_owned()
+    }
 }
 
 /// Presents how a run ended.

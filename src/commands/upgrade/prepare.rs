@@ -35,7 +35,7 @@ use crate::{
         planning::outline::outline_with,
         preflight::{Invoker, Subject, missing_flags::lacks_only_flags},
         run_choice::{
-            ColourGoal, Goal, RunChoice, choose_with, pause_to_end,
+            ColourGoal, Goal, RunChoice, choose_with, is_fully_ready, pause_to_end,
             pending::{Relabeling, Selection},
         },
         safety::verification,
@@ -75,6 +75,8 @@ pub(super) enum Prepared {
     EndPause(PauseRequest),
     /// Only the labels of this cluster's pods change.
     InPlace(Box<Cluster>, Relabeling),
+    /// A pod has become Ready during the checks, so another choice may now apply.
+    Again,
     /// No run starts. The command's result explains why.
     Over(ExitCode),
     /// This is a dry run, and the document is its plan.
@@ -101,6 +103,8 @@ pub(super) struct Preparing<'a, T, C> {
     pub(super) events: &'a Events,
     pub(super) nonce: &'a str,
     pub(super) begun: &'a Notify,
+    /// Whether the result may be `Prepared::Again`.
+    pub(super) may_repeat: bool,
 }
 
 /// Cures the servers that are down, chooses the run, evaluates preflight and asks for confirmation. It
@@ -112,7 +116,6 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     let Preparing {
         request,
         session,
-        events,
         nonce,
         ..
     } = preparing;
@@ -176,9 +179,8 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         .lacks_permission()
         .then(|| print_role(&cluster.reference));
     let prepared = Box::pin(check_and_confirm(
-        request,
-        session,
-        (events, show),
+        &preparing,
+        show,
         (first, &pending),
         (*run, resumed, otherwise),
     ))
@@ -197,9 +199,14 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
 
 /// `otherwise` is the choice of a command that cannot restart a server, if it may then succeed.
 async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
-    request: &Request,
-    session: &Session<T, C>,
-    (events, show): (&Events, &mut Show),
+    &Preparing {
+        request,
+        session,
+        events,
+        may_repeat,
+        ..
+    }: &Preparing<'_, T, C>,
+    show: &mut Show,
     (first, pending): (FirstObservation, &Pending),
     (mut record, resumed, otherwise): (RunRecord, bool, Option<RunChoice>),
 ) -> Result<Prepared, Error> {
@@ -227,8 +234,16 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
         invoker: invoker(request, &user),
     };
+    let was_starting = !resumed && !are_pods_ready(&observed) && observed.user_managed().is_some();
     let mut evaluation =
         Box::pin(checks.evaluate(observed, &mut record, retry_duration(session))).await;
+    if may_repeat
+        && was_starting
+        && are_pods_ready(&evaluation.survey.observed)
+        && lacks_only_flags(&evaluation.findings, true)
+    {
+        return Ok(Prepared::Again);
+    }
     // After a hand-over, the operator replaces the pods.
     if request.driver_change == DriverChange::ToOperator {
         evaluation.trial = None;
@@ -294,6 +309,10 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
         user,
     })))
+}
+
+fn are_pods_ready(observed: &Observation) -> bool {
+    observed.voters.known().is_some_and(is_fully_ready)
 }
 
 pub(super) fn report_declined(show: &mut Show) -> Prepared {

@@ -31,6 +31,7 @@ pub use self::{
 
 pub(crate) use self::{
     blue_green::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
+    template::is_fully_ready,
 };
 
 use super::{

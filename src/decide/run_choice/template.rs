@@ -227,7 +227,7 @@ pub(super) fn starting_version<'a>(
 }
 
 /// Whether every pod exists and is Ready.
-pub(super) fn is_fully_ready(voters: &Workload) -> bool {
+pub(crate) fn is_fully_ready(voters: &Workload) -> bool {
     let ready = voters
         .pods
         .iter()

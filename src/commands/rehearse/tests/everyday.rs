@@ -160,6 +160,28 @@ fn an_initialize_stanza_restarts_nothing() {
 }
 
 #[test]
+fn a_chart_bump_restarts_nothing_while_a_standby_is_starting() {
+    let mut cluster = pipeline(3, "");
+    bump(&cluster);
+    let old = cluster.uids();
+    let mut world = cluster.world.lock();
+    let now = world.now();
+    world.kubernetes.delete_pod("vault", "prod-2", false, now);
+    drop(world);
+    let is_starting = (0..200).any(|_| {
+        cluster.wait(Duration::from_millis(100));
+        let pods = cluster.world.lock().kubernetes.pods();
+        pods.iter().any(|it| !it.ready && !old.contains(&it.uid))
+    });
+    assert!(is_starting);
+    restarts(&mut cluster, UPGRADE);
+    assert_eq!(
+        (&cluster.uids()[..2], updated_replicas(&cluster)),
+        (&old[..2], 3)
+    );
+}
+
+#[test]
 fn a_chart_bump_ends_the_hold_without_a_restart() {
     let mut cluster = pipeline(3, "");
     cluster.world.lock().use_rolling_update(None);
