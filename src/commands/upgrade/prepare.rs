@@ -584,18 +584,7 @@ pub(super) fn preflight_error<T, C>(
     findings: &[Finding],
     show: &Show,
 ) -> Result<Option<Error>, Error> {
-    let missing = missing_flags(session, findings);
-    let names: Vec<&str> = missing
-        .iter()
-        .filter_map(|it| it.split(' ').next())
-        .collect();
-    let typed = missing
-        .iter()
-        .fold(command_with_version(request, plan), Typed::with);
-    let mut last = Vec::from_iter((!missing.is_empty()).then(|| {
-        let description = format!("The complete command, with {}", names.join(", "));
-        NextStep::run(description, typed.again(&plan.cluster))
-    }));
+    let mut last = Vec::from_iter(complete_command(request, session, plan, findings));
     last.push(NextStep::note(format!(
         "This command changed nothing{}",
         show.besides_cures()
@@ -604,6 +593,40 @@ pub(super) fn preflight_error<T, C>(
         Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
         None => Ok(refusal_with(findings, last)),
     }
+}
+
+/// The user's command with the flags that it lacks, if any. A pipeline repeats it for later commits, so
+/// only a person's command gets the plan's version.
+fn complete_command<T, C>(
+    request: &Request,
+    session: &Session<T, C>,
+    plan: &Plan,
+    findings: &[Finding],
+) -> Option<NextStep> {
+    let (has_yes, has_terminal) = (request.change.run.yes, prompt::can_ask());
+    let missing = missing_flags(session, findings);
+    let lacks_yes = !has_yes && !has_terminal && !request.dry_run;
+    let mut names: Vec<&str> = missing
+        .iter()
+        .filter_map(|it| it.split(' ').next())
+        .collect();
+    if names.is_empty() && !(lacks_yes && lacks_only_flags(findings, true)) {
+        return None;
+    }
+    let mut typed = if has_terminal {
+        command_with_version(request, plan)
+    } else {
+        request.typed.clone()
+    };
+    if names.contains(&"--token-file") {
+        typed = typed.without("--no-token");
+    }
+    names.extend(lacks_yes.then_some("--yes"));
+    let command = missing.iter().fold(typed, Typed::with).again(&plan.cluster);
+    Some(NextStep::run(
+        format!("The complete command, with {}", names.join(", ")),
+        command.args((lacks_yes || has_yes && !has_terminal).then_some("--yes")),
+    ))
 }
 
 /// The user's command with the plan's version, so that it cannot apply another one when it is pasted.
@@ -647,16 +670,10 @@ fn unapplied_config_warning<T, C>(
         .map_or("a restart without a terminal requires --yes", |it| {
             &it.message
         });
-    let typed = missing_flags(session, findings)
-        .iter()
-        .fold(request.typed.clone(), Typed::with);
-    let command = typed
-        .again(&plan.cluster)
-        .args((!prompt::can_ask()).then_some("--yes"));
     let remedies = causes
         .filter(|it| it.missing_flags.is_empty())
         .flat_map(|it| it.next_steps.clone());
-    let steps = remedies.chain([NextStep::run("To apply the configuration", command)]);
+    let steps = remedies.chain(complete_command(request, session, plan, findings));
     (
         format!("the new configuration was not applied: {why}"),
         steps.collect(),

@@ -40,6 +40,7 @@ pub(super) fn finding(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
         check_id::AUTH_CAPABILITIES if wants_snapshot => {
             Finding::fail(id, "the requested snapshot requires a token")
                 .remedy("Pass a token with --token-file, or omit --snapshot")
+                .needs("--token-file FILE")
         }
         id if NEEDS_ONE.contains(&id) => Finding::skipped(id, "this check requires a token"),
         _ => return None,

@@ -187,7 +187,12 @@ def released_pipeline(ctx: Context) -> Entry:
     check(pod_uids(cluster) == pods, "the server restarted without consent")
     run = Baoctl(ctx, *complete, **pipeline.writer).finish()
     check_applied(cluster)
-    return entry(FROM, FROM, [run], replicas=1)
+
+    cluster.helm_upgrade(image_of(TO))
+    check(_printed(pipeline.upgrade().finish(3), "upgrade") == complete, "a new version needs another command")
+    Baoctl(ctx, *complete, **pipeline.writer).finish()
+    check_applied(cluster)
+    return entry(FROM, TO, [run], replicas=1)
 
 
 def scale_up(ctx: Context) -> Entry:

@@ -97,7 +97,9 @@ impl Cluster {
     }
 
     pub(super) fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
-        words.push("--yes".to_owned());
+        if !words.iter().any(|it| it == "--yes") {
+            words.push("--yes".to_owned());
+        }
         self.processes += 1;
         let (stopper, stop) = Stop::new();
         let (screen, typed) = (machine(Format::Json), words.clone());

@@ -238,8 +238,8 @@ fn a_command_without_the_flags_for_a_new_configuration_succeeds_and_prints_them(
     append(&cluster, DEBUG);
     assert_eq!(cluster.preflight("", None), [""; 0]);
     assert_eq!(restarts(&mut cluster, UPGRADE), 0);
-    // The test cluster adds `--yes` itself.
-    let complete = cluster.result().next[0].replace(" --yes", "");
+    let complete = cluster.result().next.remove(0);
+    assert_eq!(complete, format!("{UPGRADE} --allow-downtime --yes"));
     assert_eq!(cluster.status().next, [UPGRADE]);
     assert_eq!(restarts(&mut cluster, &complete), 1);
     assert_eq!(restarts(&mut cluster, &complete), 0);
