@@ -226,8 +226,9 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             .examiner()
             .examine(&first.observed, Occasion::Report)
             .await;
-        // The checks of a restart explain why baoctl cannot upgrade such servers.
-        if storage_type::in_use(&first.observed, evidence.servers()).is_some()
+        // The guide asks for the flags of a restart before it migrates such a server.
+        if extras.is_guided
+            && storage_type::in_use(&first.observed, evidence.servers()).is_some()
             && let Ok(restart) = choose(&Goal::Restart)
         {
             selection = Selection::Chosen(restart);

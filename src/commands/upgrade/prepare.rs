@@ -35,8 +35,9 @@ use crate::{
         planning::outline::outline_with,
         preflight::{Invoker, Subject, missing_flags::lacks_only_flags},
         run_choice::{
-            ColourGoal, Goal, RunChoice, choose_with, is_fully_ready, pause_to_end,
+            ColourGoal, Goal, RunChoice, choose_on_any_storage, is_fully_ready, pause_to_end,
             pending::{Relabeling, Selection},
+            require_raft,
         },
         safety::verification,
     },
@@ -515,15 +516,21 @@ async fn select_action<T, C: Clock + 'static>(
     session: &Session<T, C>,
     first: &FirstObservation,
 ) -> Result<(Selection, Pending), Error> {
-    let choose = |goal: &Goal| match choose_with(goal, request.driver_change, &first.beginning())? {
-        RunChoice::Nothing(why) if request.change.run.end_pause => {
-            let pause = pause_to_end(&first.cluster, &first.user, true)?;
-            Ok(pause.map_or(RunChoice::Nothing(why), RunChoice::EndPause))
-        }
-        choice => Ok(choice),
-    };
+    let choose =
+        |goal: &Goal| match choose_on_any_storage(goal, request.driver_change, &first.beginning())?
+        {
+            RunChoice::Nothing(why) if request.change.run.end_pause => {
+                let pause = pause_to_end(&first.cluster, &first.user, true)?;
+                Ok(pause.map_or(RunChoice::Nothing(why), RunChoice::EndPause))
+            }
+            choice => Ok(choice),
+        };
     let (selection, pending) =
         pending::select(&session.kubernetes, first, &request.goal, choose).await?;
+    let selection = match selection {
+        Ok(it) if !it.has_run() && matches!(request.goal, Goal::To { .. }) => Ok(it),
+        other => require_raft(&first.beginning()).and(other),
+    };
     match (selection, &session.no_trust) {
         (Ok(it), _) if it.has_run() => Ok((it, pending)),
         (Ok(it), None) => Ok((it, pending)),

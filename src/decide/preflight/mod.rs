@@ -214,7 +214,7 @@ fn check_assessed(
     findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
     problems.enforce(preflight, &mut findings);
-    without_raft::adapt(preflight, assessment, &mut findings);
+    without_raft::adapt(preflight, &supplement.subject, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     let (pending, scaling) = (
         &evidence.pending,

@@ -5,7 +5,7 @@ use super::{
     Preflight, Supplement,
     catalog::{self, When},
     proposal::{self, ProposedSet},
-    seal, without_raft,
+    seal,
 };
 use crate::model::{
     check_id,
@@ -65,10 +65,7 @@ impl Restart {
             Subject::Manifests(set) if set.scales(preflight) => Self::ByScaling,
             _ if seal::refuses_to_leave_shamir(preflight) => Self::ByUser,
             Subject::Manifests(_)
-                if pending.restarts() == 0
-                    && pending.doubt().is_none()
-                    && !is_trial_forced
-                    && without_raft::storage(preflight).is_none() =>
+                if pending.restarts() == 0 && pending.doubt().is_none() && !is_trial_forced =>
             {
                 Self::None
             }

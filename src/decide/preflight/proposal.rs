@@ -1,6 +1,8 @@
 //! The checks of manifests that are not applied yet, and the answer to what the upgrade would do with them.
 
-use super::{Preflight, Subject, Supplement, config::servers, scaling::Scaling, without_raft};
+use super::{
+    Preflight, Restart, Subject, Supplement, config::servers, scaling::Scaling, without_raft,
+};
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
     model::{
@@ -132,7 +134,7 @@ pub(super) fn check(
         if pending.restarts() == 0 && !pending.changes_template() {
             findings.push(without_restart(pending));
         }
-    } else if without_raft::storage(preflight).is_none() {
+    } else if supplement.restart == Restart::None || without_raft::storage(preflight).is_none() {
         findings.push(answer(preflight, pending, to_cure, others));
     }
     findings

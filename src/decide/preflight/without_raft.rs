@@ -1,7 +1,7 @@
 //! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
 //! of its own run do not apply.
 
-use super::{Preflight, config::servers};
+use super::{Preflight, Subject, config::servers};
 use crate::{
     decide::facts::{storage_advice, storage_type, versions::is_one_way},
     model::{
@@ -9,7 +9,7 @@ use crate::{
         check_id,
         command::Command,
         finding::{Finding, Verdict},
-        store::Store,
+        store::{Store, StoreKind},
     },
 };
 
@@ -33,7 +33,12 @@ pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
     storage_type::in_use(&preflight.survey.observed, servers(preflight))
 }
 
-pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings: &mut [Finding]) {
+pub(super) fn adapt(
+    preflight: &Preflight<'_>,
+    subject: &Subject,
+    assessment: &Assessment,
+    findings: &mut [Finding],
+) {
     let Some(storage) = storage(preflight) else {
         return;
     };
@@ -43,6 +48,12 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
         *finding = match id {
             // The guide asks for these flags before it migrates.
             _ if preflight.invoker.asked && !finding.missing_flags.is_empty() => continue,
+            // Once the manifests are applied, any restart makes the upgrade.
+            check_id::VERSION_ONE_WAY_PAIR | check_id::CHART_STRATEGY
+                if subject.has_manifests() =>
+            {
+                continue;
+            }
             _ if OF_A_RUN.contains(&id) || check_id::OF_RAFT.contains(&id) => {
                 Finding::skipped(id, format!("the servers use {storage} storage"))
             }
@@ -71,13 +82,29 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
         .iter_mut()
         .find(|it| it.id == check_id::WORKLOAD_STORAGE)
     {
-        *finding = unsupported(preflight, storage, assessment, is_safe);
+        *finding = unsupported(preflight, subject, storage, assessment, is_safe);
+    }
+}
+
+/// `baoctl migrate`, if the only server gets Raft beside its data, and Kubernetes does not restart it.
+fn migration(preflight: &Preflight<'_>) -> Option<Command> {
+    let (observed, server) = (&preflight.survey.observed, servers(preflight).first()?);
+    let (running, next) = (server.running.as_ref()?, &server.next);
+    let (old, new) = (Store::of(running)?, Store::of(next)?);
+    let is_held = observed.voters.known()?.partition().is_none_or(|it| it > 0);
+    let is_beside = storage_advice::data_mount(running)?.1 == storage_advice::data_mount(next)?.1
+        && !new.contains(&old.path);
+    if is_held && is_beside && new.kind == StoreKind::Raft {
+        storage_advice::migrate(observed)
+    } else {
+        None
     }
 }
 
 /// `is_safe` is false if another check shows that a restarted server would fail.
 fn unsupported(
     preflight: &Preflight<'_>,
+    subject: &Subject,
     storage: &str,
     assessment: &Assessment,
     is_safe: bool,
@@ -88,7 +115,13 @@ fn unsupported(
         .iter()
         .find(|it| it.id == ProblemId::StorageChange)
     {
-        return Finding::fail(ID, &change.message).steps(change.next_steps.clone());
+        return match migration(preflight) {
+            Some(migrate) if subject.has_manifests() => Finding::warn(ID, &change.message).run(
+                "Apply these values, restart no pod, and move the data to Raft",
+                migrate,
+            ),
+            _ => Finding::fail(ID, &change.message).steps(change.next_steps.clone()),
+        };
     }
     let mut locations = servers(preflight)
         .iter()
@@ -118,8 +151,14 @@ fn unsupported(
                 .as_ref()
                 .is_none_or(|it| it.program == Command::BAOCTL)
     });
-    Finding::fail(
+    // Manifests restart nothing, so the other checks decide whether they may be applied.
+    Finding::new(
         ID,
+        if subject.has_manifests() {
+            Verdict::Warn
+        } else {
+            Verdict::Fail
+        },
         format!(
             "the servers use {storage} storage, and baoctl upgrades only clusters with Raft \
              storage"

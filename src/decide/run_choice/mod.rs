@@ -58,21 +58,26 @@ pub(crate) fn choose_with(
     driver_change: DriverChange,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    let cluster = beginning.cluster;
-    if let Some(storage) = storage_type::other_than_raft(beginning.observed) {
-        let why = format!(
-            "{} uses {storage} storage, and baoctl upgrades only clusters with Raft storage",
-            cluster.reference
-        );
-        let migrate = StoreKind::named(storage).and(storage_advice::migrate(beginning.observed));
-        return Err(Refusal::new(why)
-            .steps(migrate.map(|it| NextStep::run("To move the data to Raft", it)))
-            .run(
-                "To check the change, and see the next steps",
-                Command::baoctl("preflight", &cluster.reference),
-            ));
-    }
+    require_raft(beginning)?;
     choose_on_any_storage(goal, driver_change, beginning)
+}
+
+/// Refuses servers with other storage, which no run can restart.
+pub(crate) fn require_raft(beginning: &Beginning<'_>) -> Result<(), Refusal> {
+    let cluster = &beginning.cluster.reference;
+    let Some(storage) = storage_type::other_than_raft(beginning.observed) else {
+        return Ok(());
+    };
+    let why = format!(
+        "{cluster} uses {storage} storage, and baoctl upgrades only clusters with Raft storage"
+    );
+    let migrate = StoreKind::named(storage).and(storage_advice::migrate(beginning.observed));
+    Err(Refusal::new(why)
+        .steps(migrate.map(|it| NextStep::run("To move the data to Raft", it)))
+        .run(
+            "To check the change, and see the next steps",
+            Command::baoctl("preflight", cluster),
+        ))
 }
 
 /// The run that preflight checks. Without Raft, that run cannot start.

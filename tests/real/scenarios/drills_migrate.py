@@ -30,7 +30,11 @@ def _diagnosed(case: Migration, exit_code: int) -> Document:
     """Check that `status` and `preflight` suggest the migration and no Raft repair. Return the status."""
     status = case.status("--check", expect=exit_code)
     check(status.get("storage"), "status does not report the storage")
-    preflight = case.start("preflight", *case.on, *case.flags).finish(REFUSED, seconds=60)
+    preflight = case.start("preflight", *case.on, *case.flags).finish(REFUSED if exit_code else 0, seconds=60)
+    if not exit_code:
+        # Nothing has changed, so there is nothing to check.
+        suggested(status, "migrate")
+        return status
     check("fail" in verdicts(preflight, "workload.storage"), f"workload.storage did not fail: {preflight.result}")
     raft = {it["verdict"] for it in preflight.result["findings"] if it["id"].startswith("raft.")}
     check(raft == {"skipped"}, f"the Raft checks have the verdicts {raft}")

@@ -71,7 +71,8 @@ class Pipeline:
         self.ctx, self.cluster, self.snapshots = ctx, cluster, ctx.workdir / "snapshots"
         self.snapshots.mkdir()
         text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ")
-        text = text.replace("$OPENBAO_CA", str(ca_file(ctx, cluster))).replace("$SNAPSHOTS", str(self.snapshots))
+        trust = f"--ca-cert {ca_file(ctx, cluster)}" if cluster.values.tls else "--allow-plain-http"
+        text = re.sub(r'--ca-cert "?\$OPENBAO_CA"?', trust, text).replace("$SNAPSHOTS", str(self.snapshots))
         self._upgrade, self._check = (shlex.split(it) for it in re.findall(r"- baoctl (.*)", text))
         writer, reader = re.findall(r"Role from `baoctl (.*?)`", text)
         policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
@@ -265,6 +266,34 @@ def correction(ctx: Context) -> Entry:
     return entry(FROM, FROM, [run])
 
 
+def standalone(ctx: Context) -> Entry:
+    """Both jobs work for the chart's default server, until a commit needs a restart."""
+    pipeline = Pipeline(ctx, installed(ctx, standalone=True, replicas=1, shamir=True, chart_version="0.28.6"))
+    cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
+    for values in ({}, _BUMP.values):
+        answer = pipeline.review(replace(cluster.values, **values))
+        check("restarts no server" in answer, answer)
+        cluster.helm_upgrade(**values)
+        run = pipeline.upgrade().finish()
+    check(cluster.object("pods", "prod-0")["metadata"]["labels"]["helm.sh/chart"].endswith("0.29.0"), "an old label")
+
+    file = cluster.values.config()
+    raft = re.sub(r'storage "file" \{.*?\}', 'storage "raft" { path = "/openbao/data/raft" }', file, flags=re.DOTALL)
+    for values, expect, text in (
+        ({"image": image_of(TO)}, 0, "file storage"),
+        ({"image": image_of("2.7.2")}, 3, "does not include file storage"),
+        ({"standalone_config": file + "}"}, 3, "invalid syntax"),
+        ({"standalone_config": raft}, 0, "baoctl migrate"),
+        ({"standalone_config": raft.replace("/openbao/data/raft", "/tmp")}, 3, "would restart without it"),
+    ):
+        answer = pipeline.review(replace(cluster.values, **values), expect=expect)
+        check(text in answer, answer)
+    cluster.helm_upgrade(image_of(TO))
+    pipeline.upgrade("--allow-downtime", "--wait-for-unseal").finish(3)
+    check(pod_uids(cluster) == pods, "the server restarted")
+    return entry(FROM, FROM, [run], replicas=1)
+
+
 SCENARIOS = [
     Scenario(
         "everyday-three-shamir",
@@ -284,6 +313,7 @@ SCENARIOS = [
     Scenario(
         "everyday-released", Stage.CHART, "a pipeline of 0.5.0 gets the Role and flag that it lacks", released_pipeline
     ),
+    Scenario("everyday-standalone", Stage.CHART, "commits to the chart's default server", standalone, needs_chart=True),
     Scenario("everyday-scale-up", Stage.CHART, "one server becomes three", scale_up),
     Scenario("everyday-scale-back", Stage.CHART, "a scale-up that cannot start is reverted", scale_back),
     Scenario("everyday-sidecar-1", Stage.CHART, "a crashing sidecar is removed", partial(sidecar, replicas=1)),
