@@ -196,44 +196,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     let has_trial = extras.screen.is_some() && extras.trial == TrialArgs::Forced;
     let goal = goal(&first.beginning());
-    let driver_change = if extras.takes_over {
-        DriverChange::FromOperator
-    } else {
-        goal.driver_change()
-    };
-    let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
-    let cure = Box::pin(cure::find(session, &first, &goal, proposed.as_ref())).await?;
-    let (selection, pending) = match (cure, proposed) {
-        (Some(cure), _) => (
-            Ok(Selection::Chosen(RunChoice::Run {
-                run: Box::new(cure.run),
-                resumed: false,
-            })),
-            cure.pending,
-        ),
-        (None, Some(pending)) => (
-            select_for_proposal(&goal, &first.beginning(), choose),
-            pending,
-        ),
-        (None, None) => {
-            Box::pin(pending::select(&session.kubernetes, &first, &goal, choose)).await?
-        }
-    };
-    let mut selection = selection?;
-    let mut evidence = Evidence::unread();
-    if !selection.has_run() {
-        evidence = session
-            .examiner()
-            .examine(&first.observed, Occasion::Report)
-            .await;
-        // The guide asks for the flags of a restart before it migrates such a server.
-        if extras.is_guided
-            && storage_type::in_use(&first.observed, evidence.servers()).is_some()
-            && let Ok(restart) = choose(&Goal::Restart)
-        {
-            selection = Selection::Chosen(restart);
-        }
-    }
+    let selected = select_run(session, &first, &goal, proposed, extras);
+    let (selection, pending, evidence) = Box::pin(selected).await?;
     let is_optional = selection.is_optional() && !extras.is_guided;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
@@ -295,6 +259,53 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     check_ids::require_findings(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
+}
+
+/// Selects the run to check. The evidence is read only if there is none.
+async fn select_run<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    first: &FirstObservation,
+    goal: &Goal,
+    proposed: Option<Pending>,
+    extras: Extras<'_>,
+) -> Result<(Selection, Pending, Evidence), Error> {
+    let driver_change = if extras.takes_over {
+        DriverChange::FromOperator
+    } else {
+        goal.driver_change()
+    };
+    let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
+    let cure = Box::pin(cure::find(session, first, goal, proposed.as_ref())).await?;
+    let (selection, pending) = match (cure, proposed) {
+        (Some(cure), _) => (
+            Ok(Selection::Chosen(RunChoice::Run {
+                run: Box::new(cure.run),
+                resumed: false,
+            })),
+            cure.pending,
+        ),
+        (None, Some(pending)) => (
+            select_for_proposal(goal, &first.beginning(), choose),
+            pending,
+        ),
+        (None, None) => Box::pin(pending::select(&session.kubernetes, first, goal, choose)).await?,
+    };
+    let mut selection = selection?;
+    let mut evidence = Evidence::unread();
+    if !selection.has_run() {
+        evidence = session
+            .examiner()
+            .examine(&first.observed, Occasion::Report)
+            .await;
+        // The guide asks for the flags of a restart before it migrates such a server.
+        if extras.is_guided
+            && storage_type::in_use(&first.observed, evidence.servers()).is_some()
+            && let Ok(restart) = choose(&Goal::Restart)
+        {
+            selection = Selection::Chosen(restart);
+        }
+    }
+    Ok((selection, pending, evidence))
 }
 
 fn build_report(
