@@ -71,8 +71,10 @@ class Pipeline:
         self.ctx, self.cluster, self.snapshots = ctx, cluster, ctx.workdir / "snapshots"
         self.snapshots.mkdir()
         text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ")
-        trust = f"--ca-cert {ca_file(ctx, cluster)}" if cluster.values.tls else "--allow-plain-http"
-        text = re.sub(r'--ca-cert "?\$OPENBAO_CA"?', trust, text).replace("$SNAPSHOTS", str(self.snapshots))
+        self.trust = ["--ca-cert", str(ca_file(ctx, cluster))] if cluster.values.tls else ["--allow-plain-http"]
+        text = text.replace('--ca-cert "$OPENBAO_CA"', shlex.join(self.trust)).replace(
+            "$SNAPSHOTS", str(self.snapshots)
+        )
         self._upgrade, self._check = (shlex.split(it) for it in re.findall(r"- baoctl (.*)", text))
         writer, reader = re.findall(r"Role from `baoctl (.*?)`", text)
         policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
@@ -146,7 +148,7 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
 
 
 def new_pipeline(ctx: Context, **values: Any) -> Pipeline:
-    values.update(tls=True, http_readiness=True, chart_version="0.28.6", extra_config=_BASE)
+    values = {"tls": True, "http_readiness": True, "chart_version": "0.28.6", "extra_config": _BASE, **values}
     return Pipeline(ctx, installed(ctx, **values))
 
 

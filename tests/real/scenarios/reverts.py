@@ -15,7 +15,6 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
-from .chart import ca_file
 from .chart_case import FROM, Entry
 from .events import on
 from .everyday import Pipeline, check_applied, new_pipeline
@@ -32,6 +31,8 @@ class Mistake:
 
 
 _FORMAT = Mistake({"log_format": "text"}, "CrashLoopBackOff")
+_TLS = 'listener "tcp" {\naddress = "[::]:8200"\ntls_cert_file = "/none.crt"\ntls_key_file = "/none.key"\n}\n'
+_NO_CERTIFICATE = Mistake({"listeners": _TLS}, "CrashLoopBackOff")
 _MISTAKES = (
     _FORMAT,
     Mistake({"image": image_of("2.6.99")}, "ImagePullBackOff"),
@@ -45,7 +46,7 @@ def _restart(pipeline: Pipeline, pod: str) -> None:
 
 
 def _status(pipeline: Pipeline) -> dict[str, Any]:
-    flags = (*ON, "--ca-cert", ca_file(pipeline.ctx, pipeline.cluster))
+    flags = (*ON, *pipeline.trust)
     return dict(Baoctl(pipeline.ctx, "status", *flags, **pipeline.writer).finish((0, 10)).result["assessment"])
 
 
@@ -112,6 +113,19 @@ def corrected(ctx: Context) -> Entry:
     return entry(FROM, "2.7.2", [run], replicas=1)
 
 
+def rejoined(ctx: Context) -> Entry:
+    """A new server has the address of no server in its retry_join, and a commit corrects that."""
+    pipeline = new_pipeline(ctx, replicas=1, retry_join=(7,))
+    cluster = pipeline.cluster
+    cluster.helm_upgrade(replicas=2)
+    until(lambda: "has no data" in str(_status(pipeline)["problems"]), 90, "prod-1 is empty")
+    pipeline.review(replace(cluster.values, retry_join=(0,)))
+    cluster.helm_upgrade(retry_join=(0,))
+    run = pipeline.upgrade("--allow-downtime").finish()
+    check_applied(cluster)
+    return entry(FROM, FROM, [run], replicas=2)
+
+
 def seal_key(ctx: Context) -> Entry:
     """An overwritten key is reported while the server runs. Once it is restored, the step replaces the sealed pod."""
     pipeline = new_pipeline(ctx, replicas=1)
@@ -144,14 +158,17 @@ def seal_key(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("everyday-revert-1", Stage.CHART, "the only server is cured", partial(reverted, mistakes=_MISTAKES, replicas=1)),
+    Scenario(
+        "everyday-revert-1", Stage.CHART, "the only server is cured", partial(reverted, mistakes=_MISTAKES, replicas=1)
+    ),
     Scenario("everyday-revert-3", Stage.CHART, "one of three is cured", partial(reverted, mistakes=_MISTAKES)),
     Scenario(
         "everyday-revert-shamir",
         Stage.CHART,
-        "the only Shamir server is cured",
-        partial(reverted, mistakes=(_FORMAT,), replicas=1, shamir=True),
+        "the only Shamir server is cured, also after TLS was turned on",
+        partial(reverted, mistakes=(_FORMAT, _NO_CERTIFICATE), replicas=1, shamir=True, tls=False),
     ),
     Scenario("everyday-revert-forward", Stage.CHART, "a correction that keeps 2.7 needs consent", corrected),
+    Scenario("everyday-retry-join", Stage.CHART, "an empty server gets the corrected retry_join", rejoined),
     Scenario("everyday-seal-key", Stage.CHART, "the static seal's key is overwritten and restored", seal_key),
 ]
