@@ -68,7 +68,7 @@ impl fmt::Display for Blocker {
                 seconds(*needed_ms)
             ),
             Self::JobsRunning { jobs } => {
-                write!(f, "the operator's Jobs are running: {}", jobs.join(", "))
+                write!(f, "these Jobs are running: {}", jobs.join(", "))
             }
             Self::NotObserved { pool } => write!(
                 f,

@@ -50,14 +50,14 @@ pub(super) fn check(
 fn in_progress(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
     let jobs = &preflight.survey.observed.active_jobs;
-    evaluate_fact(ID, "the operator's Jobs", jobs, |jobs| {
+    evaluate_fact(ID, "the cluster's Jobs", jobs, |jobs| {
         if jobs.is_empty() {
-            Finding::pass(ID, "no operator Job is running")
+            Finding::pass(ID, "no Job of the cluster is running")
         } else {
             Finding::warn(
                 ID,
                 format!(
-                    "the run waits for these operator Jobs to finish: {}",
+                    "the run waits for these Jobs to finish: {}",
                     jobs.join(", ")
                 ),
             )

@@ -107,7 +107,7 @@ const CATALOG: &[(&str, Scope, When, &str)] = &[
     (check_id::RAFT_AUTOPILOT, All, Unhealthy, "autopilot reports that the cluster is healthy"),
     (check_id::RAFT_DEAD_SERVERS, All, Unhealthy, "autopilot does not remove a server while the run still waits for it"),
     (check_id::RAFT_NON_VOTER_LIST, All, Unhealthy, "no voter is on autopilot's list of permanent non-voters"),
-    (check_id::RAFT_SNAPSHOT_IN_PROGRESS, All, Unhealthy, "no operator backup is running, which would delay step-downs"),
+    (check_id::RAFT_SNAPSHOT_IN_PROGRESS, All, Unhealthy, "no backup Job is running, which would delay step-downs"),
     (check_id::BACKUP_SNAPSHOT, All, Restart, "a snapshot will be taken if one is required"),
     (check_id::BACKUP_RECENT, Operator, Restart, "the operator's last backup is recent"),
     (check_id::BACKUP_SPACE, All, Restart, "there is enough disk space for the snapshot"),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::{
     batch::v1::{Job, JobStatus},
     core::v1::Pod,
@@ -63,6 +64,15 @@ fn is_created_by(job: &Job, cron_job: &str) -> bool {
     owners.any(|owner| owner.kind == "CronJob" && owner.name == cron_job)
 }
 
+/// A snapshot Job whose pod cannot start never finishes, and downloads nothing.
+fn is_stalled(job: &Job, now: Timestamp) -> bool {
+    const STARTS: SignedDuration = SignedDuration::from_secs(30);
+    job.status.as_ref().is_some_and(|it| it.ready == Some(0))
+        && job
+            .creation_timestamp()
+            .is_some_and(|it| now.duration_since(it.0) > STARTS)
+}
+
 /// URL path of a Job.
 pub(crate) fn path(namespace: &str, name: &str) -> String {
     format!("/apis/batch/v1/namespaces/{namespace}/jobs/{name}")
@@ -85,7 +95,11 @@ impl<C: Clock + 'static> Kube<C> {
             .filter(|job| outcome(job.status.as_ref()) == JobOutcome::Running)
             // Ignore the hook Jobs that baoctl created.
             .filter(|job| !job.annotations().contains_key(HookJob::RUN))
-            .filter(|job| cron_job.is_none_or(|name| is_created_by(job, name)))
+            .filter(|job| {
+                cron_job.is_none_or(|name| {
+                    is_created_by(job, name) && !is_stalled(job, self.clock.wall())
+                })
+            })
             .map(|job| sanitized(&job.name_any(), 253))
             .collect();
         unfinished.sort();
