@@ -6,12 +6,25 @@ use super::{
     change::{Aspect, Change},
     destination::Destination,
     names::{ClusterRef, PodName},
+    survey::Permission,
     version::Version,
 };
 
 /// The name is fixed, so that a Role can limit its permissions to this pod.
 pub(crate) fn pod_name(cluster: &ClusterRef) -> String {
     format!("baoctl-{}-trial", cluster.name)
+}
+
+/// The permissions that a Role from `rbac --no-trial` lacks for a trial.
+pub(crate) fn permissions(cluster: &ClusterRef) -> [Permission; 2] {
+    [("pods", None), ("pods/exec", Some(pod_name(cluster)))].map(|(resource, name)| Permission {
+        group: String::new(),
+        resource: resource.to_owned(),
+        verb: "create".to_owned(),
+        name,
+        namespace: None,
+        why: "to run a trial".to_owned(),
+    })
 }
 
 /// Whether a command runs a trial, unless that is waived.
@@ -24,7 +37,7 @@ pub(crate) enum TrialMode {
     Forced,
 }
 
-/// Why no standby can take the risk of a change.
+/// Why a change gets a trial.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Reason {
     FewVoters,
@@ -32,6 +45,8 @@ pub(crate) enum Reason {
     UnknownVersion,
     NewAuditDevice,
     ChangedKey,
+    /// A standby could take this risk, so the trial is omitted if the user may not run one.
+    ChangedSetting,
     Requested,
 }
 
@@ -43,6 +58,7 @@ impl fmt::Display for Reason {
             Self::UnknownVersion => "the upgrade may be irreversible",
             Self::NewAuditDevice => "only a leader creates a new audit device",
             Self::ChangedKey => "the seal's key file has changed",
+            Self::ChangedSetting => "a setting or a variable changes",
             Self::Requested => "you passed --trial",
         })
     }

@@ -35,12 +35,12 @@ use crate::{
         run_kind::RunKind,
         server_config::ConfigChange,
         survey::Survey,
-        trial::{Assignment, TrialMode},
+        trial::{Assignment, Reason, TrialMode, permissions},
         version_data::VersionData,
         waiver::Waiver,
         workload::Workload,
     },
-    ports::{Clock, Freshness, PortError, Probes as _, of_requests, within},
+    ports::{Checkpoints as _, Clock, Freshness, PortError, Probes as _, of_requests, within},
 };
 
 /// The preflight checks of one run. `preflight` and `upgrade` both use them.
@@ -323,6 +323,12 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         saved_snapshot::check(run.snapshot.as_ref()?, is_waived)
     }
 
+    async fn is_denied_trial(&self) -> bool {
+        let needs = permissions(&self.intent.cluster);
+        let answers = self.session.ports().kube.review(&needs).await;
+        answers.iter().any(|it| it.1 == Fact::Known(false))
+    }
+
     /// Designs the trial of the checked run, without creating anything, and adds what that shows.
     pub(crate) async fn plan_trial(
         &self,
@@ -333,6 +339,13 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         C: Clone,
     {
         let (assignment, survey) = (evaluation.trial.take()?, &evaluation.survey);
+        if assignment.reason == Reason::ChangedSetting && self.is_denied_trial().await {
+            let skipped = trial::pending(&Err(
+                "you may not run a trial, so a standby tries the change first"
+            ));
+            update(&mut evaluation.findings, vec![skipped]);
+            return None;
+        }
         let (cluster, workload) = survey
             .observed
             .cluster

@@ -4,10 +4,12 @@ use super::{Preflight, Supplement, audit, seal};
 use crate::{
     decide::{facts::downtime, safety::mounts, trial},
     model::{
+        change::Aspect,
         check_id,
+        fact::Fact,
         finding::Finding,
         server_config::SHAMIR,
-        trial::{Assignment, Reason},
+        trial::{Assignment, Reason, TrialMode},
         waiver::Waiver,
     },
 };
@@ -28,7 +30,8 @@ pub(crate) fn assignment(
         seal::is_migrated(preflight)
             .then_some(Reason::Irreversible)
             .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
-            .or(supplement.has_changed_key.then_some(Reason::ChangedKey)),
+            .or(supplement.has_changed_key.then_some(Reason::ChangedKey))
+            .or(changes_setting(preflight, supplement).then_some(Reason::ChangedSetting)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
     if run
@@ -48,8 +51,22 @@ pub(crate) fn assignment(
     })
 }
 
+/// In an unfinished run, a standby has already tried the change, or is the first to get its correction.
+fn changes_setting(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let replacements = supplement
+        .replacements
+        .iter()
+        .filter_map(Fact::known)
+        .flatten();
+    let mut changes = replacements.flat_map(|it| &it.changes);
+    supplement.trial == TrialMode::IfNeeded
+        && preflight.run.kind().is_on_chart()
+        && !preflight.resuming
+        && changes.any(|it| matches!(it.aspect, Aspect::Server | Aspect::Routing))
+}
+
 /// The finding before the trial has run. The checks themselves create nothing.
-pub(super) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
+pub(crate) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
     let message = match assignment {
         Ok(it) => format!(
             "the trial is a step of the plan, because {}; preflight --trial runs it now",
