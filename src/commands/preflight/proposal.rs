@@ -156,9 +156,18 @@ impl Proposal {
         kubernetes: &KubeSession<C>,
         observed: &Observation,
     ) -> Result<Pending, Error> {
-        let Some(objects) = self.objects() else {
+        let Some(objects) = &mut self.objects else {
             return Ok(Pending::NotRead);
         };
+        let live = || {
+            kubernetes
+                .kube
+                .statefulset(&self.workload.name, Pool::Voters, Freshness::Watched)
+        };
+        // The comparison reports a read that keeps failing.
+        if let Ok(Some(live)) = kubernetes.first_reads.read(&kubernetes.clock, live).await {
+            Rc::make_mut(objects).merge(&live);
+        }
         let read = pending::read_with_retries(kubernetes, observed, Comparing::Proposal(objects));
         let pending = Box::pin(read).await?;
         let same = pending

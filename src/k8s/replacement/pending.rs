@@ -37,9 +37,6 @@ use crate::{
     ports::{Clock, Freshness, Inspection, PortError, WriteMode},
 };
 
-/// Helm keeps this annotation of `kubectl rollout restart`, although its manifests lack it.
-const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
-
 /// A request to a pod on a lost node would hang.
 const STAT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -267,17 +264,6 @@ fn of_template(
     proposed: Option<&RenderedObjects>,
 ) -> TemplateDifference {
     let mut new = template(proposed.map_or(live, |it| &it.set));
-    if let Some(kept) = template(live)
-        .metadata
-        .and_then(|it| it.annotations?.remove(RESTARTED_AT))
-    {
-        let annotations = new
-            .metadata
-            .get_or_insert_default()
-            .annotations
-            .get_or_insert_default();
-        annotations.entry(RESTARTED_AT.to_owned()).or_insert(kept);
-    }
     let (mut old, baseline) = old.map_or_else(
         || (as_template(pod), Baseline::Pod),
         |it| (it, Baseline::Template),

@@ -74,6 +74,7 @@ impl Size {
 }
 
 /// The objects that would replace those of one cluster.
+#[derive(Clone)]
 pub(crate) struct RenderedObjects {
     pub(in crate::k8s) set: StatefulSet,
     pub(in crate::k8s) sources: BTreeMap<Source, BTreeMap<String, String>>,
@@ -183,6 +184,11 @@ impl Manifests {
 }
 
 impl RenderedObjects {
+    /// Adds the parts of the `live` template that applying the manifests would not remove.
+    pub(crate) fn merge(&mut self, live: &StatefulSet) {
+        super::foreign_fields::keep(live, &mut self.set);
+    }
+
     pub(crate) fn has_init_container(&self) -> bool {
         let pod = self
             .set

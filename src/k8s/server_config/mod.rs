@@ -5,6 +5,7 @@ mod decode;
 mod details;
 mod endpoints;
 mod environment;
+mod foreign_fields;
 mod hcl;
 mod inventory;
 mod launch;
