@@ -58,6 +58,8 @@ pub(crate) struct Endpoints {
     /// That path in each pod: by UID for the running pods, and by name for their replacements.
     pub(crate) certificate_files: BTreeMap<String, String>,
     pub(crate) route: Route,
+    /// Whether a container that was running uses TLS.
+    pub(crate) has_tls_server: bool,
     /// The CA files that the servers use to verify each other.
     pub(crate) authorities: Vec<String>,
 }

@@ -38,6 +38,8 @@ pub(in crate::commands) type GivenToken = Source;
 pub(in crate::commands) enum Use<'a> {
     Read,
     Upgrade(&'a WaiverArgs),
+    /// Checks manifests that would replace the live template.
+    Proposal(&'a WaiverArgs),
     Repair,
 }
 
@@ -93,7 +95,7 @@ pub(super) async fn choose(
     let role = default_role(cluster);
     let (waivers, purpose) = match used {
         Use::Read => (None, Purpose::Display),
-        Use::Upgrade(waivers) => (Some(waivers), Purpose::Change),
+        Use::Upgrade(waivers) | Use::Proposal(waivers) => (Some(waivers), Purpose::Change),
         Use::Repair => (None, Purpose::Change),
     };
     if waivers.is_some_and(|waivers| waivers.no_token) {

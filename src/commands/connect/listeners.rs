@@ -20,7 +20,7 @@ use crate::{
     input,
     model::{
         cluster::Cluster,
-        endpoint::{Endpoints, Route},
+        endpoint::{Endpoint, Endpoints, Route},
         exit_code::ExitCode,
         workload::Pod,
     },
@@ -53,8 +53,8 @@ pub(super) async fn endpoints(
         return Err(PortError::NotFound("a listener of the user".to_owned()));
     }
     let streams = kubernetes.streams(route, None);
-    let responds = async |pod: &Pod, port| responds(&streams, pod, port).await;
-    let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route, &responds));
+    let probe = async |pod: &Pod, port| probe(&streams, pod, port).await;
+    let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route, &probe));
     let found = kubernetes.first_reads.read(&kubernetes.clock, find).await;
     if let Err(why) = &found {
         tracing::info!("using port 8200 and the scheme in the pod's spec: {why}");
@@ -63,17 +63,22 @@ pub(super) async fn endpoints(
     found
 }
 
-/// Whether a server responds on a port. A port-forward opens even if nothing listens, so this sends
-/// a request. A listener with TLS rejects it, which is also a response.
-async fn responds(streams: &Streams, pod: &Pod, port: u16) -> bool {
+/// The listener that responds on a port. A port-forward opens even if nothing listens, so this sends
+/// a request. A listener with TLS rejects it with status 400.
+async fn probe(streams: &Streams, pod: &Pod, port: u16) -> Option<Endpoint> {
     const REQUEST: &[u8] = b"HEAD /v1/sys/health HTTP/1.0\r\n\r\n";
     const LIMIT: Duration = Duration::from_secs(2);
-    let first_byte = async {
+    let listener = async {
         let mut stream = streams.dial_port(pod, port).await.ok()?;
         stream.write_all(REQUEST).await.ok()?;
-        stream.read_u8().await.ok()
+        let mut status = [0; "HTTP/1.0 400".len()];
+        stream.read_exact(&mut status).await.ok()?;
+        Some(Endpoint {
+            port,
+            is_plain: status.starts_with(b"HTTP/") && !status.ends_with(b"400"),
+        })
     };
-    matches!(timeout(LIMIT, Box::pin(first_byte)).await, Ok(Some(_)))
+    timeout(LIMIT, Box::pin(listener)).await.ok()?
 }
 
 /// How to connect to the listeners, and where the CA came from if they use TLS.

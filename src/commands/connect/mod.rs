@@ -243,20 +243,21 @@ impl KubeSession<SystemClock> {
         Box::pin(self.kube.remember_claims(&cluster)).await;
         let found = Box::pin(listeners::endpoints(&self, &mut cluster, route)).await;
         let endpoints = found.clone().ok();
+        // A commit that has turned TLS on without a certificate has no CA either, and its revert needs none.
+        let needs_ca = endpoints.as_ref().is_none_or(|it| {
+            it.has_tls_server || !it.next.is_plain && matches!(used, Use::Upgrade(_) | Use::Repair)
+        });
+        let nobody = || (Security::from(Trust::nobody()), None);
         let (streams, (security, ca), no_trust) =
             match Box::pin(listeners::security(&self, access, &cluster, &found)).await {
                 Ok(security) => (self.streams(route, endpoints.clone()), security, None),
                 Err(error) if access.ca_cert.is_some() || access.client_cert.is_some() => {
                     return Err(error);
                 }
-                Err(error) => {
-                    let nobody = Security::from(Trust::nobody());
-                    (
-                        Streams::None(error.body().message),
-                        (nobody, None),
-                        Some(error),
-                    )
+                Err(_) if !needs_ca && Listeners::of(&cluster).mixed_tls => {
+                    (self.streams(route, endpoints.clone()), nobody(), None)
                 }
+                Err(error) => (Streams::None(error.body().message), nobody(), Some(error)),
             };
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let identity = Rc::clone(&self.kube.identity);

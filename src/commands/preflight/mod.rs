@@ -114,7 +114,12 @@ pub(super) async fn run(
     if arguments.list_targets {
         return targets::list(screen, cluster, versions);
     }
-    let access = (&arguments.access, Use::Upgrade(&arguments.waivers));
+    let used = if manifests.is_some() {
+        Use::Proposal
+    } else {
+        Use::Upgrade
+    };
+    let access = (&arguments.access, used(&arguments.waivers));
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;

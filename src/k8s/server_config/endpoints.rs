@@ -22,14 +22,14 @@ use crate::{
         names::Pool,
         server_config::Gap,
         server_details::{ApiListener, ConfigDetails},
-        workload::Pod,
+        workload::{ContainerState, Pod},
     },
     ports::{Clock, Freshness, Inspection, PortError},
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Chooses the port and scheme that this baoctl process uses for each pod. `responds` tests
-    /// whether `route` reaches a server on a port of a pod.
+    /// Chooses the port and scheme that this baoctl process uses for each pod. `probe` returns
+    /// the listener that `route` reaches on a port of a pod.
     ///
     /// # Errors
     /// The listener cannot be determined. baoctl then uses the default port, and takes the scheme
@@ -38,7 +38,7 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         cluster: &Cluster,
         route: Route,
-        responds: &impl AsyncFn(&Pod, u16) -> bool,
+        probe: &impl AsyncFn(&Pod, u16) -> Option<Endpoint>,
     ) -> Result<Rc<Endpoints>, PortError> {
         let missing = || PortError::NotFound("the server container".to_owned());
         let set = self.statefulset(&self.reference.name, Pool::Voters, Freshness::Watched);
@@ -71,6 +71,7 @@ impl<C: Clock + 'static> Kube<C> {
             certificate_file: certificate(next),
             certificate_files: [].into(),
             route,
+            has_tls_server: false,
             authorities: config.next.authorities.clone(),
         };
         let mut guesses = Vec::new();
@@ -103,13 +104,19 @@ impl<C: Clock + 'static> Kube<C> {
                 guesses.push(async move {
                     (
                         uid,
-                        confirmed(guess, async |port| responds(pod, port).await).await,
+                        confirmed(guess, is_plain(container), async |port| {
+                            probe(pod, port).await
+                        })
+                        .await,
                     )
                 });
             }
             endpoints.certificate_file = endpoints.certificate_file.or(known.and_then(certificate));
         }
         endpoints.running.extend(join_all(guesses).await);
+        endpoints.has_tls_server = workload.pods.iter().any(|it| {
+            matches!(it.container, ContainerState::Running { .. }) && !endpoints.of(it).is_plain
+        });
         Ok(Rc::clone(self.endpoints.get_or_init(|| Rc::new(endpoints))))
     }
 }
@@ -186,18 +193,24 @@ fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoi
     }
 }
 
-/// Corrects a guessed endpoint if the pod responds only on the default port. No object shows which
-/// listeners a pod read from a ConfigMap that has changed since.
-async fn confirmed(guess: Endpoint, responds: impl AsyncFn(u16) -> bool) -> Endpoint {
-    let has_old_port =
-        guess.port != DEFAULT_PORT && responds(DEFAULT_PORT).await && !responds(guess.port).await;
-    Endpoint {
-        port: if has_old_port {
-            DEFAULT_PORT
-        } else {
-            guess.port
-        },
-        ..guess
+/// Corrects a guessed endpoint if the pod responds only on the default port, or with the scheme of its
+/// spec. No object shows which listeners a pod read from a ConfigMap that has changed since.
+async fn confirmed(
+    mut guess: Endpoint,
+    is_spec_plain: bool,
+    probe: impl AsyncFn(u16) -> Option<Endpoint>,
+) -> Endpoint {
+    if guess.port != DEFAULT_PORT
+        && probe(DEFAULT_PORT).await.is_some()
+        && probe(guess.port).await.is_none()
+    {
+        guess.port = DEFAULT_PORT;
+    }
+    // A response is not authenticated, so it cannot turn TLS off against the spec.
+    if guess.is_plain == is_spec_plain {
+        guess
+    } else {
+        probe(guess.port).await.unwrap_or(guess)
     }
 }
 
@@ -251,8 +264,26 @@ mod tests {
             (&[8443], 8443),
             (&[], 8443),
         ] {
-            let found = confirmed(guess, async |port| open.contains(&port)).await;
+            let found = confirmed(guess, false, async |port| {
+                open.contains(&port).then_some(Endpoint { port, ..guess })
+            })
+            .await;
             assert_eq!(found.port, chosen, "{open:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn tls_is_dropped_only_if_both_the_server_and_its_spec_are_plain() {
+        for (by_spec, by_server) in [(true, true), (true, false), (false, true)] {
+            let listener = |is_plain| Endpoint {
+                port: DEFAULT_PORT,
+                is_plain,
+            };
+            let found = confirmed(listener(false), by_spec, async |_| {
+                Some(listener(by_server))
+            })
+            .await;
+            assert_eq!(found.is_plain, by_spec && by_server);
         }
     }
 
