@@ -32,6 +32,7 @@ pub(crate) struct Proposal {
     workload: Workload,
     /// `None` if only the image changes.
     objects: Option<Rc<RenderedObjects>>,
+    is_revert: bool,
 }
 
 fn input_error(why: &str) -> Error {
@@ -133,6 +134,7 @@ impl Proposal {
                 Ok(Some(Self {
                     workload: objects.workload.clone(),
                     objects: Some(objects),
+                    is_revert: false,
                 }))
             }
             (Some(_), None) => Err(match observed.cluster.unknown() {
@@ -170,6 +172,7 @@ impl Proposal {
         }
         let read = pending::read_with_retries(kubernetes, observed, Comparing::Proposal(objects));
         let pending = Box::pin(read).await?;
+        self.is_revert = pending.is_revert(observed);
         let same = pending
             .pod_with_same_template()
             .and_then(|it| observed.pod(it));
@@ -193,6 +196,7 @@ impl Proposal {
         Some(Self {
             workload,
             objects: None,
+            is_revert: false,
         })
     }
 
@@ -289,6 +293,7 @@ impl Proposal {
                 live.map(|it| objects.immutable_changes(&it))
                     .unwrap_or_default()
             }),
+            is_revert: self.is_revert,
             active_route: objects.active_route,
             has_init_container: objects.has_init_container(),
         })

@@ -164,6 +164,23 @@ impl Pending {
         })
     }
 
+    /// Whether a proposal replaces the live objects of `observed` with what a server has served with, or
+    /// may do so.
+    pub(crate) fn is_revert(&self, observed: &Observation) -> bool {
+        let live = observed.voters.known().map(|it| &it.update_revision);
+        let mut same = self
+            .pods()
+            .filter(|(_, it)| !matches!(it, PendingChange::Settings(_)));
+        self.may_be_revert()
+            || same.any(|(it, _)| {
+                observed.pod(&it.pod.name).is_some_and(|pod| {
+                    super::cure::may_have_served(pod, observed)
+                        && (Some(&pod.revision) != live
+                            || matches!(it.copy, ChartCopy::Outdated | ChartCopy::Denied))
+                })
+            })
+    }
+
     /// Whether the user may not read a server's file, or update its labels.
     pub(crate) fn lacks_permission(&self) -> bool {
         self.pods().any(|(it, _)| {

@@ -141,6 +141,17 @@ pub(super) const OF_THE_CHANGE: &[&str] = &[
     check_id::CONFIG_AUDIT,
 ];
 
+/// Whether a check reports the state of the cluster, which must not keep a bad commit from being reverted.
+pub(super) fn is_about_health(id: &str) -> bool {
+    when(id) == Unhealthy
+        || [
+            check_id::WORKLOAD_REPLICAS_READY,
+            check_id::WORKLOAD_DISRUPTION_BUDGET,
+            check_id::WORKLOAD_NODE_DRAIN,
+        ]
+        .contains(&id)
+}
+
 /// The ID and a one-line description of each check, in the order of the report.
 pub const CHECKS: &[(&str, &str)] = &{
     let mut checks = [("", ""); CATALOG.len()];

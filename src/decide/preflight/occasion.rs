@@ -112,6 +112,18 @@ pub(super) fn conclude(
     if finding.verdict.stops() && !finding.missing_flags.is_empty() && !needs("--accept-one-way") {
         finding.verdict = Verdict::Skipped;
     }
+    let faults_change = finding.verdict == Verdict::Fail
+        && [check_id::RAFT_NODE_ID, check_id::RAFT_ADDRESSES].contains(&finding.id.as_str())
+        && supplement.restart != Restart::None;
+    if matches!(&supplement.subject, Subject::Manifests(set) if set.is_revert)
+        && matches!(supplement.restart, Restart::None | Restart::ByRun)
+        && finding.verdict.stops()
+        && catalog::is_about_health(&finding.id)
+        && !faults_change
+    {
+        finding.verdict = Verdict::Warn;
+        return finding;
+    }
     let applies = match catalog::when(&finding.id) {
         When::Always => true,
         When::Template => pending.changes_template(),

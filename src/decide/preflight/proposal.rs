@@ -33,6 +33,8 @@ pub(crate) struct ProposedSet {
     /// The kind of a route that sends clients to the active Service.
     pub(crate) active_route: Option<&'static str>,
     pub(crate) has_init_container: bool,
+    /// Whether the manifests undo a change that a server does not have yet.
+    pub(crate) is_revert: bool,
 }
 
 impl ProposedSet {
