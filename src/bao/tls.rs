@@ -38,6 +38,7 @@ use crate::{
         endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
         names::{PodName, PodRef},
         pod_client::{PodClient, PodClients},
+        validity::Validity,
         workload::Pod,
     },
     ports::{Clock, Dial, PortError, Stream},
@@ -171,6 +172,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 .and(endpoints)
                 .and_then(|it| it.certificate_of(pod).cloned()),
             server_name: certificate.map(|it| self.verified_name(pod, Some(it))),
+            validity: certificate.and_then(|it| Validity::of(it)),
         }
     }
 
@@ -444,7 +446,13 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         };
         let turn = self.connections.turn(&pod.pod);
         let _asking = turn.lock().await;
-        let connection = self.any(pod).await?;
+        // An open connection keeps the certificate from before a reload.
+        let last = self.clients.of(pod.pod.name.as_str()).validity;
+        let connection = if last.is_some_and(|it| it.is_near_end(self.clock.wall())) {
+            self.connect(pod).await?
+        } else {
+            self.any(pod).await?
+        };
         let presented = connection.certificates.first().cloned();
         self.connections.put(&pod.pod, connection);
         presented

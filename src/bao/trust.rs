@@ -7,8 +7,8 @@ use rustls::{
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject};
 
-use super::certificate::not_after;
 use crate::input::normalize_pem;
+use crate::model::validity::Validity;
 
 /// The certificates that a cluster's servers are verified against. The system's roots are not added
 /// automatically.
@@ -95,7 +95,8 @@ impl Trust {
         // verification would reject one from `openssl req -x509`, because that command marks a
         // self-signed certificate as a CA.
         if self.certificates.contains(end_entity) {
-            let seconds = not_after(end_entity).and_then(|it| u64::try_from(it.as_second()).ok());
+            let seconds =
+                Validity::of(end_entity).and_then(|it| u64::try_from(it.until.as_second()).ok());
             if seconds.is_none_or(|end| end < now.as_secs()) {
                 return Err(CertificateError::Expired.into());
             }

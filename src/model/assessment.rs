@@ -390,6 +390,9 @@ problems! {
     VoterWithoutPod "voter-without-pod" Error true,
         "Raft lists a voter that matches no pod. It counts towards the quorum.",
         "Remove the voter from Raft.";
+    CertificateExpiring "certificate-expiring" Warning false,
+        "A server presents a TLS certificate that has less than a tenth of its lifetime left, and less than seven days.",
+        "Renew the certificate, then [reload it](#reload-a-certificate) or restart the servers.";
     NamespaceSealed "namespace-sealed" Warning false,
         "A namespace with its own seal is sealed, so its clients get 503.",
         "Ask its key holders to unseal it.";

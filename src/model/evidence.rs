@@ -20,6 +20,7 @@ use super::{
     server_details::ServerDetails,
     service::Service,
     template_revision::TemplateRevision,
+    validity::Validity,
     warning::Warning,
 };
 
@@ -56,6 +57,8 @@ pub(crate) struct Evidence {
     /// `restore --reinitialize`. The servers for which other facts rule that cluster out are omitted.
     pub(crate) temporary: BTreeMap<PodName, Fact<bool>>,
     pub(crate) namespaces: NamespaceSeals,
+    /// The certificates that the servers present. A run or a repair does not read them.
+    pub(crate) certificates: BTreeMap<PodName, Certificates>,
     pub(crate) configuration: Fact<Configuration>,
     pub(crate) pending: Pending,
     /// The history of the voters' pod template. It is read only if a newer version has led.
@@ -103,6 +106,7 @@ impl Evidence {
             markers: BTreeMap::new(),
             temporary: BTreeMap::new(),
             namespaces: NamespaceSeals::default(),
+            certificates: BTreeMap::new(),
             configuration: unread(),
             pending: Pending::NotRead,
             revisions: unread(),
@@ -134,6 +138,21 @@ impl Evidence {
 pub(crate) struct Configuration {
     pub(crate) servers: Vec<Server>,
     pub(crate) details: Vec<ServerDetails>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Certificates {
+    pub(crate) served: Validity,
+    /// The certificate in the pod's file. It is read only if the served one is near its end.
+    pub(crate) mounted: Option<Validity>,
+}
+
+impl Certificates {
+    /// Whether a reload or a restart would give the server a certificate that lasts.
+    pub(crate) fn is_renewed(&self, now: Timestamp) -> bool {
+        self.mounted
+            .is_some_and(|it| it.until > self.served.until && !it.is_near_end(now))
+    }
 }
 
 /// What an unsealed server did with a read that takes the path of a client's request.

@@ -87,6 +87,7 @@ pub mod survey;
 pub(crate) mod template_revision;
 pub(crate) mod trial;
 pub mod upgrade_line;
+pub(crate) mod validity;
 pub mod verification;
 pub mod version;
 pub(crate) mod version_data;

@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc};
 
-use super::command::Command;
+use super::{command::Command, validity::Validity};
 
 /// What the last connection to a pod has shown. A field is `None` if the pod's own setting applies.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -12,9 +12,11 @@ pub(crate) struct PodClient {
     /// which many pods do not have.
     pub(crate) certificate_file: Option<String>,
     pub(crate) server_name: Option<String>,
+    /// `None` without TLS.
+    pub(crate) validity: Option<Validity>,
 }
 
-/// The transport records each connection here, and printed commands read it.
+/// The transport records each connection here, and printed commands and examinations read it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PodClients(Rc<RefCell<BTreeMap<String, PodClient>>>);
 
@@ -23,8 +25,12 @@ impl PodClients {
         self.0.borrow_mut().insert(pod.to_owned(), client);
     }
 
+    pub(crate) fn of(&self, pod: &str) -> PodClient {
+        self.0.borrow().get(pod).cloned().unwrap_or_default()
+    }
+
     pub(crate) fn flags(&self, pod: &str) -> Vec<String> {
-        let client = self.0.borrow().get(pod).cloned().unwrap_or_default();
+        let client = self.of(pod);
         let flags = [
             ("address", client.address),
             ("ca-cert", client.certificate_file),
@@ -63,6 +69,7 @@ mod tests {
             "prod-0",
             PodClient {
                 address: None,
+                validity: None,
                 certificate_file,
                 server_name,
             },

@@ -10,6 +10,7 @@ use crate::model::{
     names::PodName,
     placement::{NodeDetails, Nodes},
     repair::Marker,
+    validity::Validity,
     workload::Pod,
 };
 
@@ -21,6 +22,13 @@ pub(crate) trait ExamineKube {
     fn target_ports(&self) -> TargetPorts;
 
     async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError>;
+
+    /// The first certificate in a file of a server's container.
+    async fn mounted_certificate(
+        &self,
+        pod: &PodName,
+        file: &str,
+    ) -> Result<Option<Validity>, PortError>;
 
     /// A node that no longer exists is returned as not Ready.
     async fn node(&self, name: &str) -> Result<NodeDetails, PortError>;

@@ -408,6 +408,7 @@ impl<T, C> Session<T, C> {
             &kubernetes.clock,
             kubernetes.request_timeout,
         )
+        .with_clients(&self.clients)
     }
 
     /// Whether baoctl impersonates the operator for writes that the operator's admission policy

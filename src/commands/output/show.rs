@@ -11,7 +11,7 @@ use crate::{
     commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
-    model::{exit_code::ExitCode, halt_cause::SharedCause, names::PodName},
+    model::{exit_code::ExitCode, halt_cause::SharedCause, names::PodName, next_step::NextStep},
     ports::Clock,
     ui::{
         Renderer,
@@ -45,6 +45,13 @@ impl Show {
             cause: SharedCause::default(),
             replaced: Vec::new(),
         }
+    }
+
+    /// Adds a warning to the result, and its steps after those that the result has.
+    pub(crate) fn warn(&mut self, message: String, steps: Vec<NextStep>) {
+        self.result.warnings.push(message);
+        self.result
+            .advise([self.result.next_steps.clone(), steps].concat());
     }
 
     /// The end of a sentence that says that nothing was changed.

@@ -27,6 +27,7 @@ use crate::{
         verify,
     },
     decide::{
+        assessment::Context,
         facts::{
             pending::{changed_key, print_role},
             versions::may_be_one_way,
@@ -48,6 +49,7 @@ use crate::{
         check_id,
         cluster::Cluster,
         command::Command,
+        evidence::Evidence,
         exit_code::ExitCode,
         fact::Fact,
         finding::{self, Finding, Verdict, reported},
@@ -140,12 +142,15 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     {
         return Ok(report_pause(show, cluster, pause));
     }
-    // A run has a trial of its own.
-    if !selection.has_run()
-        && let Some((warning, trial)) = changed_key(&pending, &first.observed)
-    {
-        show.result.warnings.push(warning);
-        show.result.advise(vec![trial]);
+    // A run has a trial and checks of its own.
+    if !selection.has_run() {
+        Box::pin(warn_about_mounted_files(
+            session,
+            &first.observed,
+            &pending,
+            show,
+        ))
+        .await;
     }
     let for_config = matches!(selection, Selection::Configure { .. });
     let (run, resumed, otherwise) = match selection {
@@ -196,6 +201,29 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         show.result.advise(Vec::from_iter(role));
     }
     Ok(prepared)
+}
+
+/// Reports the seal key and the certificate, which change without a commit.
+async fn warn_about_mounted_files<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+    pending: &Pending,
+    show: &mut Show,
+) {
+    if let Some((warning, trial)) = changed_key(pending, observed) {
+        show.warn(warning, vec![trial]);
+    }
+    let evidence = &Evidence {
+        certificates: session.examiner().certificates(observed).await,
+        ..Evidence::unread()
+    };
+    let context = Context { observed, evidence };
+    let expired = observed
+        .possible_voters()
+        .find_map(|it| context.expired_certificate(&it));
+    for problem in expired.into_iter().chain(context.expiring_certificate()) {
+        show.warn(problem.message, problem.next_steps);
+    }
 }
 
 /// `otherwise` is the choice of a command that cannot restart a server, if it may then succeed.
@@ -705,8 +733,7 @@ fn finish_without_run(
             .without("--image")
             .without("--set-image")
             .without("--until-point-of-no-return");
-        show.result.warnings.push(message);
-        show.result.advise(steps);
+        show.warn(message, steps);
     }
     match choice {
         RunChoice::EndPause(pause) => return prepare_end_of_pause(request, show, cluster, pause),

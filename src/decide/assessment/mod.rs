@@ -110,6 +110,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         evidence.details(),
     ));
     problems.extend(template::downgrade(own));
+    problems.extend(context.expiring_certificate());
     problems.extend(seal::pending_change(context));
     restarts::add_problems(context, &health, &mut problems);
     let is_recorded = |id| cluster_ids::groups(own).contains_key(id);

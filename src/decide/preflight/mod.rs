@@ -199,7 +199,7 @@ fn check_assessed(
     findings.push(replacement::untested(preflight, supplement));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
-    nodes::check(preflight, &problems, &mut findings);
+    nodes::check(preflight, &problems, evidence, &mut findings);
     findings.push(seal::service(
         preflight,
         supplement.seal_log.as_ref(),

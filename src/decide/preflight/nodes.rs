@@ -6,7 +6,9 @@ use super::{Preflight, Problems, per_pod, without_login};
 use crate::{
     decide::{facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK},
     model::{
+        assessment::ProblemId,
         check_id,
+        evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
         names::{PodName, Pool},
@@ -18,10 +20,15 @@ use crate::{
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    problems: &Problems,
+    evidence: &Evidence,
+    findings: &mut Vec<Finding>,
+) {
     findings.push(unsealed(preflight, problems));
     findings.push(auto_unseal(preflight));
-    findings.push(tls(preflight, problems));
+    findings.push(tls(preflight, problems, evidence));
     findings.push(versions_uniform(preflight));
     findings.push(one_cluster_id(preflight, problems));
     findings.push(standby_reads(preflight, problems));
@@ -160,7 +167,7 @@ fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn tls(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
+fn tls(preflight: &Preflight<'_>, problems: &Problems, evidence: &Evidence) -> Finding {
     const ID: &str = check_id::BAO_TLS;
     if let Some(why) = &preflight.survey.no_trust {
         return Finding::fail(
@@ -171,7 +178,9 @@ fn tls(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
         )
         .remedy("Pass the servers' CA certificate with --ca-cert FILE");
     }
-    if let Some(finding) = problems.stop_new_run(ID) {
+    if problems.has(ProblemId::CertificateExpired)
+        && let Some(finding) = problems.stop_new_run(ID)
+    {
         return finding;
     }
     let spec = preflight.survey.observed.cluster.known().map(|it| &it.spec);
@@ -194,15 +203,22 @@ fn tls(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
             format!("the certificate's expiry time could not be read: {why}"),
         ),
         Fact::Known(expires) => {
-            let left = expires
-                .duration_since(preflight.survey.observed.at)
-                .as_secs();
-            if left < 3600 {
-                Finding::fail(ID, format!("the server certificate expires at {expires}"))
-                    .remedy("Renew the certificate before you upgrade")
-            } else {
-                Finding::pass(ID, format!("verified, valid until {expires}"))
+            let (run, now) = (preflight.run, preflight.survey.observed.at);
+            let mut all = evidence.certificates.values();
+            let lasts =
+                all.len() > 0 && all.all(|it| !it.served.is_near_end(now) || it.is_renewed(now));
+            // A restart can bring the new certificate. A new version must not halt halfway for lack of one.
+            if run.from != run.target.version
+                && expires.duration_since(now).as_secs() < 3600
+                && !lasts
+            {
+                return problems.fail_or(ID, || {
+                    Finding::fail(ID, format!("the server certificate expires at {expires}"))
+                        .remedy("Renew the certificate before you upgrade")
+                });
             }
+            let warning = problems.finding(ID, Verdict::Warn);
+            warning.unwrap_or_else(|| Finding::pass(ID, format!("verified, valid until {expires}")))
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Examines a cluster. This is the only place that reads the evidence of an assessment, so every
 //! command finds the same problems.
 
+mod certificates;
 mod inventory;
 mod objects;
 mod seals;
@@ -15,7 +16,7 @@ use crate::{
     decide::{assessment::Context, facts::storage_advice},
     model::{
         evidence::Evidence, fact::Fact, names::PodName, observation::Observation,
-        pending_change::Pending, repair::Repair, survey::Survey,
+        pending_change::Pending, pod_client::PodClients, repair::Repair, survey::Survey,
     },
     ports::{
         BaoNodes, Clock, Inspection, PortError, Workloads as _, examine::ExamineNodes,
@@ -62,6 +63,7 @@ pub(crate) struct Examiner<'a, K, B, C> {
     kube: &'a K,
     nodes: &'a B,
     ports: Ports<'a, K, B, C>,
+    clients: Option<&'a PodClients>,
 }
 
 impl<'a, K, B, C: Clock> Examiner<'a, K, B, C> {
@@ -70,7 +72,14 @@ impl<'a, K, B, C: Clock> Examiner<'a, K, B, C> {
             kube,
             nodes,
             ports: Ports::new(kube, nodes, clock, request),
+            clients: None,
         }
+    }
+
+    /// Adds what the connections to the servers have shown.
+    pub(crate) const fn with_clients(mut self, clients: &'a PodClients) -> Self {
+        self.clients = Some(clients);
+        self
     }
 
     fn read<T>(
@@ -132,6 +141,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
         }
         if matches!(occasion, Occasion::Report | Occasion::Preflight(..)) {
             evidence.namespaces = Box::pin(self.namespace_seals(observed)).await;
+            evidence.certificates = Box::pin(self.certificates(observed)).await;
         }
         evidence
     }

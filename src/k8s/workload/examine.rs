@@ -7,6 +7,7 @@ use kube::{
     ResourceExt as _,
     core::{Selector, SelectorExt as _},
 };
+use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 
 use super::liveness;
 use crate::{
@@ -16,6 +17,7 @@ use crate::{
         evidence::{LastExit, PodDetails, TargetPorts},
         names::PodName,
         placement::{NodeDetails, Nodes},
+        validity::Validity,
     },
     ports::{Clock, Freshness, PortError, examine::ExamineKube},
 };
@@ -35,6 +37,21 @@ impl<C: Clock + 'static> ExamineKube for Kube<C> {
             .iter()
             .filter_map(|it| Some((PodName(it.name_any()), details(it)?)))
             .collect())
+    }
+
+    async fn mounted_certificate(
+        &self,
+        pod: &PodName,
+        file: &str,
+    ) -> Result<Option<Validity>, PortError> {
+        // The file can also hold the private key, which must stay in the pod.
+        let script = "/BEGIN CERTIFICATE/,/END CERTIFICATE/p";
+        let text = self
+            .exec(pod.as_str(), &["sed", "-n", "-e", script, "--", file])
+            .await?;
+        Ok(CertificateDer::from_pem_slice(text.as_bytes())
+            .ok()
+            .and_then(|it| Validity::of(&it)))
     }
 
     async fn node(&self, name: &str) -> Result<NodeDetails, PortError> {
