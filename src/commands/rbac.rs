@@ -30,8 +30,9 @@ use crate::{
             ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind,
             ReplaceableStorage, Subject, policy_json, policy_needs,
         },
+        server_details::ConfigSources,
     },
-    ports::{Freshness, PortError, Workloads as _},
+    ports::{Freshness, PortError, Workloads as _, within},
     ui::{Format, Screen, manifests, policy, self_init},
 };
 
@@ -46,24 +47,7 @@ pub(super) async fn run(
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
     if arguments.openbao_policy {
-        let needs: Vec<_> = recovery.map_or_else(
-            || policy_needs(purpose).collect(),
-            |it| it.policy_needs().collect(),
-        );
-        match screen.format {
-            _ if purpose == Purpose::Pause => {
-                return Err(usage("`baoctl pause` does not need an OpenBao policy")
-                    .hint("Omit --openbao-policy"));
-            }
-            Format::Human => policy::hcl_of(&mut text, needs.into_iter())?,
-            Format::Json => writeln!(text, "{:#}", policy_json(needs.into_iter()))?,
-            _ => {
-                return Err(
-                    usage("an OpenBao policy can be printed only as HCL or JSON")
-                        .hint("Omit -o, or pass -o json"),
-                );
-            }
-        }
+        text = openbao_policy(screen, purpose, recovery)?;
     } else {
         if !matches!(screen.format, Format::Human | Format::Yaml | Format::Json) {
             let message = "Kubernetes manifests can be printed only as YAML or JSON";
@@ -85,7 +69,7 @@ pub(super) async fn run(
                 return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
                     .hint("Omit --kind and --set-image"));
             }
-            // Do not read a chart cluster, because its Role depends only on its name and the flags.
+            // A chart cluster's Role can be printed before the cluster exists.
             _ => (
                 reference(destinations, target, arguments).await?,
                 None,
@@ -115,7 +99,7 @@ pub(super) async fn run(
             trial: supplement.trial,
             step_down: supplement.step_down,
         };
-        let grants = if let Some(live) = &live {
+        let mut grants = if let Some(live) = &live {
             if account.writes(purpose) {
                 announce_secrets(screen, live);
             }
@@ -127,6 +111,12 @@ pub(super) async fn run(
             let cluster = (kind, &reference);
             account.grants(purpose, cluster, &groups, &arguments.subject)
         };
+        if kind != ClusterKind::OpenBaoCluster && purpose != Purpose::Pause {
+            let writes = account.writes(purpose);
+            grants.allow_sources(
+                other_sources(destinations, target, screen, &reference, writes).await,
+            );
+        }
         match screen.format {
             Format::Json => manifests::json(&mut text, &grants)?,
             _ => manifests::yaml(&mut text, &grants)?,
@@ -139,6 +129,33 @@ pub(super) async fn run(
         }
     }
     print(&text)
+}
+
+fn openbao_policy(
+    screen: Screen,
+    purpose: Purpose,
+    recovery: Option<RecoveryPurpose>,
+) -> Result<Vec<u8>, Error> {
+    let mut text = Vec::new();
+    let needs: Vec<_> = recovery.map_or_else(
+        || policy_needs(purpose).collect(),
+        |it| it.policy_needs().collect(),
+    );
+    match screen.format {
+        _ if purpose == Purpose::Pause => {
+            return Err(usage("`baoctl pause` does not need an OpenBao policy")
+                .hint("Omit --openbao-policy"));
+        }
+        Format::Human => policy::hcl_of(&mut text, needs.into_iter())?,
+        Format::Json => writeln!(text, "{:#}", policy_json(needs.into_iter()))?,
+        _ => {
+            return Err(
+                usage("an OpenBao policy can be printed only as HCL or JSON")
+                    .hint("Omit -o, or pass -o json"),
+            );
+        }
+    }
+    Ok(text)
 }
 
 /// `rbac --self-init`.
@@ -387,6 +404,42 @@ async fn read(
         ));
     }
     Ok((reference, live.ok(), hold))
+}
+
+/// Finds and announces the further sources of a chart cluster's configuration, if the cluster can be read.
+async fn other_sources(
+    destinations: &Destinations,
+    target: &TargetArgs,
+    screen: Screen,
+    cluster: &ClusterRef,
+    writes: bool,
+) -> ConfigSources {
+    let read = async {
+        let kubernetes = KubeSession::open_to_read(destinations, target, Some(&cluster.name))
+            .await
+            .ok()?;
+        let live = kubernetes.cluster().await.ok()?;
+        let read = kubernetes.kube.other_sources(&live);
+        within(&kubernetes.clock, kubernetes.request_timeout, read)
+            .await
+            .ok()
+    };
+    let mut sources = Box::pin(read).await.unwrap_or_default();
+    // The check of a pull request has the read-only Role, and its author can edit that check.
+    if !writes {
+        sources.secrets.clear();
+    }
+    for (kind, names) in [
+        ("ConfigMap", &sources.config_maps),
+        ("Secret", &sources.secrets),
+    ] {
+        for name in names {
+            let _ = screen.announce(&format!(
+                "this Role can read {kind} {name}, which has a part of the servers' configuration"
+            ));
+        }
+    }
+    sources
 }
 
 /// Reads the storage that a repair may replace. If that fails, warns that the Roles are not limited.

@@ -63,6 +63,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) not_proposed: Vec<String>,
     /// Whether a part of the configuration is unknown.
     pub(crate) is_partial: bool,
+    /// Whether the user may not read one of the ConfigMaps or Secrets.
+    pub(crate) has_denied_source: bool,
     /// Every setting of the files, by block and key. The top level has an empty block name.
     pub(crate) settings: BTreeMap<String, BTreeMap<String, Vec<Digest>>>,
     pub(crate) destinations: Vec<Destination>,
@@ -79,6 +81,13 @@ pub(crate) struct ConfigDetails {
     pub(crate) copy: ChartCopy,
     /// Whether a source of the configuration was written after the pod was created.
     pub(crate) is_newer_than_pod: bool,
+}
+
+/// The names of objects that hold a part of the configuration.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ConfigSources {
+    pub(crate) config_maps: Vec<String>,
+    pub(crate) secrets: Vec<String>,
 }
 
 /// The chart's start script copies the configuration, so a running container keeps what it started with.

@@ -169,6 +169,9 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         }
         Selection::Relabel(relabeling) => {
             pause_to_end(cluster, &first.user, request.change.run.end_pause)?;
+            show.result
+                .warnings
+                .extend(pending.doubt().map(|it| it.to_string()));
             return Ok(if request.dry_run {
                 report_plan(
                     request,

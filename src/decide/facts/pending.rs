@@ -90,11 +90,18 @@ impl Pending {
         self.pods().filter(is_due).count()
     }
 
+    /// The labels that the running pods can get. A part that can never be read does not prevent that.
     pub(crate) fn labels(&self) -> Vec<(PodRef, LabelChanges)> {
-        let pods = self.changes().filter_map(|(pod, it)| match it {
-            PendingChange::Labels(labels) => Some((pod.clone(), labels.clone())),
-            _ => None,
-        });
+        let pods =
+            self.pods()
+                .filter_map(|(it, change)| match (change, &it.template) {
+                    (PendingChange::Labels(labels), _)
+                    | (
+                        PendingChange::Unknown(Doubt::Hidden(_)),
+                        TemplateDifference::Labels(labels),
+                    ) => Some((it.pod.clone(), labels.clone())),
+                    _ => None,
+                });
         pods.collect()
     }
 

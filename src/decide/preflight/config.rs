@@ -98,7 +98,7 @@ pub(super) fn unverified(
 }
 
 /// The result of a check that a gap keeps from passing. It is `usual` unless the gap's cause is a syntax
-/// error, or a running server's file that this user may not read.
+/// error, or a file that this user may not read.
 pub(super) fn for_gap(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
@@ -112,6 +112,22 @@ pub(super) fn for_gap(
                 ..Finding::unknown(&usual.id, usual.message)
             },
             _ => usual,
+        };
+    }
+    if matches!(gap, Gap::Inaccessible(_))
+        && usual.verdict.stops()
+        && supplement
+            .servers
+            .iter()
+            .any(|it| it.next.has_denied_source)
+    {
+        // The read-only Role gets no Secret, and the upgrade repeats the check.
+        return if supplement.subject.has_manifests() {
+            Finding::warn(&usual.id, usual.message)
+        } else {
+            Finding::unknown(&usual.id, usual.message)
+                .steps([super::print_role(preflight)])
+                .steps(usual.next_steps)
         };
     }
     let mut running = servers(preflight)

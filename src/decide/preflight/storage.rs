@@ -5,7 +5,7 @@ use crate::model::{
     command::Command,
     finding::Finding,
     observation::Observation,
-    server_config::{Server, ServerConfig},
+    server_config::{Gap, Server, ServerConfig},
     storage::Backing,
 };
 
@@ -26,6 +26,11 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
         }
         let next = servers.iter().map(|server| &server.next);
         let running = servers.iter().filter_map(|server| server.running.as_ref());
+        // A second file that has changed since the start, such as one with a rotated credential, does not
+        // hide the storage stanza of the first.
+        let running = running.filter(|it| {
+            it.data_location().is_none() || matches!(it.gap, Some(Gap::Unreadable(_)))
+        });
         let mut configs = next.chain(running);
         if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {
             return unverified(

@@ -5,9 +5,10 @@ use crate::{
     decide::facts::leadership,
     model::{
         names::{PodName, PodRef},
-        pending_change::{LabelChanges, Pending, PendingChange},
+        pending_change::{Doubt, LabelChanges, Pending, PendingChange},
         record::RunRecord,
         version::Version,
+        workload::Workload,
     },
 };
 
@@ -150,17 +151,7 @@ pub(crate) fn select(
         && template::is_fully_ready(set)
         && !set.is_rolling()
     {
-        return Ok(match pending.doubt() {
-            Some(_) => Selection::Chosen(RunChoice::Nothing(format!(
-                "{} already runs {}, and its pods keep their old labels",
-                beginning.cluster.reference, run.from
-            ))),
-            None => Selection::Relabel(Relabeling {
-                pods: pending.labels(),
-                leader: leadership::followed(beginning.observed),
-                run,
-            }),
-        });
+        return Ok(select_for_labels(run, pending, set, beginning));
     }
     let is_requested = run.is_restart() && !restarts_for_config;
     if !is_requested {
@@ -187,4 +178,31 @@ pub(crate) fn select(
     } else {
         Selection::Chosen(RunChoice::Run { run, resumed })
     })
+}
+
+fn select_for_labels(
+    run: Box<RunRecord>,
+    pending: &Pending,
+    set: &Workload,
+    beginning: &Beginning<'_>,
+) -> Selection {
+    match pending.doubt() {
+        Some(doubt) if !matches!(doubt, Doubt::Hidden(_)) => {
+            Selection::Chosen(RunChoice::Nothing(format!(
+                "{} already runs {}, and its pods keep their old labels{}",
+                beginning.cluster.reference,
+                run.from,
+                if set.withholds_template() {
+                    ", so the rollout stays held"
+                } else {
+                    ""
+                }
+            )))
+        }
+        _ => Selection::Relabel(Relabeling {
+            pods: pending.labels(),
+            leader: leadership::followed(beginning.observed),
+            run,
+        }),
+    }
 }

@@ -72,6 +72,8 @@ pub(super) struct Launch<'a> {
     pub(super) volumes: &'a [Volume],
     /// When the server read its ConfigMaps and Secrets. If `None`, their current contents apply.
     pub(super) started: Option<Timestamp>,
+    /// When baoctl last found the chart's ConfigMap equal to the server's copy. It has no copy of the others.
+    pub(super) compared: Option<Timestamp>,
     /// The contents of [`CHART_COPY`] in the running container, or why reading it failed. `None` if
     /// no read was attempted.
     pub(super) copy: Option<&'a Result<String, String>>,
@@ -200,15 +202,17 @@ impl Launch<'_> {
     ) -> Option<&'s BTreeMap<String, String>> {
         match sources.get(source) {
             None => drop(found.unread.insert(source.clone())),
-            Some(Err(gap)) => found.lacks(gap.clone()),
+            Some(Err(gap)) => {
+                found.details.has_denied_source |= matches!(gap, Gap::Inaccessible(_));
+                found.lacks(gap.clone());
+            }
             Some(Ok(None)) if optional => {}
             Some(Ok(None)) if self.started.is_some() => drop(found.changed.insert(source.clone())),
             Some(Ok(None)) => found.lacks(Gap::Unreadable(format!("{source} does not exist"))),
             Some(Ok(Some(contents))) => {
-                if self
-                    .started
-                    .is_none_or(|started| contents.changed <= Some(started))
-                {
+                let is_chart = matches!(source, Source::ConfigMap(name) if name == self.config_map);
+                let compared = if is_chart { self.compared } else { None };
+                if self.started.is_none() || contents.changed <= self.started.max(compared) {
                     found.details.is_assumed |= self.started.is_some() && !contents.is_dated;
                     return Some(&contents.data);
                 }

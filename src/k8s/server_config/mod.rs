@@ -51,10 +51,10 @@ use crate::{
     k8s::workload::{liveness, statefulsets},
     model::{
         cluster::Cluster,
-        names::{PodName, Pool},
+        names::{PodName, Pool, is_name},
         plugin_settings::Contents as FolderContents,
         server_config::Server,
-        server_details::{ConfigDetails, ServerDetails},
+        server_details::{ConfigDetails, ConfigSources, ServerDetails},
         workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError},
@@ -100,14 +100,10 @@ impl<C: Clock + 'static> Kube<C> {
                 container: template,
                 volumes,
                 started: None,
+                compared: pod.and_then(|it| running::last_compared(it)),
                 copy: None,
             };
             let started = started(workload, name).filter(|_| generated.changes_need_restart());
-            let started = started.map(|it| {
-                next.pod
-                    .and_then(running::last_compared)
-                    .map_or(it, |at| at.max(it))
-            });
             launches.push((running(&next, started), next));
         }
         let mut sources = Sources::new();
@@ -175,6 +171,42 @@ impl<C: Clock + 'static> Kube<C> {
         let (servers, details) = join_all(servers).await.into_iter().unzip();
         self.server_details.replace(details);
         Ok(servers)
+    }
+
+    /// The ConfigMaps and Secrets that configure a chart's servers, other than the chart's own ConfigMap.
+    pub(crate) async fn other_sources(
+        &self,
+        cluster: &Cluster,
+    ) -> Result<ConfigSources, PortError> {
+        let name = &cluster.reference.name;
+        let missing = || PortError::NotFound(format!("the server container of {name}"));
+        let set = self
+            .statefulset(name, Pool::Voters, Freshness::Fresh)
+            .await?
+            .ok_or_else(missing)?;
+        let (own, mut found) = (cluster.config_map(), ConfigSources::default());
+        let pod = PodName(format!("{name}-0"));
+        let launch = Launch {
+            generated: Generated::Chart,
+            config_map: &own,
+            name: pod.as_str(),
+            pod: None,
+            container: statefulsets::server(&set).ok_or_else(missing)?,
+            volumes: &volumes_of(&set, &pod),
+            started: None,
+            compared: None,
+            copy: None,
+        };
+        for source in launch.describe(&Sources::new()).unread {
+            match source {
+                Source::ConfigMap(name) if is_name(&name) && name != own => {
+                    found.config_maps.push(name);
+                }
+                Source::Secret(name) if is_name(&name) => found.secrets.push(name),
+                _ => {}
+            }
+        }
+        Ok(found)
     }
 
     /// The Secret with a static seal's key, if it was written or deleted after the server read it.

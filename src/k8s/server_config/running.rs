@@ -63,7 +63,12 @@ impl<C: Clock + 'static> Kube<C> {
         };
         // The kubelet can take minutes to update a volume, so a later container can have the old file.
         let created = server.pod.and_then(Pod::creation_timestamp).map(|it| it.0);
-        let since_creation = describe(created, None);
+        let since_creation = Launch {
+            started: created,
+            compared: None,
+            ..*server
+        }
+        .describe(sources);
         let reads_copy = since_creation.needs_copy
             && server.started.is_some()
             && inspection == Inspection::Containers;

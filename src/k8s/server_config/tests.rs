@@ -81,6 +81,7 @@ impl Case {
             container: &spec.containers[0],
             volumes: spec.volumes.as_deref().expect("volumes"),
             started: self.started,
+            compared: None,
             copy: self.copy.as_ref(),
         };
         launch.describe(&self.sources)

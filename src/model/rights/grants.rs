@@ -1,6 +1,6 @@
 //! The Roles that one account needs.
 
-use crate::model::{names::ClusterRef, platform::ApiGroup, trial};
+use crate::model::{names::ClusterRef, platform::ApiGroup, server_details::ConfigSources, trial};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
@@ -252,6 +252,25 @@ impl Grants {
                 verbs,
                 why: vec![why],
             });
+        }
+    }
+
+    /// Adds the reads of the objects that hold further parts of the configuration.
+    pub(crate) fn allow_sources(&mut self, sources: ConfigSources) {
+        for (resource, objects) in [
+            ("configmaps", sources.config_maps),
+            ("secrets", sources.secrets),
+        ] {
+            // A rule without names would grant every object.
+            if !objects.is_empty() {
+                self.roles[0].rules.push(Rule {
+                    group: "",
+                    resource,
+                    objects,
+                    verbs: vec!["get"],
+                    why: vec!["to check the rest of the server configuration"],
+                });
+            }
         }
     }
 
