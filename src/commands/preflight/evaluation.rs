@@ -308,7 +308,14 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let error = check_destination(Path::new(file), self.overwrites, hint)
             .err()?
             .body();
-        Some(Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps))
+        let finding =
+            Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
+        if !Path::new(file).is_file() {
+            return Some(finding);
+        }
+        // With a directory, a pipeline can repeat the command.
+        let directory = file.rsplit_once('/').map_or(".", |it| it.0);
+        Some(finding.needs(&format!("--snapshot {directory}/")))
     }
 
     /// Reports a snapshot that was lost during an interruption, while the run can still stop.

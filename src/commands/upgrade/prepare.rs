@@ -659,6 +659,9 @@ fn complete_command<T, C>(
     if names.contains(&"--token-file") {
         typed = typed.without("--no-token");
     }
+    if names.contains(&"--snapshot") {
+        typed = typed.without("--snapshot");
+    }
     names.extend(lacks_yes.then_some("--yes"));
     let command = missing.iter().fold(typed, Typed::with).again(&plan.cluster);
     Some(NextStep::run(

@@ -256,7 +256,7 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let purpose = run.kind().changes_membership().then_some("bluegreen");
     let own = [
         NextStep::run(
-            "To create your own token, pipe this policy to `bao policy write baoctl -`",
+            "To create a token for one upgrade, pipe this policy to `bao policy write baoctl -`",
             Command::new(Command::BAOCTL, "rbac --openbao-policy").optional("--for", purpose),
         ),
         NextStep::run(
@@ -264,5 +264,11 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
             Command::new("bao", "token create -policy=baoctl -ttl=4h -field=token"),
         ),
     ];
-    guided.into_iter().chain(own).collect()
+    let login = (run.kind().is_on_chart() && !preflight.invoker.asked).then(|| {
+        NextStep::note(
+            "A stored token expires. In a pipeline, log in instead: give baoctl's policy to a \
+             role of the Kubernetes auth method, and pass --auth-role ROLE --service-account NAME",
+        )
+    });
+    login.into_iter().chain(guided).chain(own).collect()
 }
