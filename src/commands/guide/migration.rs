@@ -104,7 +104,7 @@ impl<E: Environment> Guide<'_, E> {
             let file = self.write_configuration(&seen, &store).await?;
             let action = format!(
                 "The new file {file} has your present configuration with Raft storage. Copy its \
-                 server.standalone.config, or only replace the storage stanza"
+                 settings, which include this stanza,"
             );
             self.user.begin(&format!("{RESTART}."));
             let chart = seen.session.kubernetes.kube.installed_chart().await;

@@ -100,6 +100,11 @@ pub(super) fn add_migration(
         };
         first = migrate.clone().map(|it| NextStep::run(description, it));
         problem.next_steps.extend(first.clone());
+        if first.is_some() && problem.cause() == Some(LogCause::MissingDirectory) {
+            problem.next_steps.push(NextStep::note(
+                "If the volume is new, create that directory with server.extraInitContainers",
+            ));
+        }
     }
     // Looking for the data comes before any step that treats it as lost.
     if let Some(problem) = assessment

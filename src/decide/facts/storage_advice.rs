@@ -153,12 +153,6 @@ impl Release<'_> {
             .map(|it| format!(", set server.image.tag to {it}"))
             .unwrap_or_default();
         let stanza = store.stanza();
-        if self.helm().is_none() {
-            return vec![self.apply(&format!(
-                "{purpose}, replace the storage stanza in server.standalone.config of your values \
-                 with `{stanza}`{tag}"
-            ))];
-        }
         let file = self.values_file(store);
         let write = Goal::Migrate
             .command(&self.cluster.reference, "")

@@ -9,6 +9,7 @@ use crate::{
     k8s::{
         client::{errors::capped, quantity::thousandths},
         names::CONTAINER,
+        server_config::CREATES_DIRECTORY,
     },
     model::{
         change::{Aspect, Change, Shown},
@@ -222,6 +223,8 @@ fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspe
             ..,
         ] => Aspect::Placement,
         ["containers" | "initContainers", _] if is_removed => Aspect::Server,
+        // baoctl has written this container from the server's own settings.
+        ["initContainers", _] if new["command"][2] == CREATES_DIRECTORY => Aspect::Inert,
         ["containers" | "initContainers", name, ..] => Aspect::Container(capped(name, LONGEST)),
         ["labels" | "serviceAccountName", ..] => Aspect::Identity,
         ["dnsConfig" | "dnsPolicy" | "envFrom" | "hostAliases", ..] => Aspect::Routing,

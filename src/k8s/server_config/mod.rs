@@ -41,6 +41,7 @@ pub(super) use self::{
     running::COMPARED_AT,
     sources::{Source, failed_read},
     trial::{ConfigInput, RealConfig, chart_inputs},
+    values::CREATES_DIRECTORY,
 };
 pub(crate) use self::{
     manifests::{Manifests, RenderedObjects},

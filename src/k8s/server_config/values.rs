@@ -1,13 +1,24 @@
-//! Builds the Helm values that change a standalone server's storage, and nothing else.
+//! Builds the Helm values that change a standalone server's storage.
 
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
 use serde_json::{Value, json};
 
 use super::{launch::CHART_KEY, sources::Source, syntax::parse};
 use crate::{
-    k8s::adapter::Kube,
-    model::{cluster::Cluster, store::Store},
-    ports::Clock,
+    k8s::{adapter::Kube, workload::statefulsets},
+    model::{
+        cluster::Cluster,
+        image,
+        names::Pool,
+        storage::innermost,
+        store::{Store, StoreKind},
+        version::Version,
+    },
+    ports::{Clock, Freshness},
 };
+
+/// It leaves unmigrated file storage alone, beside which an empty server could be initialized by mistake.
+pub(in crate::k8s) const CREATES_DIRECTORY: &str = r#"[ -d "$1/core" ] || mkdir -p "$2""#;
 
 impl<C: Clock + 'static> Kube<C> {
     /// The result contains the whole configuration, which can hold credentials.
@@ -24,10 +35,72 @@ impl<C: Clock + 'static> Kube<C> {
         let config = contents
             .and_then(|it| with_storage(it.data.get(CHART_KEY)?, store))
             .ok_or_else(|| format!("{source} has no storage stanza that baoctl can replace"))?;
-        // The chart renders this value as a template.
-        let config = config.replace("{{", r#"{{ "{{" }}"#);
-        Ok(as_values(&config))
+        let mut values = as_values(&literal(&config));
+        let set = self
+            .statefulset(&cluster.reference.name, Pool::Voters, Freshness::Fresh)
+            .await
+            .map_err(|it| it.to_string())?;
+        values.extend(set.and_then(|it| init_containers(&it, store)));
+        Ok(values)
     }
+}
+
+/// The chart renders the configuration as a template.
+fn literal(text: &str) -> String {
+    text.replace("{{", r#"{{ "{{" }}"#)
+}
+
+/// The lines that add an init container for the Raft directory to the template's, if the server needs one.
+fn init_containers(set: &StatefulSet, store: &Store) -> Option<String> {
+    const NAME: &str = "raft-directory";
+    let server = statefulsets::server(set)?;
+    let version = image::tag(server.image.as_deref()?).and_then(|it| it.parse::<Version>().ok());
+    if store.kind != StoreKind::Raft || version.is_some_and(|it| it.line() >= (2, 7)) {
+        return None;
+    }
+    let mounts = server.volume_mounts.iter().flatten();
+    let (mount, _) = innermost(
+        &store.path,
+        mounts.map(|it| (it, it.mount_path.as_str(), "")),
+    )?;
+    let own = Container {
+        name: NAME.to_owned(),
+        image: server.image.clone(),
+        command: Some(
+            [
+                "sh",
+                "-c",
+                CREATES_DIRECTORY,
+                "sh",
+                &mount.mount_path,
+                &store.path,
+            ]
+            .map(str::to_owned)
+            .into(),
+        ),
+        volume_mounts: Some(vec![mount.clone()]),
+        resources: server.resources.clone(),
+        security_context: server.security_context.clone(),
+        ..Container::default()
+    };
+    // Helm replaces a list as a whole.
+    let others = set
+        .spec
+        .as_ref()?
+        .template
+        .spec
+        .as_ref()?
+        .init_containers
+        .iter()
+        .flatten();
+    let mut text = format!(
+        "  # Before 2.7, OpenBao needs {NAME} to start on a new volume.\n  extraInitContainers:\n"
+    );
+    for container in others.filter(|it| it.name != NAME).chain([&own]) {
+        let item = serde_yaml::to_string(&[container].as_slice()).ok()?;
+        text.push_str(&textwrap::indent(&item, "    "));
+    }
+    Some(text)
 }
 
 /// Returns a values file with the configuration as a block scalar, if YAML allows its characters there.
@@ -112,6 +185,35 @@ mod tests {
             let values: Value = crate::model::yaml::read(&as_values(text)).expect("YAML");
             assert_eq!(values["server"]["standalone"]["config"], expected);
         }
+    }
+
+    #[test]
+    fn an_old_version_gets_its_directory_and_keeps_the_other_init_containers() {
+        let names = |version: &str, store: &str| {
+            let server = json!({ "name": "openbao", "image": format!("bao:{version}"),
+                "volumeMounts": [{ "name": "data", "mountPath": "/data" }] });
+            let pod = json!({ "containers": [server], "initContainers": [{ "name": "raft-directory" }, { "name": "own" }] });
+            let set = serde_json::from_value(
+                json!({ "spec": { "selector": {}, "template": { "spec": pod } } }),
+            )
+            .expect("a StatefulSet");
+            let text =
+                as_values("ui = true") + &init_containers(&set, &store.parse().expect("a store"))?;
+            let values: Value = crate::model::yaml::read(&text).expect("YAML");
+            let all = values["server"]["extraInitContainers"].as_array()?;
+            Some(all.iter().map(|it| it["name"].clone()).collect::<Value>())
+        };
+        assert_eq!(
+            names("2.6.2", "raft:/data/raft"),
+            Some(json!(["own", "raft-directory"]))
+        );
+        assert_eq!(
+            (
+                names("2.7.2", "raft:/data/raft"),
+                names("2.6.2", "file:/data")
+            ),
+            (None, None)
+        );
     }
 
     #[test]
