@@ -75,7 +75,7 @@ pub(crate) enum RecoveryCommand {
         after_long_help = help::with_untimed_exit_codes(help::MIGRATE_EXAMPLES)
     )]
     #[command(mut_arg("accept_new_version", |it| {
-        it.help("Start the server with another version than the one that last used its data")
+        it.help("Start the server with an older or another minor version than the one that last used its data")
             .long_help(None)
             .hide_short_help(false)
     }))]

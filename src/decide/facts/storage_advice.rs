@@ -149,21 +149,19 @@ impl Release<'_> {
         store: &Store,
         tag: Option<&str>,
     ) -> Vec<NextStep> {
-        let tag = tag
-            .map(|it| format!(", set server.image.tag to {it}"))
-            .unwrap_or_default();
         let stanza = store.stanza();
         let file = self.values_file(store);
         let write = Goal::Migrate
             .command(&self.cluster.reference, "")
             .flag("--write-values", &file)
             .flag("--storage", store.argument());
+        let copy = format!("{purpose}, copy {file} into your values");
         vec![
             NextStep::run(
                 format!("{purpose}, write a server.standalone.config that has `{stanza}`"),
                 write,
             ),
-            self.apply(&format!("{purpose}, copy {file} into your values{tag}")),
+            tag.map_or_else(|| self.apply(&copy), |it| self.select_version(&copy, it)),
         ]
     }
 
@@ -174,6 +172,22 @@ impl Release<'_> {
             kind => kind.name(),
         };
         format!("{}-{label}.yaml", self.cluster.reference.name)
+    }
+
+    /// Like `set_tag`, but pins no tag, with which later chart bumps would silently keep this version.
+    pub(crate) fn select_version(self, purpose: &str, tag: &str) -> NextStep {
+        let mut step = self.apply(&format!(
+            "{purpose}, choose a chart version that has OpenBao {tag}. Only if your values \
+             already have a tag, set server.image.tag to {tag}"
+        ));
+        if let Some(TemplateOwner::HelmRelease(release)) = self.cluster.template_owner() {
+            step.command = Some(helm_upgrade(
+                release,
+                &self.cluster.reference.namespace,
+                None,
+            ));
+        }
+        step
     }
 
     pub(crate) fn set_tag(self, purpose: &str, tag: &str) -> NextStep {

@@ -27,6 +27,13 @@ pub(crate) fn may_be_one_way(data: &VersionData, from: &Version, to: &Version) -
     from.line() < to.line() && !data.knows_minor_version(to)
 }
 
+/// Whether `to` is the same version as `from`, or a later one from which the data is known to be able to return.
+pub(crate) fn is_reversible(data: &VersionData, from: &Version, to: &Version) -> bool {
+    from.without_vendor_suffix() <= to.without_vendor_suffix()
+        && !data.is_irreversible(from, to)
+        && !may_be_one_way(data, from, to)
+}
+
 /// The known releases that a cluster on `from` can upgrade to, newest first.
 pub(crate) fn offered<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Version> {
     let is_allowed = |to: &&Version| {

@@ -3,7 +3,10 @@
 use super::{View, checks, pins};
 use crate::{
     decide::{
-        facts::storage_advice::{self, Release},
+        facts::{
+            storage_advice::{self, Release},
+            versions,
+        },
         run_choice::Refusal,
     },
     model::{
@@ -14,6 +17,8 @@ use crate::{
         repair::{Goal, Migration, Repair, Request, Stage, Step, Volume},
         server_config::Server,
         store::{Store, StoreKind},
+        version::Version,
+        version_data::VersionData,
         workload::Workload,
     },
 };
@@ -189,11 +194,17 @@ pub(super) fn check_storage(repair: &Repair, view: &View) -> Result<(), Refusal>
     ))
 }
 
-/// The image tag, if the pod template has another version.
+/// A chart bump brings such a version, and any restart would start it. It removes no plugin.
+pub(super) fn is_later_patch(old: &Version, next: &Version) -> bool {
+    old.line() == next.line() && versions::is_reversible(VersionData::built_in(), old, next)
+}
+
+/// The image tag, if the pod template has neither that version nor a later patch of it.
 fn tag_to_restore<'a>(tag: &'a str, view: &View) -> Option<&'a str> {
     let set = view.observed.voters.known()?;
     let is_kept = set.image.as_ref()?.ends_with(&format!(":{tag}"))
-        || checks::next_version(set, view).is_some_and(|it| it.to_string() == tag);
+        || checks::next_version(set, view)
+            .is_some_and(|it| tag.parse().is_ok_and(|old| is_later_patch(&old, &it)));
     (!is_kept).then_some(tag)
 }
 

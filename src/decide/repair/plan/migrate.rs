@@ -367,13 +367,17 @@ impl<'a> Draft<'a> {
             ),
         };
         let keep = migration.tag.as_ref().filter(|_| can_keep).map(|it| {
-            release.set_tag(
+            release.select_version(
                 "To keep the version, and upgrade later with every check",
                 it,
             )
         });
         let again = NextStep::run(THEN, self.request.command(&self.cluster.reference));
         let keep = keep.into_iter().flat_map(|it| [it, again.clone()]);
+        let is_patch = old
+            .as_ref()
+            .zip(next.as_ref())
+            .is_some_and(|(old, next)| migration::is_later_patch(old, next));
         // pebbledb storage first appeared in 2.7.
         let oldest =
             old.or((source.store.kind == StoreKind::PebbleDb).then(|| Version::new(2, 7, 0)));
@@ -383,7 +387,7 @@ impl<'a> Draft<'a> {
         {
             self.obstacles
                 .push(Refusal::new(format!("{why}. That image is too old for it")).steps(keep));
-        } else if self.request.options.accepts_new_version {
+        } else if is_patch || self.request.options.accepts_new_version {
             self.warnings.push(why);
         } else {
             let accept = self
@@ -404,7 +408,9 @@ impl<'a> Draft<'a> {
         };
         let migrate = self.request.command(&self.cluster.reference);
         Err(Refusal::new(&*fault.problem)
-            .steps([release.set_tag("To use a version that can", &fault.fixed_in.to_string())])
+            .steps([
+                release.select_version("To use a version that can", &fault.fixed_in.to_string())
+            ])
             .run(
                 "Then migrate with that version",
                 migrate.arg("--accept-new-version"),
