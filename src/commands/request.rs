@@ -2,7 +2,11 @@
 
 use crate::{
     cli::{
-        change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, typed::Typed,
+        change::ChangeArgs,
+        preflight::{FailOn, PreflightArgs},
+        resume::ResumeArgs,
+        target::TargetArgs,
+        typed::Typed,
         upgrade::UpgradeCommand,
     },
     decide::run_choice::{ColourGoal, ColourOptions, Goal},
@@ -32,6 +36,29 @@ pub(super) struct Request {
     /// The OpenBao release data. It starts as the built-in data, and the caller replaces it to
     /// apply `--version-data`.
     pub(super) versions: VersionData,
+}
+
+impl Request {
+    /// The flags of this upgrade that `preflight` also has, without the target.
+    pub(super) fn as_preflight(&self) -> PreflightArgs {
+        let change = &self.change;
+        PreflightArgs {
+            cluster: self.cluster.clone(),
+            to: None,
+            image: None,
+            strategy: None,
+            only: Vec::new(),
+            list_checks: false,
+            list_targets: false,
+            snapshot: change.run.snapshot.clone(),
+            end_pause: change.run.end_pause,
+            fail_on: FailOn::Fail,
+            waivers: change.waivers.clone(),
+            lock: change.lock.clone(),
+            access: change.access.clone(),
+            reports: change.reports.clone(),
+        }
+    }
 }
 
 /// Which of the user's own pauses (from `baoctl pause`) a run is allowed to end.

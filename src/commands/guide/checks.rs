@@ -143,20 +143,9 @@ impl<E: Environment> Guide<'_, E> {
         let request = self.request()?;
         let change = &request.change;
         let arguments = PreflightArgs {
-            cluster: request.cluster.clone(),
             to: self.to.clone(),
             image: self.image.clone(),
-            strategy: None,
-            only: Vec::new(),
-            list_checks: false,
-            list_targets: false,
-            snapshot: change.run.snapshot.clone(),
-            end_pause: change.run.end_pause,
-            fail_on: crate::cli::preflight::FailOn::Fail,
-            waivers: change.waivers.clone(),
-            lock: change.lock.clone(),
-            access: change.access.clone(),
-            reports: change.reports.clone(),
+            ..request.as_preflight()
         };
         let extras = Extras {
             manifests: None,
@@ -230,7 +219,7 @@ impl<E: Environment> Guide<'_, E> {
             .print(|out| preflight_table::notable(out, self.user.screen.err, findings));
     }
 
-    fn refusal(&self, causes: &[Finding]) -> Error {
+    pub(super) fn refusal(&self, causes: &[Finding]) -> Error {
         self.user.begin("These checks stop the upgrade:");
         self.show(causes);
         let ids: Vec<&str> = causes.iter().map(|it| it.id.as_str()).collect();

@@ -79,8 +79,12 @@ impl<E: Environment> Guide<'_, E> {
         } else {
             self.open_with_token().await?
         };
+        Box::pin(self.move_data(&session)).await
+    }
+
+    pub(super) async fn move_data(&mut self, session: &SessionOf<E>) -> Result<ExitCode, Error> {
         let busy = self.user.busy("checking the data");
-        let preview = self.run_migration(&session, Mode::Preview).await?;
+        let preview = self.run_migration(session, Mode::Preview).await?;
         drop(busy);
         let Some(store) = preview.destination() else {
             return preview.present();

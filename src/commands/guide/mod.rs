@@ -10,6 +10,7 @@ pub(super) mod environment;
 mod files;
 mod login;
 mod migration;
+mod restart;
 pub(super) mod terminal;
 pub(super) mod user;
 mod values;
@@ -26,6 +27,7 @@ pub(super) use self::choices::Selection;
 use self::{
     environment::{Environment, Real, SessionOf, TokenOf},
     login::Token,
+    restart::Way,
     terminal::Console,
     user::User,
 };
@@ -227,6 +229,19 @@ impl<E: Environment> Guide<'_, E> {
             return Box::pin(self.replace_pods()).await;
         }
         self.use_strategy(seen.cluster());
+        match Box::pin(self.choose_way(&seen)).await? {
+            Some(Way::Restart) => {
+                return Box::pin(self.restart_by_hand())
+                    .await
+                    .map(|()| ExitCode::Ok);
+            }
+            // The migration restarts the server with the change, so no upgrade follows.
+            Some(Way::Migration) => {
+                let session = self.open_with_token().await?;
+                return Box::pin(self.move_data(&session)).await;
+            }
+            None => {}
+        }
         if !Box::pin(self.choose_change(&seen)).await?
             && let Some(from) = &from
         {

@@ -11,6 +11,7 @@ pub(super) mod refusal;
 mod retry;
 mod saved_snapshot;
 pub(super) mod settings;
+pub(super) mod standalone;
 mod targets;
 pub(super) mod unseal_test;
 
@@ -350,10 +351,11 @@ async fn check_change<T: Transport, C: Clock + Clone + 'static>(
     let is_due = checks.is_trial_forced
         || extras.is_guided && checks.proposal.is_some() && refusal(&findings).is_none();
     if is_due && let Some((screen, planned)) = extras.screen.zip(planned) {
-        let tried = match after_refused_seal(&findings) {
+        let mut tried = match after_refused_seal(&findings) {
             Some(skipped) if !migrates_seal => vec![skipped],
             _ => Box::pin(run_trial(screen, session, &survey.observed, planned)).await,
         };
+        tried.extend(preflight::withdrawn_offer(&findings, &tried));
         finding::update(&mut findings, tried);
     }
     if migrates_seal {

@@ -21,6 +21,7 @@ use crate::{
             flags::apply_to_record,
             pending,
             refusal::{extend_ca_error, refusal, refusal_with},
+            standalone,
         },
         request::Request,
         trial::{self, Planned},
@@ -141,6 +142,13 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     ) && let Some(pause) = unapproved_pause(request, cluster, &first.user)
     {
         return Ok(report_pause(show, cluster, pause));
+    }
+    if selection.has_run()
+        && let Err(no_raft) = require_raft(&first.beginning())
+    {
+        return Err(Box::pin(standalone::refuse(session, request))
+            .await?
+            .unwrap_or(no_raft.into()));
     }
     // A run has a trial and checks of its own.
     if !selection.has_run() {
@@ -560,6 +568,13 @@ async fn select_action<T, C: Clock + 'static>(
         pending::select(&session.kubernetes, first, &request.goal, choose).await?;
     let selection = match selection {
         Ok(it) if !it.has_run() && matches!(request.goal, Goal::To { .. }) => Ok(it),
+        Ok(it)
+            if it.has_run()
+                && matches!(request.goal, Goal::To { .. } | Goal::Restart)
+                && session.no_trust.is_none() =>
+        {
+            Ok(it)
+        }
         other => require_raft(&first.beginning()).and(other),
     };
     match (selection, &session.no_trust) {

@@ -3,7 +3,7 @@
 
 use super::{pending_change, servers::Context};
 use crate::{
-    decide::facts::{cure, storage_type},
+    decide::facts::{cure, storage_advice, storage_type},
     model::{
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
@@ -84,9 +84,23 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
     let (Some(cluster), Some(set)) = (observed.user_managed(), observed.voters.known()) else {
         return;
     };
-    if has_any(&NEED_A_PERSON) || storage_type::in_use(observed, evidence.servers()).is_some() {
+    if has_any(&NEED_A_PERSON) {
         return;
     }
+    // Without Raft, the checks print the restart instead.
+    let (action, subcommand) = match (
+        storage_type::in_use(observed, evidence.servers()),
+        evidence.servers(),
+    ) {
+        (None, _) => ("replace the pod", "upgrade rolling"),
+        (Some(_), [server])
+            if storage_advice::plain_restart(server, observed).is_some()
+                && !assessment.problems.iter().any(Problem::is_locked) =>
+        {
+            ("check that, and print the restart", "preflight")
+        }
+        _ => return,
+    };
     let is_refused = has_any(&BAD_TEMPLATE);
     let pods = cure::candidates(observed).filter(|pod| {
         let problem = assessment.condition_of(&pod.pod.name);
@@ -100,8 +114,8 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
             problem.next_steps.insert(
                 0,
                 NextStep::run(
-                    "Its template, configuration or key has changed since. To replace the pod",
-                    Command::baoctl("upgrade rolling", &cluster.reference),
+                    format!("Its template, configuration or key has changed since. To {action}"),
+                    Command::baoctl(subcommand, &cluster.reference),
                 ),
             );
         }

@@ -1,16 +1,17 @@
 //! The next steps for servers that do not use Raft storage.
 
-use super::leadership;
+use super::{leadership, unseal};
 use crate::model::{
     assessment::{Assessment, Severity},
     chart::{CHART_LABEL, PLACEHOLDERS, TemplateOwner, helm_upgrade},
+    chart_hold::switch_to_on_delete,
     cluster::Cluster,
     command::Command,
     next_step::NextStep,
     node::NodeView,
     observation::Observation,
     repair::{FoundStore, Goal},
-    server_config::{Server, ServerConfig},
+    server_config::{SHAMIR, Server, ServerConfig},
     storage::{Backing, Mount, innermost},
     store::{Store, StoreKind},
 };
@@ -53,6 +54,32 @@ pub(crate) fn unless_harmful(
         })
     });
     steps
+}
+
+/// The steps with which the user applies the pending change to a standalone server, on its present storage.
+pub(crate) fn plain_restart(server: &Server, observed: &Observation) -> Option<Vec<NextStep>> {
+    migrate(observed)?;
+    Store::of(&server.next).filter(|it| it.kind != StoreKind::Raft)?;
+    let (cluster, set) = (
+        &observed.user_managed()?.reference,
+        observed.voters.known()?,
+    );
+    let mut steps = Vec::from_iter(
+        set.withholds_template()
+            .then(|| switch_to_on_delete(cluster)),
+    );
+    steps.push(NextStep::run(
+        "To apply the change without a migration, restart the server. It is down until it is \
+         unsealed",
+        Command::kubectl(&cluster.namespace, "delete pod").arg(&server.pod),
+    ));
+    if server.next_seal() == Some(SHAMIR) {
+        steps.push(NextStep::run(
+            "Once the new pod runs, run this once for each unseal key",
+            unseal::command(&server.pod, Some(&cluster.namespace)),
+        ));
+    }
+    Some(steps)
 }
 
 fn leader_last(observed: &Observation) -> Vec<NextStep> {

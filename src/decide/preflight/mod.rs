@@ -49,6 +49,7 @@ pub(crate) use self::{
     occasion::{Restart, Subject},
     problems::without_change,
     proposal::{ProposedSet, without_restart},
+    without_raft::{restart_offer, withdrawn_offer},
 };
 pub use catalog::CHECKS;
 
@@ -214,7 +215,7 @@ fn check_assessed(
     findings.push(trial::pending(&trial));
     chart::check(preflight, supplement, &mut findings);
     problems.enforce(preflight, &mut findings);
-    without_raft::adapt(preflight, &supplement.subject, assessment, &mut findings);
+    without_raft::adapt(preflight, supplement, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     let (pending, scaling) = (
         &evidence.pending,

@@ -1,14 +1,18 @@
 //! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
 //! of its own run do not apply.
 
-use super::{Preflight, Subject, config::servers};
+use super::{Preflight, Subject, Supplement, catalog, config::servers};
 use crate::{
-    decide::facts::{storage_advice, storage_type, versions::is_one_way},
+    decide::facts::{
+        storage_advice, storage_type,
+        versions::{is_one_way, is_reversible},
+    },
     model::{
         assessment::{Assessment, ProblemId},
         check_id,
         command::Command,
         finding::{Finding, Verdict},
+        next_step::NextStep,
         store::{Store, StoreKind},
     },
 };
@@ -35,10 +39,11 @@ pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
 
 pub(super) fn adapt(
     preflight: &Preflight<'_>,
-    subject: &Subject,
+    supplement: &Supplement,
     assessment: &Assessment,
     findings: &mut [Finding],
 ) {
+    let subject = &supplement.subject;
     let Some(storage) = storage(preflight) else {
         return;
     };
@@ -56,6 +61,12 @@ pub(super) fn adapt(
             }
             _ if OF_A_RUN.contains(&id) || check_id::OF_RAFT.contains(&id) => {
                 Finding::skipped(id, format!("the servers use {storage} storage"))
+            }
+            // Neither the migration nor a plain restart needs a token. The guide's later upgrade does.
+            check_id::AUTH_LOGIN | check_id::AUTH_NOT_ROOT | check_id::BAO_STANDBY_FORWARDS
+                if finding.verdict.stops() && !preflight.invoker.asked =>
+            {
+                Finding::skipped(id, &finding.message)
             }
             check_id::VERSION_ONE_WAY_PAIR if is_one_way(from, to) => Finding::warn(
                 id,
@@ -78,11 +89,35 @@ pub(super) fn adapt(
     let is_safe = findings
         .iter()
         .all(|it| it.verdict != Verdict::Fail || it.id == check_id::WORKLOAD_STORAGE);
+    let forbids_restart = |it: &Finding| match it.id.as_str() {
+        // That check assumes Raft, so only what it could not read counts.
+        check_id::WORKLOAD_STORAGE => it.verdict == Verdict::Unknown,
+        id => {
+            it.verdict.stops()
+                && (assessment.to_cure.is_empty() || catalog::BEFORE_CURE.contains(&id))
+        }
+    };
+    let may_restart = !subject.is_proposed()
+        && is_reversible(&supplement.versions, from, to)
+        && !findings.iter().any(forbids_restart);
+    let restart = match servers(preflight) {
+        [server] if may_restart => {
+            storage_advice::plain_restart(server, &preflight.survey.observed)
+        }
+        _ => None,
+    };
     if let Some(finding) = findings
         .iter_mut()
         .find(|it| it.id == check_id::WORKLOAD_STORAGE)
     {
-        *finding = unsupported(preflight, subject, storage, assessment, is_safe);
+        *finding = unsupported(
+            preflight,
+            subject,
+            storage,
+            assessment,
+            is_safe,
+            restart.unwrap_or_default(),
+        );
     }
 }
 
@@ -108,6 +143,7 @@ fn unsupported(
     storage: &str,
     assessment: &Assessment,
     is_safe: bool,
+    restart: Vec<NextStep>,
 ) -> Finding {
     const ID: &str = check_id::WORKLOAD_STORAGE;
     if let Some(change) = assessment
@@ -164,5 +200,22 @@ fn unsupported(
              storage"
         ),
     )
+    .steps(restart)
     .steps(steps)
+}
+
+/// The finding that offers a plain restart, if there is one.
+pub(crate) fn restart_offer(findings: &[Finding]) -> Option<&Finding> {
+    findings.iter().find(|it| {
+        it.id == check_id::WORKLOAD_STORAGE && it.next_steps.iter().any(NextStep::may_stop_pods)
+    })
+}
+
+/// That finding without its restart, if the trial has failed.
+pub(crate) fn withdrawn_offer(findings: &[Finding], tried: &[Finding]) -> Option<Finding> {
+    let offer = restart_offer(findings)?;
+    tried
+        .iter()
+        .any(|it| it.verdict.stops())
+        .then(|| Finding::new(&offer.id, offer.verdict, &offer.message))
 }
