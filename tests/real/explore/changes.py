@@ -62,6 +62,8 @@ CHANGES = {
     "linux-nodes": Change(_set(node_selector={"kubernetes.io/os": "linux"})),
     "audit-socket": Change(_allowed_audit_socket),
     "mistyped-tag": Change(lambda it, _: {"image": it.image + "2"}, r"ImagePull|ErrImage|pulled|\d\.\d\.\d2"),
+    "log-format": Change(_set(log_format="text"), r"log format"),
+    "lease-ttl": Change(_append('max_lease_ttl = "24h"'), r"LeaseTTL"),
     "seal-key-id": Change(_set(seal_key_id="2"), r"key.?id|seal's key|seal key|decrypt"),
     "raft-path": Change(_set(raft_path="/openbao/data/new"), r"/openbao/data/new"),
     "syntax": Change(_append('listener "tcp" {'), r"cannot parse|invalid syntax|error (loading|parsing) config"),
@@ -78,3 +80,5 @@ CHANGES = {
     "failing-sidecar": Change(_container("extra_containers", "exit 1"), r"container extra"),
     "failing-init": Change(_container("init_containers", "exit 1"), r"container init|init container"),
 }
+# The mistakes with which a restarted server does not serve.
+FATAL = ("mistyped-tag", "log-format", "lease-ttl", "syntax", "raft-path", "cpu-unit", "failing-init")

@@ -39,6 +39,7 @@ ARGUMENTS: dict[str, tuple[str, ...]] = {
     "drain": ("servers",),
     "upgrade": ("to", "kill"),
     "roll-out": ("change", "to"),
+    "revert": ("change", "servers"),
     "apply-template": ("kill",),
     "restore": ("reinitialize", "kill"),
     "replace-member": ("servers", "kill"),

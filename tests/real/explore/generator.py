@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-from .changes import CHANGES
+from .changes import CHANGES, FATAL
 from .episode import ARGUMENTS, DEAD_END, NEW, OBJECTS, OLD, PATCH, TOO_MANY_COMMANDS, Action, Episode, Setup
 
 _HELM_ONLY = {"change-values", "roll-back", "scale", "delete-object"}
@@ -17,7 +17,7 @@ _REQUIRED = {1: "lose-nodes", 3: "migrate", 8: "restore", 11: "lose-nodes"}
 def draw(seed: int) -> Episode:
     """Return the episode of a seed. Of any 15 consecutive seeds, nine are planned changes, and five have one server."""
     rng, is_single = random.Random(seed), seed % 3 == 0
-    setup, actions = (_planned_change if seed % 5 in (0, 2, 4) else _incident)(rng, is_single)
+    setup, actions = {0: _planned_change, 2: _planned_change, 4: _bad_commit}.get(seed % 5, _incident)(rng, is_single)
     while (required := _REQUIRED.get(seed % 15)) and all(it["do"] != required for it in actions):
         setup, actions = _incident(rng, is_single)
     has_three_faults = sum(it["do"] != "respond" for it in actions) >= 3
@@ -37,6 +37,11 @@ def _planned_change(rng: random.Random, is_single: bool) -> tuple[Setup, list[Ac
     if platform != "chart" or rng.random() < 0.2:
         return setup, [*before, {**_action(rng, setup, "upgrade"), "kill": None}]
     return setup, [*before, {**_action(rng, setup, "roll-out"), "to": rng.choice((OLD, OLD, PATCH, NEW))}]
+
+
+def _bad_commit(rng: random.Random, is_single: bool) -> tuple[Setup, list[Action]]:
+    setup = replace(_setup(rng, "chart", is_single), printed_role=True)
+    return setup, [{"do": "revert", "change": rng.choice(FATAL), "servers": [rng.randrange(setup.replicas)]}]
 
 
 def _incident(rng: random.Random, is_single: bool) -> tuple[Setup, list[Action]]:
@@ -80,7 +85,11 @@ def _setup(rng: random.Random, platform: str, is_single: bool) -> Setup:
 def _applies(kind: str, setup: Setup) -> bool:
     if setup.platform == "standalone":
         return kind in ("roll-back", "delete-pods", "upgrade", "apply-template")
-    if kind in ("migrate", "respond", "roll-out", "cordon") or setup.platform == "operator" and kind in _HELM_ONLY:
+    if (
+        kind in ("migrate", "respond", "roll-out", "revert", "cordon")
+        or setup.platform == "operator"
+        and kind in _HELM_ONLY
+    ):
         return False
     return {
         "replace-seal-key": setup.platform == "chart" and setup.seal == "static",

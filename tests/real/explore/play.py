@@ -124,7 +124,7 @@ def _outcome(world: World, episode: Episode) -> str:
             _perform(world, action)
     world.say("ordinary work")
     # A rollout treats all servers alike, so one restart shows as much as several.
-    is_rollout = all(it["do"] in ("cordon", "upgrade", "roll-out") for it in episode.actions)
+    is_rollout = all(it["do"] in ("cordon", "upgrade", "roll-out", "revert") for it in episode.actions)
     _ordinary_work(world, 1 if is_rollout else world.cluster.shape.replicas)
     last = _respond(world)
     # Showing a cause does not help if the cluster is still broken after that cause is gone.

@@ -10,7 +10,9 @@ from scenarios.migrate_case import printed
 
 from . import actions, checks, commands, goals, refusals, responder
 from .episode import NEW
-from .world import World
+from .world import Harm, World
+
+_NOTICED_AFTER = 30
 
 
 def _request(world: World, words: list[str], kill: int | None) -> None:
@@ -36,6 +38,10 @@ def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
     if world.is_chart and not goals.outdated(world):
         # Nothing is pending, so only this flag asks for anything.
         flags = ["--restart"]
+    _request(world, _upgrade_words(world, flags), kill)
+
+
+def _upgrade_words(world: World, flags: list[str]) -> list[str]:
     words = ["upgrade", "bluegreen" if world.cluster.shape.blue_green else "rolling", *commands.target(world), *flags]
     setup = world.setup
     if (setup.update_strategy, setup.pod_management) == (
@@ -50,7 +56,7 @@ def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
         words.append("--allow-downtime")
     if goals.wanted_version(world, goals.option(flags, "--to")).startswith(NEW):
         words += ["--accept-one-way", "--snapshot", f"upgrade-{time.monotonic_ns()}.snap"]
-    _request(world, words, kill)
+    return words
 
 
 def finish_upgrade(world: World) -> None:
@@ -76,6 +82,21 @@ def _roll_out(world: World, change: str, to: str) -> None:
     _hold_rollout(world)
     actions.change_values(world, change, image_of(to))
     _replace_pods(world, [], None)
+
+
+def _revert(world: World, change: str, servers: list[int]) -> None:
+    """Pods restart into a bad commit, and the user reverts it. The broken cluster excuses no refusal."""
+    actions.change_values(world, change)
+    # With RollingUpdate, Kubernetes restarts a pod itself.
+    if world.release.values.update_strategy == "OnDelete" or not goals.with_old_template(world):
+        actions.delete_pods(world, servers)
+    time.sleep(_NOTICED_AFTER)
+    world.undo(world.faults[-1])
+    serving, words = {it.uid for it in checks.unsealed(world)}, _upgrade_words(world, [])
+    if code := commands.change(world, words)["exitCode"]:
+        raise Harm("false refusal", f"`baoctl {' '.join(words)}` exits {code} after the revert of {change}")
+    if serving - {it.uid for it in world.servers()}:
+        raise Harm("outage", f"the revert of {change} has restarted a server that served")
 
 
 def _apply_template(world: World, kill: int | None) -> None:
@@ -106,6 +127,7 @@ def _migrate(world: World, kill: int | None) -> None:
 TASKS: dict[str, Callable[..., None]] = {
     "upgrade": _upgrade,
     "roll-out": _roll_out,
+    "revert": _revert,
     "apply-template": _apply_template,
     "restore": _restore,
     "replace-member": _replace_member,

@@ -20,7 +20,7 @@ class EpisodeTest(unittest.TestCase):
 
     def test_every_batch_is_mostly_planned_changes_and_a_third_single_servers(self):
         def is_planned(action):
-            return action["do"] in ("cordon", "upgrade", "roll-out") and not action.get("kill")
+            return action["do"] in ("cordon", "upgrade", "roll-out", "revert") and not action.get("kill")
 
         for first in range(0, 300, 7):
             batch = [generator.draw(it) for it in range(first, first + 30)]
