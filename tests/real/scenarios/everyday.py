@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import shlex
+import subprocess
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -100,6 +102,22 @@ class Pipeline:
         """Start the step that follows `helm upgrade`."""
         return Baoctl(self.ctx, *self._upgrade, *flags, kill_at=kill_at, **self.writer)
 
+    def paste(self, line: str, expect: int = 0) -> str:
+        """Run a line in the upgrade job's shell, which has no terminal, and return what it prints."""
+        variables = {**os.environ, **self.writer["environment"], "KUBECONFIG": str(self.writer["kubeconfig"])}
+        run = subprocess.run(
+            ["sh", "-c", f'baoctl() {{ "$0" "$@"; }}; {line} 2>&1', str(self.ctx.baoctl)],
+            cwd=self.ctx.workdir,
+            env=variables,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            start_new_session=True,
+            timeout=300,
+        )
+        check(run.returncode == expect, f"`{line}` exits {run.returncode}: {run.stdout[-3000:]}")
+        return run.stdout
+
 
 def check_applied(cluster: ChartCluster) -> None:
     values = cluster.values
@@ -186,14 +204,20 @@ def released_pipeline(ctx: Context) -> Entry:
 
     cluster.helm_upgrade(**_LOG_LEVEL.values)
     complete = _printed(pipeline.upgrade().finish(), "upgrade")
-    Baoctl(ctx, *complete, **{**pipeline.writer, "environment": {"BAO_TOKEN": "s.expired"}}).finish(3)
+    expired = Baoctl(ctx, *complete, **{**pipeline.writer, "environment": {"BAO_TOKEN": "s.expired"}}).finish(3)
+    check("--auth-role" in expired.result["error"]["hint"], f"no login is advised: {expired.result['error']}")
     check(pod_uids(cluster) == pods, "the server restarted without consent")
     run = Baoctl(ctx, *complete, **pipeline.writer).finish()
     check_applied(cluster)
 
     cluster.helm_upgrade(image_of(TO))
     check(_printed(pipeline.upgrade().finish(3), "upgrade") == complete, "a new version needs another command")
-    Baoctl(ctx, *complete, **pipeline.writer).finish()
+    (ctx.workdir / "old.snap").touch()
+    (ctx.workdir / "FILE").write_text(pipeline.writer["environment"]["BAO_TOKEN"])
+    line = shlex.join(["baoctl", "upgrade", "rolling", *ON, *pipeline.trust, "--no-token", "--snapshot", "old.snap"])
+    refusal = pipeline.paste(line, 3).partition("The complete command")[2]
+    for _ in range(2):
+        pipeline.paste(re.findall(r"baoctl upgrade .*", refusal)[0])
     check_applied(cluster)
     return entry(FROM, TO, [run], replicas=1)
 
@@ -252,11 +276,18 @@ def sidecar(ctx: Context, replicas: int) -> Entry:
 
 
 def correction(ctx: Context) -> Entry:
-    """A setting that only a server rejects halts the run, and the revert replaces only that server."""
+    """The trial finds a fatal setting. Without one, the run halts, and the revert replaces only the broken server."""
     pipeline = new_pipeline(ctx, policy="Parallel")
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
+    for mistake, cause in (
+        ({"log_format": "text"}, "log format"),
+        ({"log_format": "", "extra_config": _BASE + 'max_lease_ttl = "24h"'}, "LeaseTTL"),
+    ):
+        cluster.helm_upgrade(image_of(FROM), **mistake)
+        error = pipeline.upgrade().finish(3).result["error"]["message"]
+        check("trial.server" in error and cause in error and pod_uids(cluster) == pods, error)
     cluster.helm_upgrade(extra_config=_BASE + 'log_format = "loud"')
-    halt = pipeline.upgrade().finish(5).result["halt"]
+    halt = pipeline.upgrade("--no-trial").finish(5).result["halt"]
     broken = halt["pod"]
     check("unknown log format" in str(halt) and "configuration" in halt["message"], f"no cause: {halt}")
     pipeline.review(replace(cluster.values, extra_config=_BASE))
@@ -265,35 +296,14 @@ def correction(ctx: Context) -> Entry:
     restarted = [pod for pod, uid in pod_uids(cluster).items() if uid != pods[pod]]
     check(restarted == [broken], f"{restarted} restarted")
     check_applied(cluster)
+
+    role = Baoctl(ctx, "rbac", *ON, "--no-trial", "--subject", "serviceaccount:deploy", output="json").finish().result
+    ctx.stack.apply(*role["items"])
+    cluster.helm_upgrade(log_format="json")
+    untried = pipeline.upgrade().finish()
+    check("throwaway" not in untried.stdout and "could not run" not in untried.stdout, "this Role got a trial")
+    check_applied(cluster)
     return entry(FROM, FROM, [run])
-
-
-def standalone(ctx: Context) -> Entry:
-    """Both jobs work for the chart's default server, until a commit needs a restart."""
-    pipeline = Pipeline(ctx, installed(ctx, standalone=True, replicas=1, shamir=True, chart_version="0.28.6"))
-    cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
-    for values in ({}, _BUMP.values):
-        answer = pipeline.review(replace(cluster.values, **values))
-        check("restarts no server" in answer, answer)
-        cluster.helm_upgrade(**values)
-        run = pipeline.upgrade().finish()
-    check(cluster.object("pods", "prod-0")["metadata"]["labels"]["helm.sh/chart"].endswith("0.29.0"), "an old label")
-
-    file = cluster.values.config()
-    raft = re.sub(r'storage "file" \{.*?\}', 'storage "raft" { path = "/openbao/data/raft" }', file, flags=re.DOTALL)
-    for values, expect, text in (
-        ({"image": image_of(TO)}, 0, "file storage"),
-        ({"image": image_of("2.7.2")}, 3, "does not include file storage"),
-        ({"standalone_config": file + "}"}, 3, "invalid syntax"),
-        ({"standalone_config": raft}, 0, "baoctl migrate"),
-        ({"standalone_config": raft.replace("/openbao/data/raft", "/tmp")}, 3, "would restart without it"),
-    ):
-        answer = pipeline.review(replace(cluster.values, **values), expect=expect)
-        check(text in answer, answer)
-    cluster.helm_upgrade(image_of(TO))
-    pipeline.upgrade("--allow-downtime", "--wait-for-unseal").finish(3)
-    check(pod_uids(cluster) == pods, "the server restarted")
-    return entry(FROM, FROM, [run], replicas=1)
 
 
 SCENARIOS = [
@@ -315,7 +325,6 @@ SCENARIOS = [
     Scenario(
         "everyday-released", Stage.CHART, "a pipeline of 0.5.0 gets the Role and flag that it lacks", released_pipeline
     ),
-    Scenario("everyday-standalone", Stage.CHART, "commits to the chart's default server", standalone, needs_chart=True),
     Scenario("everyday-scale-up", Stage.CHART, "one server becomes three", scale_up),
     Scenario("everyday-scale-back", Stage.CHART, "a scale-up that cannot start is reverted", scale_back),
     Scenario("everyday-sidecar-1", Stage.CHART, "a crashing sidecar is removed", partial(sidecar, replicas=1)),

@@ -94,6 +94,23 @@ def reverted(ctx: Context, mistakes: Sequence[Mistake], **values: Any) -> Entry:
     return entry(FROM, FROM, runs, replicas=cluster.values.replicas)
 
 
+def tls_turned_on(ctx: Context) -> Entry:
+    """The listener or the release gets TLS without a certificate. The revert passes before and after a restart."""
+    pipeline = new_pipeline(ctx, replicas=1, tls=False)
+    cluster, good, pods = pipeline.cluster, pipeline.cluster.values, pod_uids(pipeline.cluster)
+    ctx.stack.kubectl("delete", "secret", "prod-tls", "-n", NAMESPACE)
+    no_secret = Mistake({"tls": True}, "ContainerCreating")
+    for mistake in (_NO_CERTIFICATE, no_secret):
+        cluster.helm_upgrade(**mistake.values)
+        pipeline.upgrade("--allow-downtime").finish((3, 10))
+        answer = pipeline.review(good)
+        check("cannot log in" not in answer, answer)
+        cluster.helm_upgrade(tls=False, listeners="")
+        pipeline.upgrade().finish()
+        check(pod_uids(cluster) == pods, "the server restarted")
+    return entry(FROM, FROM, [_revert(pipeline, no_secret, "prod-0")], replicas=1)
+
+
 def corrected(ctx: Context) -> Entry:
     """A correction that keeps the new version is still an irreversible upgrade."""
     pipeline = new_pipeline(ctx, replicas=1)
@@ -168,6 +185,7 @@ SCENARIOS = [
         "the only Shamir server is cured, also after TLS was turned on",
         partial(reverted, mistakes=(_FORMAT, _NO_CERTIFICATE), replicas=1, shamir=True, tls=False),
     ),
+    Scenario("everyday-revert-tls", Stage.CHART, "TLS without a certificate is reverted", tls_turned_on),
     Scenario("everyday-revert-forward", Stage.CHART, "a correction that keeps 2.7 needs consent", corrected),
     Scenario("everyday-retry-join", Stage.CHART, "an empty server gets the corrected retry_join", rejoined),
     Scenario("everyday-seal-key", Stage.CHART, "the static seal's key is overwritten and restored", seal_key),
