@@ -3,6 +3,7 @@
 
 mod answers;
 mod blue_green;
+pub(crate) mod data_version;
 mod deletion_gate;
 mod emit;
 pub(crate) mod examine;

@@ -7,13 +7,16 @@ use crate::{
     decide::{
         assessment::assess,
         facts::cure,
-        run_choice::{self, Goal},
+        run_choice::{self, Goal, cure::DataVersion},
     },
-    engine::examine::{Examine as _, Occasion},
+    engine::{
+        data_version,
+        examine::{Examine as _, Occasion},
+    },
     error::Error,
     model::{
-        names::PodRef, observation::Observation, pending_change::Pending, record::RunRecord,
-        template_revision::TemplateRevision,
+        names::PodRef, pending_change::Pending, record::RunRecord,
+        template_revision::TemplateRevision, workload::Workload,
     },
     ports::{Clock, of_requests, within},
 };
@@ -26,12 +29,19 @@ pub(crate) struct Cure {
     pub(crate) pending: Pending,
 }
 
-/// `proposed` is the pending change of a proposal, which `first` then has in place of the live template.
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose<'a> {
+    /// With the pending change of a proposal, which the observation then has in place of the live template.
+    Check(Option<&'a Pending>),
+    /// This can run a helper pod.
+    Replace,
+}
+
 pub(crate) async fn find<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     first: &FirstObservation,
     goal: &Goal,
-    proposed: Option<&Pending>,
+    purpose: Purpose<'_>,
 ) -> Result<Option<Cure>, Error> {
     let observed = &first.observed;
     let (
@@ -45,7 +55,7 @@ pub(crate) async fn find<T: Transport, C: Clock + 'static>(
         return Ok(None);
     };
     let mut evidence = session.examiner().examine(observed, Occasion::Report).await;
-    if let Some(pending) = proposed {
+    if let Purpose::Check(Some(pending)) = purpose {
         evidence.pending = pending.clone();
     }
     let names = assess(observed, &evidence).to_cure;
@@ -56,26 +66,43 @@ pub(crate) async fn find<T: Transport, C: Clock + 'static>(
     if pods.is_empty() {
         return Ok(None);
     }
-    let history = Box::pin(read_history(&session.kubernetes, observed)).await;
+    let (mut history, mut data) = (Vec::new(), DataVersion::NotRead);
+    if let Some(set) = observed.voters.known()
+        && !set
+            .pods
+            .iter()
+            .any(|it| cure::may_have_served(it, observed))
+    {
+        let kubernetes = &session.kubernetes;
+        history = Box::pin(read_history(kubernetes, set)).await;
+        let had_other_image = history.is_empty() || history.iter().any(|it| it.image != set.image);
+        if had_other_image && matches!(purpose, Purpose::Replace) {
+            let read = match evidence.servers().iter().find(|it| it.pod == pods[0].name) {
+                Some(server) if !session.is_simulated => {
+                    Box::pin(data_version::read(
+                        kubernetes.kube.as_ref(),
+                        &kubernetes.clock,
+                        set,
+                        server,
+                    ))
+                    .await
+                }
+                _ => None,
+            };
+            data = read.map_or(DataVersion::Unreadable, DataVersion::Known);
+        }
+    }
     Ok(Some(Cure {
         pods,
-        run: run_choice::cure::new_record(version.as_ref(), &history, &first.beginning())?,
+        run: run_choice::cure::new_record(version.as_ref(), &history, &data, &first.beginning())?,
         pending: evidence.pending,
     }))
 }
 
-/// If no server has served in its pod, only the earlier templates show the version of the data.
 async fn read_history<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
-    observed: &Observation,
+    set: &Workload,
 ) -> Vec<TemplateRevision> {
-    let Some(set) = observed
-        .voters
-        .known()
-        .filter(|it| !it.pods.iter().any(|it| cure::may_have_served(it, observed)))
-    else {
-        return Vec::new();
-    };
     let read = async {
         match kubernetes.kube.read_revisions(set).await {
             Ok(all) if !all.is_empty() => Ok(all),

@@ -281,7 +281,13 @@ async fn select_run<T: Transport, C: Clock + Clone + 'static>(
         goal.driver_change()
     };
     let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
-    let cure = Box::pin(cure::find(session, first, goal, proposed.as_ref())).await?;
+    let cure = Box::pin(cure::find(
+        session,
+        first,
+        goal,
+        cure::Purpose::Check(proposed.as_ref()),
+    ))
+    .await?;
     let (selection, pending) = match (cure, proposed) {
         (Some(cure), _) => (
             Ok(Selection::Chosen(RunChoice::Run {

@@ -12,7 +12,7 @@ use crate::{
         connect::first_reads::PAUSE,
         output::show::Show,
         preflight::{
-            cure::{self, Cure},
+            cure::{self, Cure, Purpose},
             evaluation::Checks,
             first_observation::FirstObservation,
             flags::apply_to_record,
@@ -58,9 +58,14 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
         show: &mut Show,
     ) -> Result<Option<Prepared>, Error> {
         let (mut retries, mut unfinished) = (0, None);
+        let purpose = if self.request.dry_run {
+            Purpose::Check(None)
+        } else {
+            Purpose::Replace
+        };
         while retries < RETRIES
             && let Some(mut cure) =
-                Box::pin(cure::find(self.session, first, &self.request.goal, None)).await?
+                Box::pin(cure::find(self.session, first, &self.request.goal, purpose)).await?
             && let Some(pod) = cure
                 .pods
                 .iter()

@@ -10,7 +10,7 @@ use crate::model::{
     next_step::NextStep,
     node::NodeView,
     observation::Observation,
-    repair::{FoundStore, Goal},
+    repair::{FoundStore, Goal, Volume},
     server_config::{SHAMIR, Server, ServerConfig},
     storage::{Backing, Mount, innermost},
     store::{Store, StoreKind},
@@ -143,6 +143,21 @@ pub(crate) fn data_mount(config: &ServerConfig) -> Option<(&Mount, &String)> {
         Backing::Claim(claim) => Some((mount, claim)),
         _ => None,
     }
+}
+
+/// All of the claim that holds the configured storage, as the server mounts it.
+pub(crate) fn whole_volume(server: &Server) -> Option<Volume> {
+    let (mount, claim) = data_mount(&server.next)?;
+    Some(Volume {
+        pod: server.pod.clone(),
+        claim: claim.clone(),
+        claim_uid: None,
+        bound_to: None,
+        directory: mount.sub_path.clone(),
+        path: mount.path.clone(),
+        node_id: None,
+        has_data: true,
+    })
 }
 
 /// A directory for Raft that contains none of the `found` stores.

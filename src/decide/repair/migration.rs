@@ -49,18 +49,7 @@ pub(super) fn running(pod: &PodName, view: &View) -> Running {
 
 /// The whole mount that holds the configured storage.
 pub(crate) fn volume_to_scan(view: &View) -> Option<Volume> {
-    let server = view.servers.known()?.first()?;
-    let (mount, claim) = storage_advice::data_mount(&server.next)?;
-    Some(Volume {
-        pod: server.pod.clone(),
-        claim: claim.clone(),
-        claim_uid: None,
-        bound_to: None,
-        directory: mount.sub_path.clone(),
-        path: mount.path.clone(),
-        node_id: None,
-        has_data: true,
-    })
+    storage_advice::whole_volume(view.servers.known()?.first()?)
 }
 
 pub(super) fn release(view: &View) -> Option<Release<'_>> {

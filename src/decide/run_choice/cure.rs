@@ -2,20 +2,26 @@
 
 use super::{Beginning, Refusal, template};
 use crate::{
-    decide::facts::{cure, image_version},
+    decide::facts::{cure, image_version, versions::is_one_way},
     model::{
-        command::Command,
-        record::RunRecord,
-        template_revision::TemplateRevision,
-        version::Version,
-        workload::{Pod, Workload},
+        command::Command, observation::Observation, record::RunRecord,
+        template_revision::TemplateRevision, version::Version, workload::Pod,
     },
 };
+
+/// The newest version that has led, according to a server's volume.
+pub(crate) enum DataVersion {
+    /// It is not needed, or the command only checks.
+    NotRead,
+    Unreadable,
+    Known(Version),
+}
 
 /// `asked` is the value of `--to`, and `history` has the StatefulSet's revisions that could be read.
 pub(crate) fn new_record(
     asked: Option<&Version>,
     history: &[TemplateRevision],
+    data: &DataVersion,
     beginning: &Beginning<'_>,
 ) -> Result<RunRecord, Refusal> {
     let (set, observed) = (
@@ -29,18 +35,17 @@ pub(crate) fn new_record(
         .filter(|it| cure::may_have_served(it, observed));
     let from = match (
         template::starting_version(served, &to, beginning)?,
+        data,
         set.outdated().next(),
     ) {
-        (None, Some(pod)) => {
-            let earlier =
-                earlier_images(pod, set, history).ok_or_else(|| unknown_version(pod, beginning))?;
-            earlier
-                .into_iter()
-                .find_map(|it| Some((image_version::by_tag(it, observed)?, Some(it.to_owned()))))
+        (Some(from), ..) => from,
+        (None, DataVersion::Known(version), _) => (version.clone(), None),
+        (None, _, Some(pod)) => {
+            let guess = by_history(pod, history, &to, data, observed);
+            (guess.ok_or_else(|| unknown_version(pod, beginning))?, None)
         }
-        (from, _) => from,
+        (None, _, None) => (to.clone(), set.image.clone()),
     };
-    let from = from.unwrap_or_else(|| (to.clone(), set.image.clone()));
     let target = template::pin_target(to, set.image.clone().unwrap_or_default(), set, beginning);
     let mut run = template::new_record(from, target, beginning);
     let current = set
@@ -51,29 +56,32 @@ pub(crate) fn new_record(
     Ok(run)
 }
 
-/// The images of the templates before that of a pod that never served, the latest first. The list is
-/// empty if the pod's predecessor is the template again. Returns `None` if the history lacks either one.
-fn earlier_images<'a>(
+/// Guesses the data's version from the templates before that of a pod that never served. Any of them may
+/// never have run. Returns `None` if the history lacks the pod's own.
+fn by_history(
     pod: &Pod,
-    set: &Workload,
-    history: &'a [TemplateRevision],
-) -> Option<Vec<&'a str>> {
-    let find = |name: &str| history.iter().find(|it| it.name == name);
-    let own = find(&pod.revision)?;
-    // A proposal has no revision, and the upgrade checks it again.
-    let may_be_older =
-        set.update_revision.is_empty() || find(&set.update_revision)?.created < own.created;
-    let mut earlier: Vec<_> = history.iter().filter(|it| it.number < own.number).collect();
+    history: &[TemplateRevision],
+    to: &Version,
+    data: &DataVersion,
+    observed: &Observation,
+) -> Option<Version> {
+    let own = history.iter().find(|it| it.name == pod.revision)?;
+    // A template that is applied again keeps its time, and gets a new number.
+    let mut earlier: Vec<_> = history
+        .iter()
+        .filter(|it| it.number < own.number || it.created < own.created)
+        .collect();
     earlier.sort_by_key(|it| -it.number);
-    // A template that is applied again keeps its time, and its new number leaves a gap.
-    if may_be_older && earlier.first().is_none_or(|it| it.number + 1 < own.number) {
-        earlier.clear();
-    }
+    let mut versions = earlier
+        .iter()
+        .filter_map(|it| image_version::by_tag(it.image.as_deref()?, observed));
+    // A check may assume a revert, because the upgrade reads the volume. If that fails, it needs consent.
     Some(
-        earlier
-            .into_iter()
-            .filter_map(|it| it.image.as_deref())
-            .collect(),
+        match (data, versions.clone().find(|it| is_one_way(it, to))) {
+            (DataVersion::Unreadable, Some(older)) => older,
+            _ if versions.clone().any(|it| it == *to) => to.clone(),
+            _ => versions.next().unwrap_or_else(|| to.clone()),
+        },
     )
 }
 

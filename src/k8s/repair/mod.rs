@@ -241,7 +241,14 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             .clone()
             .and_then(|it| it.template.spec)
             .unwrap_or_default();
-        let server = self.admitted_spec(task).await?;
+        let mut server = self.admitted_spec(task).await?;
+        // The template can have the correction of a selector that no node matches.
+        if let Some(spec) = server.as_mut().filter(|it| it.node_name.is_none())
+            && *task.operation == FileOperation::Scan
+        {
+            spec.node_selector.clone_from(&template.node_selector);
+            spec.tolerations.clone_from(&template.tolerations);
+        }
         let manifest = |now: Timestamp| {
             helper_pod::manifest(
                 task,

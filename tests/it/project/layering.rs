@@ -179,6 +179,8 @@ const WRITERS: &[&str] = &[
     // `prepare.rs` sends only dry-run writes.
     "src/engine/repair/prepare.rs",
     "src/engine/unrecorded.rs",
+    // Its helper pod only reads.
+    "src/engine/data_version.rs",
     "src/engine/upgrade/survey.rs",
     "src/commands/pause/hold.rs",
     "src/commands/pause/mod.rs",

@@ -174,3 +174,25 @@ fn only_a_revert_passes_the_check_while_a_server_is_down_for_another_reason() {
     cluster.wait(Duration::from_secs(2));
     assert_eq!(cluster.preflight("", Some(&running)), [""; 0]);
 }
+
+#[test]
+fn a_refused_version_in_the_history_is_no_consent_if_the_volume_is_unreadable() {
+    let mut cluster = pipeline(1, "");
+    for tag in ["2.7.2", "2.7.3"] {
+        let image = set_tag(&cluster, tag);
+        cluster.wait(Duration::from_secs(2));
+        cluster.world.lock().kubernetes.faults().crashing = [(image, 1)].into();
+    }
+    let now = cluster.world.lock().now();
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .delete_pod("vault", "prod-0", false, now);
+    cluster.wait(Duration::from_secs(90));
+    set_tag(&cluster, "2.7.2");
+    assert_eq!(cluster.paste(UPGRADE), REFUSED);
+    assert!(cluster.finding("version.one-way-pair").verdict.stops());
+    set_tag(&cluster, "2.6.2");
+    assert_eq!(restarts(&mut cluster, UPGRADE), 1);
+}
