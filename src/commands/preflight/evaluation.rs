@@ -11,6 +11,7 @@ use crate::{
         trial::Planned,
     },
     decide::{
+        assessment::Context,
         facts::{downtime, pending::changed_key},
         preflight::{Invoker, Preflight, Restart, Subject, Supplement, check_with, trial},
         safety::{irreversible, replacement, services},
@@ -165,6 +166,22 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         survey: &Survey,
     ) -> (Vec<Finding>, Restart, Option<Assignment>, Vec<ConfigChange>) {
         let session = self.session;
+        let examiner = session.examiner();
+        let (evidence, replacements) = futures::join!(
+            examiner.examine(&survey.observed, Occasion::Preflight(survey, self.pending)),
+            Box::pin(self.read_replacements(run, &survey.observed)),
+        );
+        let mut survey = survey.clone();
+        if let Fact::Known(servers) = &mut survey.servers {
+            let context = Context {
+                observed: &survey.observed,
+                evidence: &evidence,
+            };
+            for server in servers {
+                context.drop_disproved(server);
+            }
+        }
+        let survey = &survey;
         let preflight = Preflight {
             intent: self.intent,
             run,
@@ -176,11 +193,6 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let examiner = session.examiner();
-        let (evidence, replacements) = futures::join!(
-            examiner.examine(&survey.observed, Occasion::Preflight(survey, self.pending)),
-            Box::pin(self.read_replacements(run, &survey.observed)),
-        );
         let found = replacements
             .as_ref()
             .and_then(Fact::known)

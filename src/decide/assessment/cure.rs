@@ -3,20 +3,22 @@
 
 use super::{pending_change, servers::Context};
 use crate::{
-    decide::facts::{cure, storage_advice, storage_type},
+    decide::facts::{cure, server_log, storage_advice, storage_type},
     model::{
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
+        log_cause::LogCause,
+        names::PodName,
         next_step::NextStep,
-        pending_change::{Pending, PendingChange},
+        pending_change::{Doubt, Pending, PendingChange},
+        server_config::{SHAMIR, Server},
         workload::{Pod, Workload},
     },
 };
 
 /// With these problems, a person must decide before any pod is deleted.
-const NEED_A_PERSON: [ProblemId; 5] = [
+const NEED_A_PERSON: [ProblemId; 4] = [
     ProblemId::ClaimDeleting,
-    ProblemId::SealMigration,
     ProblemId::SealMigrationFailed,
     ProblemId::SeveralClusters,
     ProblemId::UnusedClaims,
@@ -36,6 +38,9 @@ impl Context<'_> {
         let name = &pod.pod.name;
         match problem.id {
             ProblemId::SealKeyMissing | ProblemId::UnsealFailing => true,
+            ProblemId::SealMigration => self.returns_to_shamir(name),
+            // It does not only wait for its keys if its liveness probe keeps stopping it.
+            ProblemId::Sealed => self.last_kill(name).is_some(),
             // The new server could initialize a cluster of its own.
             ProblemId::Empty => {
                 let mut details = self.evidence.details().iter();
@@ -55,11 +60,61 @@ impl Context<'_> {
         }
     }
 
+    /// Whether a sealed server waits for a migration from Shamir, whose stanza the next pod no longer has.
+    fn returns_to_shamir(self, name: &PodName) -> bool {
+        let has_one_seal = |it: &Server| {
+            it.running
+                .iter()
+                .chain([&it.next])
+                .all(|it| it.disabled_seals.is_empty())
+        };
+        self.evidence.seal_migrations.get(name) == Some(&true)
+            && self
+                .observed
+                .pod(name)
+                .is_some_and(|it| !cure::may_have_served(it, self.observed))
+            && self
+                .evidence
+                .servers()
+                .iter()
+                .any(|it| it.pod == *name && it.next_seal() == Some(SHAMIR) && has_one_seal(it))
+    }
+
+    /// The checks take a pod's settings for those of its data. This drops the ones that its server has
+    /// rejected for not fitting that data, so that their revert is no change.
+    pub(crate) fn drop_disproved(self, server: &mut Server) {
+        let is_down = self
+            .observed
+            .pod(&server.pod)
+            .is_some_and(|it| !cure::may_have_served(it, self.observed));
+        let (Some(running), next, true) = (&mut server.running, &server.next, is_down) else {
+            return;
+        };
+        let log = self.log(&server.pod);
+        if server_log::failure(log).is_some_and(|it| it.cause == LogCause::MissingDirectory) {
+            running.path.clone_from(&next.path);
+            running.mounts.clone_from(&next.mounts);
+        }
+        let rejection = next
+            .seal
+            .as_ref()
+            .map(|it| format!("cannot seal migrate from \"{it}\""));
+        if rejection.is_some_and(|text| log.iter().any(|it| it.contains(&text)))
+            || self.returns_to_shamir(&server.pod)
+        {
+            running.seal.clone_from(&next.seal);
+            server.reported = None;
+        }
+    }
+
     fn would_differ(self, pod: &Pod, set: &Workload) -> bool {
         let pending = &self.evidence.pending;
         let differs = match pending.of_pod(&pod.pod.name) {
             Some((difference, change)) => {
-                matches!(change, PendingChange::Settings(_)) || difference.changed_key.is_some()
+                matches!(
+                    change,
+                    PendingChange::Settings(_) | PendingChange::Unknown(Doubt::Overwritten(_))
+                ) || difference.changed_key.is_some()
             }
             None => {
                 matches!(pending, Pending::NotRead) && !pending_change::has_same_image(pod, set)
@@ -84,7 +139,11 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
     let (Some(cluster), Some(set)) = (observed.user_managed(), observed.voters.known()) else {
         return;
     };
-    if has_any(&NEED_A_PERSON) {
+    let migrates_seal = assessment.problems.iter().any(|it| {
+        it.id == ProblemId::SealMigration
+            && (it.pods.is_empty() || !it.pods.iter().all(|it| context.returns_to_shamir(it)))
+    });
+    if has_any(&NEED_A_PERSON) || migrates_seal {
         return;
     }
     // Without Raft, the checks print the restart instead.

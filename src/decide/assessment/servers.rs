@@ -373,37 +373,9 @@ impl<'a> Context<'a> {
             )]);
         }
         if pod_failure::own(pod) != Some(Class::CrashLoop) {
-            return Problem::new(ProblemId::StartFailing, message)
-                .steps(self.recreation(pod))
-                .steps([self.details(name)]);
+            return Problem::new(ProblemId::StartFailing, message).steps([self.details(name)]);
         }
         self.exiting(name, &message)
-    }
-
-    /// The step for a pod whose server has never started, and whose template has changed since. An
-    /// unfinished run replaces such a pod itself.
-    fn recreation(self, pod: &Pod) -> Option<NextStep> {
-        let (name, cluster) = (&pod.pod.name, self.observed.cluster.known()?);
-        let set = (self.observed.set_of(name)).filter(|it| pod.revision != it.update_revision)?;
-        let is_idle = cluster.platform().has_user_template()
-            && cluster.run == Fact::Known(None)
-            && leadership::is_claimed(self.observed);
-        let is_unstarted = pod.restarts == 0
-            && matches!(
-                pod.container,
-                ContainerState::Absent | ContainerState::Waiting { .. }
-            );
-        let description = match set.image.as_ref().filter(|_| pod.image != set.image) {
-            Some(image) if pod_failure::never_ran(pod) => format!(
-                "To recreate the pod with the template's {image}. If that is a new version, save \
-                 a snapshot first"
-            ),
-            None if is_unstarted => {
-                "If the current template corrects this, recreate the pod".to_owned()
-            }
-            _ => return None,
-        };
-        is_idle.then(|| NextStep::run(description, self.kubectl("delete pod").arg(name)))
     }
 
     /// Whether the server's log shows a failure of its seal or of a plugin.

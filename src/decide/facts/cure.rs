@@ -31,7 +31,7 @@ const fn awaits_keys(health: &Health) -> bool {
     health.initialized && health.sealed && health.keys.is_some()
 }
 
-/// Whether a server is known to take no part in Raft, and is neither starting nor waiting for its unseal
+/// Whether a server is known to take no part in Raft, and is neither starting nor only waiting for its unseal
 /// keys. A running server that does not respond may vote.
 pub(crate) fn is_down(pod: &Pod, observed: &Observation) -> bool {
     let is_running = matches!(pod.container, ContainerState::Running { .. });
@@ -39,8 +39,14 @@ pub(crate) fn is_down(pod: &Pod, observed: &Observation) -> bool {
         && match health(pod, observed) {
             Some(health) => {
                 (health.sealed || !health.initialized)
-                    && !awaits_keys(health)
-                    && !unreached::is_starting(pod, observed)
+                    && if awaits_keys(health) {
+                        // Something stops it before it is unsealed, and no key holder has begun.
+                        pod.restarts > 1
+                            && !was_ready(pod)
+                            && health.keys.is_some_and(|it| it.given == 0)
+                    } else {
+                        !unreached::is_starting(pod, observed)
+                    }
             }
             None => {
                 !is_running

@@ -38,7 +38,8 @@ fn of_server(
     let listed = peer.map(|peer| peer.id.as_str());
     let running = server.running.as_ref();
     let now = running.and_then(|config| config.node_id.as_deref());
-    let now_is_generated = running.is_some_and(|it| it.gap.is_none() && it.node_id.is_none());
+    let now_is_generated =
+        running.is_some_and(|it| (it.gap.is_none() || it.path.is_some()) && it.node_id.is_none());
     let next = server.next.node_id.as_deref();
     if let (None, Some(gap)) = (next, &server.next.gap) {
         // Skip rather than fail: `workload.storage` already reports the unreadable configuration,
