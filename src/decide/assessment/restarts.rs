@@ -107,7 +107,7 @@ impl<'a> Context<'a> {
             let status = Command::baoctl("status", &cluster.reference);
             return is_idle.then(|| NextStep::run("Then see how to roll that change out", status));
         }
-        if is_idle && pod_failure::with_curable_sidecar(self.observed).is_some() {
+        if is_idle && pod_failure::curable_voter(self.observed).is_some() {
             let upgrade = Command::baoctl("upgrade rolling", &cluster.reference);
             return Some(NextStep::run(
                 "If the template has the correction, roll it out",

@@ -3,11 +3,9 @@
 
 use std::time::Duration;
 
-use jiff::SignedDuration;
-
 use super::{
     leadership,
-    pod_failure::{self, Class},
+    pod_failure::{self, Class, was_ready},
     unreached,
 };
 use crate::model::{
@@ -20,8 +18,6 @@ use crate::model::{
 
 /// How long a new server may need to unseal itself or to join.
 const UNSEALS: Duration = Duration::from_secs(60);
-/// The kubelet first reports a pod as not Ready within this time, and no server is Ready that soon.
-const FIRST_STATUS: SignedDuration = SignedDuration::from_secs(5);
 
 fn health<'a>(pod: &Pod, observed: &'a Observation) -> Option<&'a Health> {
     observed.node(&pod.pod.name)?.health.known()
@@ -87,12 +83,6 @@ pub(crate) fn is_undecided(observed: &Observation) -> bool {
             (pod.restarts > 0 || is_stuck) && unreached::is_starting(pod, observed)
                 || pod.terminating && !was_ready(pod)
         })
-}
-
-fn was_ready(pod: &Pod) -> bool {
-    pod.ready
-        || (pod.ready_since.zip(pod.created))
-            .is_none_or(|(changed, created)| changed.duration_since(created) > FIRST_STATUS)
 }
 
 /// Whether a server may have led in this pod, and so may have given the data its version.

@@ -184,13 +184,34 @@ pub(crate) fn failing_sidecar<'a>(
     })
 }
 
+/// Whether the pod may ever have been Ready.
+pub(super) fn was_ready(pod: &Pod) -> bool {
+    /// The kubelet first reports a pod as not Ready within this time, and no server is Ready that soon.
+    const FIRST_STATUS: SignedDuration = SignedDuration::from_secs(5);
+    pod.ready
+        || (pod.ready_since.zip(pod.created))
+            .is_none_or(|(changed, created)| changed.duration_since(created) > FIRST_STATUS)
+}
+
+/// Whether a server works, but has never passed its readiness probe.
+pub(crate) fn fails_readiness(pod: &Pod, observed: &Observation) -> bool {
+    const PASSES: SignedDuration = SignedDuration::from_secs(20);
+    matches!(pod.container, ContainerState::Running { since: Some(since) } if observed.at.duration_since(since) > PASSES)
+        && !pod.container_ready
+        && !pod.terminating
+        && !was_ready(pod)
+        && observed
+            .node(&pod.pod.name)
+            .is_some_and(NodeView::is_unsealed)
+}
+
 /// The only pod that is not Ready, if a run may replace it first because the new template can correct
-/// its sidecar. A run does not move a leader while a pod is not Ready.
-pub(crate) fn with_curable_sidecar(observed: &Observation) -> Option<&Pod> {
+/// its sidecar or its probe. A run does not move a leader while a pod is not Ready.
+pub(crate) fn curable_voter(observed: &Observation) -> Option<&Pod> {
     let set = observed.user_managed().and(observed.voters.known())?;
     let pod = set
         .outdated()
-        .find(|it| failing_sidecar(it, observed).is_some())?;
+        .find(|it| failing_sidecar(it, observed).is_some() || fails_readiness(it, observed))?;
     let ready = set
         .pods
         .iter()

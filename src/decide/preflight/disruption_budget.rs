@@ -1,6 +1,6 @@
 //! Whether the disruption budget lets a pod be evicted.
 
-use super::{Preflight, Problems};
+use super::Preflight;
 use crate::{
     decide::facts::downtime,
     model::{
@@ -11,7 +11,7 @@ use crate::{
 
 const ID: &str = check_id::WORKLOAD_DISRUPTION_BUDGET;
 
-pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.observed.disruptions_allowed {
         Fact::Unknown(why) => Finding::unknown(
             ID,
@@ -27,11 +27,11 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
         Fact::Known(Some(allowed)) if *allowed >= 1 => {
             Finding::pass(ID, format!("allowed disruptions: {allowed}"))
         }
-        Fact::Known(Some(_)) => exhausted(preflight, problems),
+        Fact::Known(Some(_)) => exhausted(preflight),
     }
 }
 
-fn exhausted(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
+fn exhausted(preflight: &Preflight<'_>) -> Finding {
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let message = match &observed.budget {
         Some(budget) if budget.never_allows => budget.to_string(),
@@ -45,8 +45,7 @@ fn exhausted(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     }
     // Kubernetes evicts a pod that is not Ready without using the budget.
     let is_cured = super::problems::cured_pod(preflight).is_some()
-        && observed.budget.as_ref().is_some_and(|it| !it.never_allows)
-        || problems.may_be_corrected && !needs_deletion;
+        && observed.budget.as_ref().is_some_and(|it| !it.never_allows);
     if is_cured || preflight.resuming || run.order != Order::LeaderLast {
         return Finding::warn(ID, message);
     }

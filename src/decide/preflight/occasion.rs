@@ -91,6 +91,15 @@ pub(super) fn before_cure(subject: &Subject, mut finding: Finding) -> Finding {
     finding
 }
 
+/// Whether manifests revert a change, or can be what a pod needs to become Ready. Their commit can also
+/// correct something that they do not show, such as a Secret.
+fn may_be_correction(preflight: &Preflight<'_>, subject: &Subject) -> bool {
+    let (run, mut sets) = (preflight.run, preflight.survey.observed.workloads());
+    matches!(subject, Subject::Manifests(set) if set.is_revert)
+        || run.from == run.target.version
+            && sets.any(|it| it.pods.iter().filter(|it| it.ready).count() < it.replicas as usize)
+}
+
 /// Gives a finding its verdict on this occasion.
 pub(super) fn conclude(
     preflight: &Preflight<'_>,
@@ -115,7 +124,7 @@ pub(super) fn conclude(
     let faults_change = finding.verdict == Verdict::Fail
         && [check_id::RAFT_NODE_ID, check_id::RAFT_ADDRESSES].contains(&finding.id.as_str())
         && supplement.restart != Restart::None;
-    if matches!(&supplement.subject, Subject::Manifests(set) if set.is_revert)
+    if may_be_correction(preflight, &supplement.subject)
         && matches!(supplement.restart, Restart::None | Restart::ByRun)
         && finding.verdict.stops()
         && catalog::is_about_health(&finding.id)

@@ -10,7 +10,6 @@ use crate::{
     },
     model::{
         assessment::{Assessment, Problem, ProblemId},
-        check_id,
         command::Command,
         finding::{Finding, Verdict},
         next_step::NextStep,
@@ -56,7 +55,7 @@ pub(crate) fn without_change(assessment: &Assessment, waivers: &[Waiver]) -> Vec
 
 /// The pod that is not Ready, and that this run replaces first.
 pub(super) fn cured_pod<'a>(preflight: &Preflight<'a>) -> Option<&'a Pod> {
-    pod_failure::with_curable_sidecar(&preflight.survey.observed)
+    pod_failure::curable_voter(&preflight.survey.observed)
         .filter(|_| preflight.run.from == preflight.run.target.version)
 }
 
@@ -68,26 +67,12 @@ fn needs_new_values(problem: &Problem, observed: &Observation) -> bool {
         || problem.id == ProblemId::StartFailing && sidecars.next().is_some()
 }
 
-/// Whether only sidecars keep pods from being Ready, and the pods keep their image.
-fn only_sidecars_fail(observed: &Observation) -> bool {
-    observed.voters.known().is_some_and(|set| {
-        let mut unready = set.pods.iter().filter(|it| !it.ready).peekable();
-        set.pods.len() == set.replicas as usize
-            && unready.peek().is_some()
-            && unready.all(|it| {
-                pod_failure::failing_sidecar(it, observed).is_some() && it.image == set.image
-            })
-    })
-}
-
 /// The assessed problems, by the check that reports them. A check describes a symptom itself only
 /// if it has no problem to report, for example because another check reports the cause.
 pub(super) struct Problems<'a> {
     all: Vec<Problem>,
     is_unfinished: bool,
     subject: &'a Subject,
-    /// Whether the proposed manifests may correct every pod that is not Ready.
-    pub(super) may_be_corrected: bool,
 }
 
 impl<'a> Problems<'a> {
@@ -120,7 +105,6 @@ impl<'a> Problems<'a> {
             all: assessment.problems,
             is_unfinished: preflight.resuming || preflight.intent.take_over,
             subject,
-            may_be_corrected: subject.has_manifests() && only_sidecars_fail(observed),
         }
     }
 
@@ -150,9 +134,6 @@ impl<'a> Problems<'a> {
             let verdict = match gate {
                 Gate::Passes | Gate::StopsFleet => continue,
                 _ if self.is_unfinished && problem.id != ProblemId::SealMigrationFailed => {
-                    Verdict::Warn
-                }
-                _ if self.may_be_corrected && checks[0] == check_id::WORKLOAD_REPLICAS_READY => {
                     Verdict::Warn
                 }
                 Gate::StopsNewVersion if keeps_version && may_cure => Verdict::Warn,

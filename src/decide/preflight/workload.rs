@@ -72,7 +72,7 @@ pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &m
     });
     findings.push(node_drain(preflight));
     findings.push(volumes(preflight, problems));
-    findings.push(disruption_budget::check(preflight, problems));
+    findings.push(disruption_budget::check(preflight));
 }
 
 fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
@@ -203,7 +203,7 @@ fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Wor
             }
         }
     }
-    let verdict = if preflight.resuming || problems.may_be_corrected {
+    let verdict = if preflight.resuming {
         Verdict::Warn
     } else {
         Verdict::Fail

@@ -2,7 +2,7 @@
 
 use super::{Beginning, Goal, Refusal, RunChoice, chart, template};
 use crate::{
-    decide::facts::leadership,
+    decide::facts::{leadership, pod_failure},
     model::{
         names::{PodName, PodRef},
         pending_change::{Doubt, LabelChanges, Pending, PendingChange},
@@ -145,10 +145,13 @@ pub(crate) fn select(
     if !run.target.is_image(set.image.as_deref()) {
         return Ok(Selection::Chosen(RunChoice::Run { run, resumed }));
     }
+    // A run would replace such a pod, although its server may only just have been unsealed.
+    let awaits_probe = pod_failure::curable_voter(beginning.observed)
+        .is_some_and(|it| pod_failure::fails_readiness(it, beginning.observed));
     if has_only_labels
         && pending.restarts() == 0
         && run.from == run.target.version
-        && template::is_fully_ready(set)
+        && (template::is_fully_ready(set) || awaits_probe)
         && !set.is_rolling()
     {
         return Ok(select_for_labels(run, pending, set, beginning));

@@ -167,7 +167,7 @@ fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
 /// the pod runs but is not Ready, as with a wrong probe, seal or listener. A failing sidecar can be
 /// older than the run.
 fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
-    if pod_failure::with_curable_sidecar(world.observed) == Some(pod) {
+    if pod_failure::curable_voter(world.observed) == Some(pod) {
         return true;
     }
     let may_stop = match leadership::followed(world.observed) {

@@ -166,10 +166,9 @@ fn an_interrupted_cure_is_finished_by_the_same_command() {
 }
 
 #[test]
-fn only_a_revert_passes_the_check_while_a_server_is_down_for_another_reason() {
+fn a_revert_passes_the_check_while_a_server_is_down_for_another_reason() {
     let mut cluster = crashing(3, "2.6.2", &["prod-1"], "");
     let running = object(&cluster, Kind::StatefulSet, "prod").to_string();
-    assert_ne!(cluster.preflight("", Some(&running)), [""; 0]);
     set_tag(&cluster, "2.6.3");
     cluster.wait(Duration::from_secs(2));
     assert_eq!(cluster.preflight("", Some(&running)), [""; 0]);
