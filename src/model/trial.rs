@@ -47,6 +47,8 @@ pub(crate) enum Reason {
     ChangedKey,
     /// A standby could take this risk, so the trial is omitted if the user may not run one.
     ChangedSetting,
+    /// The pod that a cure replaces has served before.
+    MayRecover,
     Requested,
 }
 
@@ -59,6 +61,7 @@ impl fmt::Display for Reason {
             Self::NewAuditDevice => "only a leader creates a new audit device",
             Self::ChangedKey => "the seal's key file has changed",
             Self::ChangedSetting => "a setting or a variable changes",
+            Self::MayRecover => "the present pod may still recover",
             Self::Requested => "you passed --trial",
         })
     }

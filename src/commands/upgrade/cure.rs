@@ -8,6 +8,7 @@ use super::prepare::{
 };
 use crate::{
     bao::Transport,
+    cli::trial::TrialArgs,
     commands::{
         connect::first_reads::PAUSE,
         output::show::Show,
@@ -19,11 +20,12 @@ use crate::{
         },
         process::input,
         snapshot,
+        trial::{LeaderAccess, Planned},
     },
     decide::{
         assessment::assess,
         facts::{
-            cure::{Progress, progress},
+            cure::{Progress, needs_trial, progress},
             leadership, unseal,
         },
         preflight::{Invoker, Subject},
@@ -39,6 +41,7 @@ use crate::{
     event::EventKind,
     model::{
         exit_code::ExitCode,
+        finding::{self, Finding},
         names::{PodName, PodRef},
         plan::{Plan, PlanStep},
         record::RunRecord,
@@ -130,24 +133,32 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
             subject: Subject::Cure,
             proposal: None,
             pending,
-            is_trial_forced: false,
+            is_trial_forced: request.change.supplement.trial != TrialArgs::Waived
+                && needs_trial(pod, observed),
             invoker: Invoker {
                 user: &first.user,
                 asked: false,
             },
         };
-        let findings = Box::pin(checks.evaluate(observed.clone(), run, Duration::ZERO))
-            .await
-            .findings;
-        let plan = plan(first, run, pod);
+        let mut evaluation = Box::pin(checks.evaluate(observed.clone(), run, Duration::ZERO)).await;
+        if !checks.is_trial_forced {
+            evaluation.trial = None;
+        }
+        let trial = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
+        let (mut findings, mut plan) = (evaluation.findings, plan(first, run, pod));
+        plan.steps
+            .splice(0..0, trial.as_ref().map(Planned::plan_step));
+        let refuse = async |error: Error, findings: &[Finding], show: &mut Show| {
+            emit_findings(self.events, session, findings, &plan).await;
+            show.result.error = Some(error.body());
+            Ok(Some(Prepared::Over(ExitCode::PreflightFailed)))
+        };
         let refused = preflight_error(request, session, &plan, &findings, show)?;
         if request.dry_run {
             return Ok(Some(report_plan(request, plan, findings, refused)));
         }
         if let Some(error) = refused {
-            emit_findings(self.events, session, &findings, &plan).await;
-            show.result.error = Some(error.body());
-            return Ok(Some(Prepared::Over(ExitCode::PreflightFailed)));
+            return refuse(error, &findings, show).await;
         }
         let cluster = session.kubernetes.server.describe(&first.cluster.reference);
         let question = format!("Replace {pod} of {cluster}, which does not serve?");
@@ -156,6 +167,13 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
             == Consent::Declined
         {
             return Ok(Some(report_declined(show)));
+        }
+        if let Some(trial) = trial {
+            let tried = trial.announced(request.screen, session, observed, LeaderAccess::None);
+            finding::update(&mut findings, Box::pin(tried).await.findings);
+            if let Some(error) = preflight_error(request, session, &plan, &findings, show)? {
+                return refuse(error, &findings, show).await;
+            }
         }
         if show.result.snapshot.is_none()
             && let Some(file) = run.pending_snapshot()

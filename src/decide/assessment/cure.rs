@@ -41,20 +41,24 @@ impl Context<'_> {
             ProblemId::SealMigration => self.returns_to_shamir(name),
             // It does not only wait for its keys if its liveness probe keeps stopping it.
             ProblemId::Sealed => self.last_kill(name).is_some(),
+            // A run ends the outage of a version that is too old.
+            ProblemId::CannotLead => self.newer_leader().is_none(),
             // The new server could initialize a cluster of its own.
             ProblemId::Empty => {
                 let mut details = self.evidence.details().iter();
                 details.any(|it| it.pod == *name && !it.next.initializes_itself)
             }
             ProblemId::StartFailing | ProblemId::VolumeUnavailable => {
-                // A server that was Ready after its last start is only starting again.
+                // A server that was Ready after its last start is only starting again, unless it keeps being stopped.
                 let mut exits = self
                     .evidence
                     .pods
                     .get(name)
                     .into_iter()
                     .flat_map(|it| &it.exits);
-                !exits.any(|it| it.is_server && pod.ready_since.is_some_and(|at| at > it.started))
+                self.keeps_being_stopped(name)
+                    || !exits
+                        .any(|it| it.is_server && pod.ready_since.is_some_and(|at| at > it.started))
             }
             _ => false,
         }

@@ -98,6 +98,11 @@ impl<'a> Context<'a> {
         }
     }
 
+    pub(super) fn keeps_being_stopped(self, name: &PodName) -> bool {
+        self.recent_exits(name)
+            .any(|it| it.is_server && self.killer(name, it).is_some())
+    }
+
     /// The step that gives these pods a corrected template. They come before the healthy pods, which
     /// hold the quorum, and a run would need them to stay Ready.
     fn roll_out(self, pods: &[PodName], health: &ClusterHealth) -> Option<NextStep> {

@@ -33,17 +33,20 @@ pub(crate) fn is_down(pod: &Pod, observed: &Observation) -> bool {
     let is_running = matches!(pod.container, ContainerState::Running { .. });
     !pod.terminating
         && match health(pod, observed) {
-            Some(health) => {
-                (health.sealed || !health.initialized)
-                    && if awaits_keys(health) {
-                        // Something stops it before it is unsealed, and no key holder has begun.
-                        pod.restarts > 1
-                            && !was_ready(pod)
-                            && health.keys.is_some_and(|it| it.given == 0)
-                    } else {
-                        !unreached::is_starting(pod, observed)
-                    }
+            // No other server needs this one's vote.
+            Some(health) if health.initialized && !health.sealed => {
+                health.standby
+                    && !leadership::is_claimed(observed)
+                    && observed
+                        .voters
+                        .known()
+                        .is_some_and(|it| it.replicas == 1 && it.pods.len() == 1)
             }
+            // Something stops it before it is unsealed, and no key holder has begun.
+            Some(health) if awaits_keys(health) => {
+                pod.restarts > 1 && !was_ready(pod) && health.keys.is_some_and(|it| it.given == 0)
+            }
+            Some(_) => !unreached::is_starting(pod, observed),
             None => {
                 !is_running
                     && !pod.has_silent_kubelet()
@@ -93,6 +96,13 @@ pub(crate) fn may_have_served(pod: &Pod, observed: &Observation) -> bool {
             ContainerState::Absent | ContainerState::Waiting { .. }
         );
     has_started && (was_ready(pod) || !is_down(pod, observed))
+}
+
+/// A pod that has served can recover, for example when its seal's service returns. It must not make way for
+/// a template that cannot start.
+pub(crate) fn needs_trial(name: &PodName, observed: &Observation) -> bool {
+    let mut outdated = idle_set(observed).into_iter().flat_map(Workload::outdated);
+    outdated.any(|it| it.pod.name == *name && may_have_served(it, observed))
 }
 
 /// The state of a pod's replacement.

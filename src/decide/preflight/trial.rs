@@ -1,6 +1,6 @@
 //! Whether a run has a trial, and what that trial must show.
 
-use super::{Preflight, Supplement, audit, seal};
+use super::{Preflight, Subject, Supplement, audit, seal};
 use crate::{
     decide::{facts::downtime, safety::mounts, trial},
     model::{
@@ -41,7 +41,11 @@ pub(crate) fn assignment(
         required_devices.clear();
     }
     Ok(Assignment {
-        reason,
+        reason: if matches!(supplement.subject, Subject::Cure) {
+            Reason::MayRecover
+        } else {
+            reason
+        },
         has_spare: !downtime::is_unavoidable(run),
         version: Some(run.target.version.clone()),
         new_devices: devices.new,
