@@ -1,5 +1,7 @@
 //! Finds the servers that an upgrade replaces before it chooses a run.
 
+use std::time::Duration;
+
 use super::first_observation::FirstObservation;
 use crate::{
     bao::Transport,
@@ -15,8 +17,14 @@ use crate::{
     },
     error::Error,
     model::{
-        names::PodRef, pending_change::Pending, record::RunRecord,
-        template_revision::TemplateRevision, workload::Workload,
+        assessment::ProblemId,
+        evidence::Evidence,
+        names::PodRef,
+        observation::Observation,
+        pending_change::{Pending, PendingChange},
+        record::RunRecord,
+        template_revision::TemplateRevision,
+        workload::Workload,
     },
     ports::{Clock, of_requests, within},
 };
@@ -58,6 +66,11 @@ pub(crate) async fn find<T: Transport, C: Clock + 'static>(
     if let Purpose::Check(Some(pending)) = purpose {
         evidence.pending = pending.clone();
     }
+    if matches!(purpose, Purpose::Replace)
+        && Box::pin(refresh_keys(&session.kubernetes, observed, &evidence)).await
+    {
+        evidence = session.examiner().examine(observed, Occasion::Report).await;
+    }
     let names = assess(observed, &evidence).to_cure;
     let pods: Vec<PodRef> = names
         .iter()
@@ -97,6 +110,35 @@ pub(crate) async fn find<T: Transport, C: Clock + 'static>(
         run: run_choice::cure::new_record(version.as_ref(), &history, &data, &first.beginning())?,
         pending: evidence.pending,
     }))
+}
+
+/// A pipeline runs seconds after it has restored a key, and the kubelet can take a minute to mount that.
+/// It does so at once for a pod that changes. Returns whether a file may now differ.
+async fn refresh_keys<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+    evidence: &Evidence,
+) -> bool {
+    const MOUNTED: Duration = Duration::from_secs(5);
+    let (assessment, clock, mut has_changed) =
+        (assess(observed, evidence), &kubernetes.clock, false);
+    for (pod, change) in evidence.pending.changes() {
+        if matches!(change, PendingChange::Nothing | PendingChange::Labels(_))
+            && !assessment.to_cure.contains(&pod.name)
+            && assessment
+                .condition_of(&pod.name)
+                .is_some_and(|it| it.id == ProblemId::UnsealFailing)
+        {
+            let write = kubernetes.kube.mark_compared(pod, clock.wall());
+            has_changed |= within(clock, kubernetes.request_timeout, write)
+                .await
+                .is_ok();
+        }
+    }
+    if has_changed {
+        clock.sleep(MOUNTED).await;
+    }
+    has_changed
 }
 
 async fn read_history<C: Clock + 'static>(
