@@ -6,7 +6,7 @@ import shlex
 from dataclasses import replace
 from functools import partial
 
-from fixture.outages import mount_certificate, serve_old_certificate
+from fixture.outages import mount_certificate, serve_expired_certificate, serve_old_certificate
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -37,6 +37,8 @@ def certificate(ctx: Context) -> Entry:
     mount_certificate(cluster, serve_old_certificate(cluster, 600))
     run = pipeline.upgrade("--restart", "--allow-downtime").finish()
     pipeline.paste(status)
+    serve_expired_certificate(cluster)
+    check("has expired" in str(pipeline.upgrade().finish().result["warnings"]), "the upgrade does not warn")
     return entry("2.7.2", "2.7.2", [run], replicas=1)
 
 

@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from fixture.key_holder import KeyHolder
+from fixture.transit import key_service_down, transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -23,7 +24,7 @@ from .rest import pod_uids
 
 @dataclass(frozen=True)
 class Mistake:
-    """`symptom` appears in the status of a pod that has these values."""
+    """`symptom` appears in the status of a pod that has these values, or else in the problems that baoctl reports."""
 
     values: dict[str, Any]
     symptom: str
@@ -38,6 +39,16 @@ _MISTAKES = (
     Mistake({"image": image_of("2.6.99")}, "ImagePullBackOff"),
     Mistake({"image": image_of("2.7.2"), "log_format": "text"}, "CrashLoopBackOff", is_killed=True),
 )
+_AUDIT = 'audit "file" "log" { options { file_path = "/missing/audit.log" } }'
+_AGAINST_THE_DATA = (
+    Mistake({"raft_path": "/openbao/data/new"}, "CrashLoopBackOff"),
+    Mistake({"shamir": True}, "CrashLoopBackOff"),
+    Mistake({"extra_config": _AUDIT}, "cannot-lead"),
+)
+_OF_SHAMIR = (
+    Mistake({"shamir": False}, "seal-migration"),
+    Mistake({"liveness_probe": True, "liveness_delay": 10}, "'restartCount': 2"),
+)
 
 
 def _restart(pipeline: Pipeline, pod: str) -> None:
@@ -48,6 +59,13 @@ def _restart(pipeline: Pipeline, pod: str) -> None:
 def _status(pipeline: Pipeline) -> dict[str, Any]:
     flags = (*ON, *pipeline.trust)
     return dict(Baoctl(pipeline.ctx, "status", *flags, **pipeline.writer).finish((0, 10)).result["assessment"])
+
+
+def _await_symptom(pipeline: Pipeline, pod: str, symptom: str) -> None:
+    def is_shown() -> bool:
+        return symptom in str(pipeline.cluster.object("pods", pod)["status"]) or symptom in str(_status(pipeline))
+
+    until(is_shown, 180, f"{pod} shows {symptom}", every=2)
 
 
 def _printed_upgrade(pipeline: Pipeline) -> list[str]:
@@ -68,7 +86,7 @@ def _revert(pipeline: Pipeline, mistake: Mistake, pod: str) -> Baoctl:
     cluster, good = pipeline.cluster, pipeline.cluster.values
     cluster.helm_upgrade(**mistake.values)
     _restart(pipeline, pod)
-    until(lambda: mistake.symptom in str(cluster.object("pods", pod)["status"]), 90, f"{pod} shows {mistake.symptom}")
+    _await_symptom(pipeline, pod, mistake.symptom)
     before = pod_uids(cluster)
     pipeline.review(good)
     cluster.helm_upgrade(**{name: getattr(good, name) for name in mistake.values})
@@ -78,7 +96,10 @@ def _revert(pipeline: Pipeline, mistake: Mistake, pod: str) -> Baoctl:
         run = pipeline.upgrade("--allow-downtime").finish()
     else:
         printed = until(partial(_printed_upgrade, pipeline), 30, "status prints the upgrade")
-        run = Baoctl(pipeline.ctx, *printed, "--yes", *flags, **pipeline.writer).finish()
+        run = Baoctl(pipeline.ctx, *printed, "--yes", *flags, **pipeline.writer)
+        until(lambda: pod_uids(cluster).get(pod) != before[pod] or not run.running, 120, f"{pod} is deleted")
+        with KeyHolder(cluster) if good.shamir else contextlib.nullcontext():
+            run.finish()
     _check_only_restarted(pipeline, before, pod)
     pipeline.ctx.say(f"  {', '.join(mistake.values)}: cured in {run.seconds:.1f} s")
     return run
@@ -89,8 +110,7 @@ def reverted(ctx: Context, mistakes: Sequence[Mistake], **values: Any) -> Entry:
     pipeline = new_pipeline(ctx, **values)
     cluster = pipeline.cluster
     ctx.stack.ensure_images(image_of("2.7.2"))
-    with KeyHolder(cluster) if cluster.values.shamir else contextlib.nullcontext():
-        runs = [_revert(pipeline, it, f"prod-{cluster.values.replicas // 2}") for it in mistakes]
+    runs = [_revert(pipeline, it, f"prod-{cluster.values.replicas // 2}") for it in mistakes]
     return entry(FROM, FROM, runs, replicas=cluster.values.replicas)
 
 
@@ -112,22 +132,60 @@ def tls_turned_on(ctx: Context) -> Entry:
 
 
 def corrected(ctx: Context) -> Entry:
-    """A correction that keeps the new version is still an irreversible upgrade."""
+    """The volume shows whether 2.7 has led, which its template in the history does not."""
     pipeline = new_pipeline(ctx, replicas=1)
     cluster = pipeline.cluster
     ctx.stack.ensure_images(image_of("2.7.2"))
+    cluster.helm_upgrade(image_of("2.7.2"))
+    pipeline.upgrade("--allow-downtime").finish(3)
     cluster.helm_upgrade(**_MISTAKES[2].values)
     _restart(pipeline, "prod-0")
     until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 90, "prod-0 crashes")
     before = pod_uids(cluster)
-    pipeline.review(replace(cluster.values, log_format=""), expect=3)
+    pipeline.review(replace(cluster.values, image=image_of(FROM), log_format=""))
     cluster.helm_upgrade(log_format="")
     for flags, expected in (((), "--accept-one-way"), (("--accept-one-way",), "--allow-no-snapshot")):
         error = str(pipeline.upgrade(*flags).finish(3).result["error"])
         check(expected in error and pod_uids(cluster) == before, error)
     run = pipeline.upgrade("--accept-one-way", "--allow-no-snapshot").finish()
     _check_only_restarted(pipeline, before, "prod-0")
+
+    cluster.helm_upgrade(log_format="text")
+    _restart(pipeline, "prod-0")
+    _await_symptom(pipeline, "prod-0", "CrashLoopBackOff")
+    before = pod_uids(cluster)
+    cluster.helm_upgrade(image_of(FROM), log_format="")
+    error = str(pipeline.upgrade().finish(3).result["error"])
+    check("version.no-downgrade" in error and pod_uids(cluster) == before, error)
+    cluster.helm_upgrade(image_of("2.7.2"))
+    pipeline.upgrade().finish()
+    _check_only_restarted(pipeline, before, "prod-0")
     return entry(FROM, "2.7.2", [run], replicas=1)
+
+
+def may_recover(ctx: Context) -> Entry:
+    """A pod that waits for its seal's service stays, although a bad commit is pending. Then a probe is reverted."""
+    with transit_seal(ctx.stack, image_of(FROM)) as seal:
+        pipeline = new_pipeline(ctx, replicas=1, seal=seal)
+        cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
+        good = cluster.values
+        cluster.helm_upgrade(log_format="text")
+        with key_service_down(ctx.stack, has_endpoints=True):
+            ctx.stack.kubectl("exec", "-n", NAMESPACE, "prod-0", "--", "sh", "-c", "kill $(pidof bao)", check=False)
+            until(partial(_printed_upgrade, pipeline), 120, "the server is down", every=2)
+            error = pipeline.upgrade().finish(3).result["error"]["message"]
+            check("trial.server" in error, error)
+        cluster.wait()
+        check(pod_uids(cluster) == pods, "the pod was replaced")
+
+        cluster.helm_upgrade(log_format="", readiness_path="/v1/sys/healthz")
+        _restart(pipeline, "prod-0")
+        until(cluster.leader, 60, "the server leads")
+        pipeline.review(good)
+        cluster.helm_upgrade(readiness_path=good.readiness_path)
+        run = pipeline.upgrade("--allow-downtime").finish()
+        check_applied(cluster)
+    return entry(FROM, FROM, [run], replicas=1)
 
 
 def rejoined(ctx: Context) -> Entry:
@@ -168,7 +226,8 @@ def seal_key(ctx: Context) -> Entry:
     before = pod_uids(cluster)
     pipeline.upgrade("--allow-downtime").finish(3)
     check(pod_uids(cluster) == before, "the pod was replaced although its key is the same")
-    mount(key)
+    pipeline.review(cluster.values)
+    cluster.patch("secrets", "prod-seal", {"stringData": {"key": key}})
     run = pipeline.upgrade().finish()
     _check_only_restarted(pipeline, before, "prod-0")
     return entry(FROM, FROM, [run], replicas=1)
@@ -183,8 +242,15 @@ SCENARIOS = [
         "everyday-revert-shamir",
         Stage.CHART,
         "the only Shamir server is cured, also after TLS was turned on",
-        partial(reverted, mistakes=(_FORMAT, _NO_CERTIFICATE), replicas=1, shamir=True, tls=False),
+        partial(reverted, mistakes=(_FORMAT, _NO_CERTIFICATE, *_OF_SHAMIR), replicas=1, shamir=True, tls=False),
     ),
+    Scenario(
+        "everyday-revert-data",
+        Stage.CHART,
+        "a path, a seal and an audit device are reverted",
+        partial(reverted, mistakes=_AGAINST_THE_DATA, replicas=1),
+    ),
+    Scenario("everyday-may-recover", Stage.CHART, "a pod that has served needs a trial of its successor", may_recover),
     Scenario("everyday-revert-tls", Stage.CHART, "TLS without a certificate is reverted", tls_turned_on),
     Scenario("everyday-revert-forward", Stage.CHART, "a correction that keeps 2.7 needs consent", corrected),
     Scenario("everyday-retry-join", Stage.CHART, "an empty server gets the corrected retry_join", rejoined),

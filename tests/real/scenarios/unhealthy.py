@@ -69,9 +69,9 @@ def reported(
     return problem
 
 
-def _refused(ctx: Context, cluster: ChartCluster, problem: dict[str, Any]) -> Baoctl:
+def _refused(ctx: Context, cluster: ChartCluster, problem: dict[str, Any], to: str = TO) -> Baoctl:
     """Check that a new upgrade is refused for the same cause, with the same commands."""
-    cluster.helm_upgrade(image_of(TO))
+    cluster.helm_upgrade(image_of(to))
     run = run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--allow-downtime").finish(expect=3, seconds=90)
     cluster.helm_upgrade(image_of(FROM))
     findings = [finding for finding in run.result["findings"] if problem["message"] in finding["message"]]
@@ -199,7 +199,8 @@ def seal_key(ctx: Context) -> Entry:
     cluster.helm_upgrade(seal_key_id="2")
     _restart(cluster, 0)
     problem = reported(ctx, cluster, "seal-key-missing", code=6)
-    run = _refused(ctx, cluster, problem)
+    # With another image, the upgrade would replace the sealed server.
+    run = _refused(ctx, cluster, problem, FROM)
     cluster.helm_upgrade(seal_key_id="1")
     follow(ctx, cluster, problem)
     return entry(FROM, FROM, [run], replicas=1)
