@@ -240,6 +240,10 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
+    pub(super) fn is_login(&self) -> bool {
+        matches!(self.chosen(), TokenSource::Jwt { .. })
+    }
+
     /// Returns true if the user passed `--no-token`.
     pub(super) const fn are_given_up(&self) -> bool {
         matches!(self.first, TokenSource::None)

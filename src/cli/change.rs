@@ -11,7 +11,12 @@ use crate::model::{
 };
 
 use super::{
-    access::AccessArgs, duration, reports::ReportArgs, trial::TrialArgs, verify::VerifyArgs,
+    access::AccessArgs,
+    duration,
+    reports::ReportArgs,
+    standing_flags::{self, StandingFlags},
+    trial::TrialArgs,
+    verify::VerifyArgs,
     version_data::VersionDataArgs,
 };
 
@@ -46,6 +51,8 @@ pub(crate) struct ChangeSupplement {
     pub(crate) trial: TrialArgs,
     #[command(flatten)]
     pub(crate) version_data: VersionDataArgs,
+    #[command(flatten)]
+    pub(crate) standing: StandingFlags,
 }
 
 /// The flag that sets the pod order of a rolling upgrade.
@@ -135,8 +142,15 @@ pub struct WaiverArgs {
     /// Accept that the upgrade is irreversible
     ///
     /// After a server on the target version becomes leader, no server on the old version can lead
-    /// again.
-    #[arg(long)]
+    /// again. With a minor version, such as --accept-one-way=2.7, you accept only upgrades up to
+    /// that version, so the flag can stay in a pipeline.
+    #[arg(
+        long,
+        value_name = "VERSION",
+        num_args = 0..=1,
+        require_equals = true,
+        value_parser = standing_flags::is_general_consent
+    )]
     pub accept_one_way: bool,
     /// Wait up to 30 minutes for the key holders to unseal each new pod. The cluster has one
     /// voter fewer while a pod is sealed

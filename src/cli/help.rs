@@ -69,6 +69,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "to",
     "token-file",
     "trial",
+    "unattended",
     "until",
     "verbose",
     "verify",

@@ -20,6 +20,7 @@ pub mod rehearse;
 mod released;
 pub mod reports;
 pub mod resume;
+pub(crate) mod standing_flags;
 pub mod status;
 pub mod support_bundle;
 pub mod target;
@@ -53,6 +54,7 @@ use self::{
     rehearse::RehearseCommand,
     reports::ReplayArgs,
     resume::ResumeArgs,
+    standing_flags::StandingFlags,
     status::{StatusArgs, StatusSupplement},
     support_bundle::SupportBundleArgs,
     target::TargetArgs,
@@ -106,6 +108,7 @@ pub(crate) struct CliSupplement {
     pub(crate) version_data: VersionDataArgs,
     /// The trial's flags of `preflight` and `rbac`.
     pub(crate) trial: TrialArgs,
+    pub(crate) standing: StandingFlags,
     /// The values of `preflight --filename`.
     pub(crate) manifests: Vec<PathBuf>,
     /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
@@ -197,6 +200,7 @@ impl Cli {
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
             trial: TrialArgs::of(&matches),
+            standing: StandingFlags::of(&matches),
             manifests: preflight::manifests(&matches),
             recovery_purpose: rbac::recovery_purpose(&matches),
             self_init: rbac::is_self_init(&matches),
@@ -251,6 +255,9 @@ impl Cli {
         let mut cli = Self::from_arg_matches_mut(&mut matches)?;
         if let Some(access) = cli.command.access_mut() {
             access.given = given;
+        }
+        if let Command::Upgrade(UpgradeCommand::Rolling(it)) = &mut cli.command {
+            it.change.run.yes |= it.change.supplement.standing.is_unattended;
         }
         Ok(cli)
     }

@@ -7,7 +7,7 @@ use crate::model::version::Version;
 use super::{
     blue_green::{BlueGreenArgs, PromoteArgs, WayBackArgs},
     change::{ChangeArgs, OrderArgs, parse_image},
-    help,
+    help, standing_flags,
 };
 
 /// The subcommands of `baoctl upgrade`.
@@ -19,7 +19,8 @@ pub enum UpgradeCommand {
     /// has an unfinished run to the same version, this command finishes that run.
     #[command(
         after_help = help::first_examples(help::ROLLING_EXAMPLES),
-        after_long_help = help::with_exit_codes(help::ROLLING_EXAMPLES)
+        after_long_help = help::with_exit_codes(help::ROLLING_EXAMPLES),
+        arg = standing_flags::unattended_flag()
     )]
     Rolling(Box<RollingArgs>),
     /// Start new pods alongside the old ones, then cut over to them

@@ -39,6 +39,10 @@ pub(super) struct Request {
 }
 
 impl Request {
+    pub(super) const fn is_unattended(&self) -> bool {
+        self.change.supplement.standing.is_unattended
+    }
+
     /// The flags of this upgrade that `preflight` also has, without the target.
     pub(super) fn as_preflight(&self) -> PreflightArgs {
         let change = &self.change;

@@ -158,8 +158,10 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
             .map(|halt| LastHalt {
                 reason: clean(&halt.reason),
                 message: sanitized(&halt.message, LONGEST_IN_RECORD),
-                at: halt.at,
+                ..halt
             }),
+        has_stopped_early: stored["hasStoppedEarly"] == true,
+        config_written_at: None,
     }
 }
 
@@ -179,6 +181,9 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if supplement.restarts_for_config {
         value["restartsForConfig"] = json!(true);
+    }
+    if supplement.has_stopped_early {
+        value["hasStoppedEarly"] = json!(true);
     }
     if let Some(halt) = &supplement.last_halt {
         value["lastHalt"] = json!(halt);

@@ -393,6 +393,9 @@ problems! {
     CertificateExpiring "certificate-expiring" Warning false,
         "A server presents a TLS certificate that has less than a tenth of its lifetime left, and less than seven days.",
         "Renew the certificate, then [reload it](#reload-a-certificate) or restart the servers.";
+    PendingIrreversible "pending-irreversible" Warning false,
+        "On a chart cluster, the pod template has a version from which the servers cannot return. Any pod that restarts can make that upgrade, without a snapshot.",
+        "Run the upgrade now, or revert the Helm values.";
     NamespaceSealed "namespace-sealed" Warning false,
         "A namespace with its own seal is sealed, so its clients get 503.",
         "Ask its key holders to unseal it.";

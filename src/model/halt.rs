@@ -232,6 +232,12 @@ impl HaltReason {
         format!("{self:?}")
     }
 
+    /// The reason that has this [`code`](Self::code).
+    pub(crate) fn named(code: &str) -> Option<Self> {
+        Self::deserialize(serde::de::value::StrDeserializer::<serde::de::value::Error>::new(code))
+            .ok()
+    }
+
     /// The exit code for this reason, if the cluster is not at risk.
     #[must_use]
     pub const fn exit_code(self) -> ExitCode {

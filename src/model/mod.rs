@@ -51,6 +51,7 @@ pub mod nearest;
 pub mod next_step;
 pub mod node;
 pub mod observation;
+pub(crate) mod one_way_limit;
 pub mod other_container;
 pub mod pause;
 pub(crate) mod pending_change;

@@ -30,15 +30,23 @@ pub(crate) struct RecordSupplement {
     /// Whether the record's `restarts` come from a changed configuration, and not from `--restart`. A
     /// release that ignores this restarts those pods even if the change has been reverted.
     pub(crate) restarts_for_config: bool,
+    /// Whether the run has stopped for `--until-point-of-no-return`, which clears the record's own field.
+    pub(crate) has_stopped_early: bool,
+    /// When the configuration that this process has checked was written. It is stored only with a halt.
+    pub(crate) config_written_at: Option<Timestamp>,
 }
 
 /// Why and when the run halted. The reason is a string, so that reasons from later releases can be
 /// read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct LastHalt {
     pub(crate) reason: String,
     pub(crate) message: String,
     pub(crate) at: Timestamp,
+    /// When the configuration with which the run has halted was written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) config_written_at: Option<Timestamp>,
 }
 
 /// The version of the server that wrote a snapshot.

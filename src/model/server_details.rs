@@ -81,6 +81,15 @@ pub(crate) struct ConfigDetails {
     pub(crate) copy: ChartCopy,
     /// Whether a source of the configuration was written after the pod was created.
     pub(crate) is_newer_than_pod: bool,
+    /// When one of the ConfigMaps and Secrets was last written.
+    pub(crate) written_at: Option<jiff::Timestamp>,
+    /// The chart label of the chart's own ConfigMap.
+    pub(crate) chart: Option<String>,
+}
+
+/// When the configuration of the next pods was last written.
+pub(crate) fn config_written_at(servers: &[ServerDetails]) -> Option<jiff::Timestamp> {
+    servers.iter().filter_map(|it| it.next.written_at).max()
 }
 
 /// The names of objects that hold a part of the configuration.

@@ -138,6 +138,21 @@ pub fn error(out: &mut dyn Write, look: Look, error: &ErrorBody) -> io::Result<(
     Steps::of(&error.next_steps, &error.hint).write(out, look, &front, "        ")
 }
 
+/// Repeats the reason for a failure, with the steps for a person who sees only these lines.
+pub(crate) fn last_lines(
+    out: &mut dyn Write,
+    look: Look,
+    reason: &str,
+    steps: &[NextStep],
+) -> io::Result<()> {
+    writeln!(
+        out,
+        "\n{}",
+        look.line(&look.paint(Tone::Bad, "failed: "), Tone::Normal, reason)
+    )?;
+    Steps::of(steps, []).write(out, look, "", "  ")
+}
+
 fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Result<()> {
     if let Some(message) = &result.message {
         writeln!(out, "{}", look.line("", Tone::Good, message))?;

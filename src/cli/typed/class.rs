@@ -17,6 +17,14 @@ pub(super) enum Class {
     Omitted,
 }
 
+/// Whether a flag also works on another machine: it names no file, account or time limit.
+pub(super) fn is_portable(name: &str) -> bool {
+    matches!(
+        name.trim_start_matches('-'),
+        "context" | "kind" | "api-group" | "as-operator" | "allow-plain-http" | "tls-server-name"
+    ) || of(name) == Some(Class::Kept)
+}
+
 /// The class of the flag with this long name. A test fails if a flag has none.
 pub(super) fn of(name: &str) -> Option<Class> {
     let connection = |helm| Class::Connection { helm };
@@ -60,7 +68,7 @@ pub(super) fn of(name: &str) -> Option<Class> {
         }
         "verify" => Class::Masked,
         // Consent applies to the plan or the loss that the user has seen, and not to the next one.
-        "yes" | "accept-data-loss"
+        "yes" | "unattended" | "accept-data-loss"
         // Each printed command names its own namespace.
         | "namespace"
         // The user who pastes a command chooses its output.

@@ -11,7 +11,7 @@ use std::{fmt::Display, sync::LazyLock};
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory as _, parser::ValueSource};
 
 use self::class::Class;
-use super::{Cli, target::TargetArgs};
+use super::{Cli, standing_flags::SWITCHED_ON, target::TargetArgs};
 use crate::model::{command::Command, names::ClusterRef};
 
 static DEFINITIONS: LazyLock<clap::Command> = LazyLock::new(|| {
@@ -36,9 +36,9 @@ struct Flag {
 }
 
 impl Flag {
-    /// Parses `--name` or `--name VALUE`.
+    /// Parses `--name`, `--name VALUE` or `--name=VALUE`.
     fn parse(text: &str) -> Self {
-        let (name, value) = text.split_once(' ').unzip();
+        let (name, value) = text.split_once([' ', '=']).unzip();
         Self {
             name: name.unwrap_or(text).to_owned(),
             value: value.map(str::to_owned),
@@ -173,8 +173,11 @@ impl Typed {
             for values in occurrences.into_iter().flatten() {
                 let values: Vec<_> = values.map(|it| it.to_string_lossy()).collect();
                 let value = Some(values.join(",")).filter(|it| {
-                    argument.get_action().takes_values()
-                        && !(it.is_empty() && argument.is_require_equals_set())
+                    if argument.is_require_equals_set() {
+                        !it.is_empty() && it != SWITCHED_ON
+                    } else {
+                        argument.get_action().takes_values()
+                    }
                 });
                 typed.push(&name, value);
             }
@@ -221,6 +224,13 @@ impl Typed {
     #[must_use]
     pub(crate) fn without(mut self, name: &str) -> Self {
         self.flags.retain(|it| it.name != name);
+        self
+    }
+
+    /// Only the flags that also work on another machine.
+    #[must_use]
+    pub(crate) fn portable(mut self) -> Self {
+        self.flags.retain(|it| class::is_portable(&it.name));
         self
     }
 

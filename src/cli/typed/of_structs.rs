@@ -107,6 +107,7 @@ impl Typed {
             .duration("--verify-timeout", Some(supplement.verify.verify_timeout))
             .switch("--trial", supplement.trial == TrialArgs::Forced)
             .switch("--no-trial", supplement.trial == TrialArgs::Waived)
+            .value("--accept-one-way", supplement.standing.one_way_limit)
             .file("--version-data", supplement.version_data.file.as_ref())
             .file("--junit", reports.junit.as_ref())
             .file("--summary", reports.summary.as_ref())

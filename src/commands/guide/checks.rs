@@ -150,6 +150,7 @@ impl<E: Environment> Guide<'_, E> {
         let extras = Extras {
             manifests: None,
             trial: change.supplement.trial,
+            one_way_limit: change.supplement.standing.one_way_limit,
             screen: Some(self.user.screen),
             is_guided: true,
             takes_over: request.driver_change.takes_over(),

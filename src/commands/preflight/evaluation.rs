@@ -29,6 +29,7 @@ use crate::{
         finding::{Finding, Verdict, update},
         intent::Intent,
         observation::Observation,
+        one_way_limit::OneWayLimit,
         pending_change::Pending,
         probe::Target,
         record::RunRecord,
@@ -55,6 +56,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
+    pub(crate) one_way_limit: Option<OneWayLimit>,
     pub(crate) subject: Subject,
     pub(crate) proposal: Option<&'a Proposal>,
     pub(crate) pending: &'a Pending,
@@ -221,6 +223,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             },
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
+            one_way_limit: self.one_way_limit,
             subject: self.subject.clone(),
             restart: Restart::of(
                 &preflight,

@@ -45,7 +45,7 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, storage_type},
+        facts::{limits::START_TIMEOUT, storage_type, versions},
         preflight::{self, Invoker, Restart, Subject, missing_flags},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
@@ -72,6 +72,7 @@ use crate::{
         intent::{DriverChange, Intent, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
+        one_way_limit::OneWayLimit,
         pending_change::Pending,
         record::RunRecord,
         run_kind::RunKind,
@@ -133,6 +134,7 @@ pub(super) async fn run(
         let extras = Extras {
             manifests: manifests.as_ref(),
             trial: supplement.trial,
+            one_way_limit: supplement.standing.one_way_limit,
             screen: Some(screen),
             ..Extras::default()
         };
@@ -175,6 +177,7 @@ pub(super) async fn run(
 pub(super) struct Extras<'a> {
     pub(super) manifests: Option<&'a Manifests>,
     pub(super) trial: TrialArgs,
+    pub(super) one_way_limit: Option<OneWayLimit>,
     /// Shows the progress of a trial.
     pub(super) screen: Option<Screen>,
     /// Whether the upgrade follows, and asks for confirmation. A template that is yet to be applied
@@ -207,7 +210,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let is_optional = selection.is_optional() && !extras.is_guided;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
-    let waivers = trial::waivers(&arguments.waivers, extras.trial);
+    let mut waivers = trial::waivers(&arguments.waivers, extras.trial);
     let (Selection::Chosen(RunChoice::Run { mut run, resumed })
     | Selection::Configure {
         mut run, resumed, ..
@@ -222,6 +225,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         return Ok(document(findings, version.clone(), version));
     };
     Box::pin(learn_from_logs(&session.ports().kube, &observed, &mut run)).await;
+    waivers.extend(versions::consent(extras.one_way_limit, &run));
     let intent = Intent {
         cluster: cluster.reference.clone(),
         version: run.target.version.clone(),
@@ -253,6 +257,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         proposal: proposal.as_ref(),
         pending: &pending,
         versions,
+        one_way_limit: extras.one_way_limit,
         is_trial_forced: has_trial,
         invoker: Invoker {
             user: &first.user,
@@ -412,7 +417,7 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     Ok(findings)
 }
 
-async fn run_trial<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn run_trial<T: Transport, C: Clock + Clone + 'static>(
     screen: Screen,
     session: &Session<T, C>,
     observed: &Observation,

@@ -47,7 +47,7 @@ pub(crate) async fn read<C: Clock + 'static>(
 }
 
 /// Like [`read`], but repeats a request that fails, because a command must not report success then.
-pub(super) async fn read_with_retries<C: Clock + 'static>(
+pub(crate) async fn read_with_retries<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
     comparing: Comparing<'_>,

@@ -26,6 +26,7 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
             TrialArgs::Waived
         },
         screen: Some(request.screen),
+        one_way_limit: request.change.supplement.standing.one_way_limit,
         ..Extras::default()
     };
     let arguments = request.as_preflight();

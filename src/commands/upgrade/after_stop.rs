@@ -61,7 +61,7 @@ pub(super) fn complete_result(
                     why.text()
                 )
             } else {
-                stop_message(why, safe, run)
+                stop_message(why, safe, outcome.health.at_risk(), run)
             }];
             let pause = last
                 .cluster
@@ -133,16 +133,18 @@ fn steps_after_stop(
 }
 
 /// Returns default next steps for a halt that has none. That happens if the cluster could not be
-/// read.
+/// read, or if another process has it.
 fn default_halt_steps(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     if !halt.next.is_empty() || halt.reason == HaltReason::ClusterGone {
         return Vec::new();
     }
+    let when = if halt.is_by_another() {
+        "If the other process exits before the upgrade is finished, run"
+    } else {
+        "When the API server responds again, run"
+    };
     vec![
-        NextStep::run(
-            "When the API server responds again, run",
-            run.resume_command(cluster),
-        ),
+        NextStep::run(when, run.resume_command(cluster)),
         NextStep::run(
             "To see the cluster's state",
             Command::baoctl("status", cluster),

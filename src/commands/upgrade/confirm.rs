@@ -82,7 +82,12 @@ fn version_to_type(run: &RunRecord, irreversible: bool) -> Option<String> {
 }
 
 /// Returns the message for a run that stopped on request.
-pub(super) fn stop_message(why: StopReason, safe: bool, run: &RunRecord) -> String {
+pub(super) fn stop_message(
+    why: StopReason,
+    safe: bool,
+    is_at_risk: bool,
+    run: &RunRecord,
+) -> String {
     let stop = why.text();
     let text = RunText::of(run);
     let paused = text.after_stop;
@@ -95,6 +100,12 @@ pub(super) fn stop_message(why: StopReason, safe: bool, run: &RunRecord) -> Stri
             "{stop}: the next step makes the new version the leader. Continue or roll back soon, \
              because a leader failure has the same effect{paused}"
         ),
+        _ if safe && is_at_risk => {
+            format!(
+                "{stop}: stopped while a server needs attention. Progress is stored in the \
+                 cluster{paused}"
+            )
+        }
         _ if safe => {
             format!("{stop}: stopped at a safe point. Progress is stored in the cluster{paused}")
         }
@@ -117,7 +128,7 @@ mod tests {
             let whys = [StopReason::Interrupted, StopReason::AtTheDoor];
             let ends = whys
                 .iter()
-                .flat_map(|why| [true, false].map(|safe| stop_message(*why, safe, run)));
+                .flat_map(|why| [true, false].map(|safe| stop_message(*why, safe, false, run)));
             ends.collect::<Vec<String>>()
         };
         assert!(told(&run).iter().all(|end| end.contains("operator")));

@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use super::prepare::{
-    Prepared, Preparing, build_intent, emit_findings, preflight_error, report_declined, report_plan,
+use super::{
+    prepare::{Prepared, Preparing, build_intent, emit_findings, report_declined, report_plan},
+    refused::preflight_error,
 };
 use crate::{
     bao::Transport,
@@ -130,6 +131,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
             overwrites: false,
             start_timeout: request.change.run.start_timeout,
             versions: &request.versions,
+            one_way_limit: request.change.supplement.standing.one_way_limit,
             subject: Subject::Cure,
             proposal: None,
             pending,
@@ -153,7 +155,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
             show.result.error = Some(error.body());
             Ok(Some(Prepared::Over(ExitCode::PreflightFailed)))
         };
-        let refused = preflight_error(request, session, &plan, &findings, show)?;
+        let refused = preflight_error(request, session, &plan, &findings, None, show)?;
         if request.dry_run {
             return Ok(Some(report_plan(request, plan, findings, refused)));
         }
@@ -171,7 +173,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Preparing<'_, T, C> {
         if let Some(trial) = trial {
             let tried = trial.announced(request.screen, session, observed, LeaderAccess::None);
             finding::update(&mut findings, Box::pin(tried).await.findings);
-            if let Some(error) = preflight_error(request, session, &plan, &findings, show)? {
+            if let Some(error) = preflight_error(request, session, &plan, &findings, None, show)? {
                 return refuse(error, &findings, show).await;
             }
         }

@@ -5,14 +5,20 @@ mod confirm;
 mod cure;
 mod in_place;
 mod last_checks;
+mod last_lines;
 mod prepare;
+mod refused;
+mod unattended;
 
 use std::{pin::pin, sync::Arc};
 
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::prepare::{Prepared, Preparing, prepare};
+use self::{
+    prepare::{Prepared, Preparing, prepare},
+    unattended::{Tests, Unattended},
+};
 use super::{
     connect::{
         Destinations, GivenToken, Tls, Use,
@@ -40,14 +46,36 @@ use crate::{
 };
 
 /// Runs a request on a real cluster, with this process's screen and signals.
-pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
-    let kubernetes = open(&Destinations::default(), &request).await?;
-    if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
-        return Ok(code);
+pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
+    let ended = Box::pin(connect_and_run(&mut request)).await;
+    if request.is_unattended() {
+        return Ok(last_lines::print(&request, ended));
     }
-    let session = open_session(&request, kubernetes, None).await?;
+    ended.map(|it| it.code)
+}
+
+/// How a command has ended.
+struct Ended {
+    code: ExitCode,
+    /// The result, if it was printed.
+    document: Option<Document>,
+}
+
+async fn connect_and_run(request: &mut Request) -> Result<Ended, Error> {
+    let kubernetes = open(&Destinations::default(), request).await?;
+    // A person pastes the printed commands, and has neither the pod's files nor its account.
+    if request.is_unattended() && kubernetes.in_cluster {
+        request.typed = request.typed.clone().portable();
+    }
+    if let Some(code) = end_lone_pause(&kubernetes, request).await? {
+        return Ok(Ended {
+            code,
+            document: None,
+        });
+    }
+    let session = open_session(request, kubernetes, None).await?;
     session.announce_credentials(request.screen);
-    run_in_session(&request, &session, Audience::Anyone).await
+    present(request, &session, Audience::Anyone).await
 }
 
 /// Like [`run`], on an open session.
@@ -56,6 +84,14 @@ pub(super) async fn run_in_session(
     session: &Session<Tls, SystemClock>,
     audience: Audience,
 ) -> Result<ExitCode, Error> {
+    present(request, session, audience).await.map(|it| it.code)
+}
+
+async fn present(
+    request: &Request,
+    session: &Session<Tls, SystemClock>,
+    audience: Audience,
+) -> Result<Ended, Error> {
     let begun = Arc::new(Notify::new());
     let cause = SharedCause::default();
     let screen = reports::beside(
@@ -69,12 +105,19 @@ pub(super) async fn run_in_session(
     let mut invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
     invocation.show.cause = cause;
     let ended = Box::pin(execute(request, session, invocation)).await;
-    let ended = ended.map(|result| result.exit_code());
-    match read_out(read, &stop, &session.kubernetes.clock).await {
-        Some(written) => ended.and_then(|code| shown(written, code)),
+    let Some(written) = read_out(read, &stop, &session.kubernetes.clock).await else {
         // The output is blocked, so printing an error would block too. Return only its exit code.
-        None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
-    }
+        let code = ended.map_or_else(|it| it.exit_code(), |it| it.exit_code());
+        return Ok(Ended {
+            code,
+            document: None,
+        });
+    };
+    let document = ended?;
+    Ok(Ended {
+        code: shown(written, document.exit_code())?,
+        document: Some(document),
+    })
 }
 
 /// Connects to the request's cluster. The caller handles output and signals itself.
@@ -191,25 +234,25 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let (events, mut show) = (invocation.events, invocation.show);
     let (nonce, stop) = (invocation.nonce, invocation.stop);
-    let mut may_repeat = true;
+    let unattended = Unattended::of(request, session, &nonce);
+    let mut preparing = Preparing {
+        request,
+        session,
+        events: &events,
+        nonce: &nonce,
+        begun: &invocation.begun,
+        may_repeat: true,
+    };
     let ready = loop {
-        let preparing = Preparing {
-            request,
-            session,
-            events: &events,
-            nonce: &nonce,
-            begun: &invocation.begun,
-            may_repeat,
-        };
         let prepared =
-            match select(Box::pin(prepare(preparing, &mut show)), pin!(stop.asked())).await {
+            match select(Box::pin(prepare(&preparing, &mut show)), pin!(stop.asked())).await {
                 Either::Left((prepared, _)) => prepared?,
                 Either::Right((why, _)) => Prepared::Stopped(why),
             };
-        let (message, code) = match prepared {
+        let (message, mut code) = match prepared {
             Prepared::Run(ready) => break ready,
             Prepared::Again => {
-                may_repeat = false;
+                preparing.may_repeat = false;
                 continue;
             }
             Prepared::Planned(document) => return show.close_with(*document),
@@ -232,6 +275,9 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             ),
         };
         show.result.message = Some(message);
+        if let (Some(unattended), ExitCode::Ok) = (&unattended, code) {
+            code = Box::pin(unattended.conclude_change(Tests::All, &mut show)).await;
+        }
         return show.close(session, code);
     };
     invocation.begun.notify_one();
@@ -246,7 +292,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         start_timeout: request.change.run.start_timeout,
         answers: ready.answers,
         step_down: request.change.run.step_down_via.into(),
-        nonce,
+        nonce: nonce.clone(),
     };
     let supplement = session.kubernetes.kube.supplement.clone();
     supplement
@@ -268,20 +314,31 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         step_down_timeout,
         supplement,
     );
-    let (outcome, supplement) = show.during(Box::pin(run)).await;
+    let (outcome, mut supplement) = show.during(Box::pin(run)).await;
     if let Some(cause) = supplement.cause {
         show.cause.get_or_init(|| cause);
     }
     if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
-        let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;
-        let namespaces = Box::pin(examiner.namespace_seals(&observed)).await;
-        let sealed = sealed_namespaces(&namespaces.found);
-        show.result.warnings.extend(namespaces.unchecked());
-        show.result
-            .warnings
-            .extend(sealed.map(|problem| problem.message));
+        Box::pin(warn_about_namespaces(session, &mut show)).await;
+    }
+    if let (Some(unattended), ExitCode::Ok) = (&unattended, supplement.exit_code) {
+        supplement.exit_code =
+            Box::pin(unattended.conclude_change(Tests::OnlyApplied, &mut show)).await;
     }
     report_outcome(show, session, outcome, &supplement, &ready.user)
+}
+
+async fn warn_about_namespaces<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    show: &mut Show,
+) {
+    let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;
+    let namespaces = Box::pin(session.examiner().namespace_seals(&observed)).await;
+    let sealed = sealed_namespaces(&namespaces.found);
+    show.result.warnings.extend(namespaces.unchecked());
+    show.result
+        .warnings
+        .extend(sealed.map(|problem| problem.message));
 }
 
 fn pause_ended(request: &Request, cluster: &Cluster) -> String {

@@ -5,10 +5,15 @@ use std::time::Duration;
 use jiff::Timestamp;
 use tokio::sync::Notify;
 
-use super::{confirm::ask_for_consent, in_place, last_checks};
+use super::{
+    confirm::ask_for_consent,
+    in_place, last_checks,
+    refused::{command_with_version, preflight_error, unapplied_config_warning},
+    unattended::Unattended,
+};
 use crate::{
     bao::Transport,
-    cli::{trial::TrialArgs, typed::Typed},
+    cli::trial::TrialArgs,
     commands::{
         connect::{
             first_reads::PATIENCE,
@@ -20,7 +25,7 @@ use crate::{
             first_observation::FirstObservation,
             flags::apply_to_record,
             pending,
-            refusal::{extend_ca_error, refusal, refusal_with},
+            refusal::{refusal, refusal_with},
             standalone,
         },
         request::Request,
@@ -30,16 +35,17 @@ use crate::{
     decide::{
         assessment::Context,
         facts::{
-            pending::{changed_key, print_role},
-            versions::may_be_one_way,
+            pending::{changed_key, next_restart, print_role},
+            versions::{consent, may_be_one_way},
         },
         operator::hand_over,
         planning::outline::outline_with,
         preflight::{Invoker, Subject, missing_flags::lacks_only_flags},
         run_choice::{
-            ColourGoal, Goal, RunChoice, choose_on_any_storage, is_fully_ready, pause_to_end,
+            Goal, RunChoice, choose_on_any_storage, is_fully_ready, pause_to_end,
             pending::{Relabeling, Selection},
             require_raft,
+            unattended::only_waits,
         },
         safety::verification,
     },
@@ -53,7 +59,7 @@ use crate::{
         evidence::Evidence,
         exit_code::ExitCode,
         fact::Fact,
-        finding::{self, Finding, Verdict, reported},
+        finding::{self, Finding, Verdict},
         intent::{DriverChange, Intent},
         next_step::NextStep,
         observation::Observation,
@@ -61,6 +67,7 @@ use crate::{
         pending_change::Pending,
         plan::{Plan, PlanStep},
         record::RunRecord,
+        server_details::config_written_at,
         survey::Survey,
         upgrade_line::UpgradeLine,
     },
@@ -114,7 +121,7 @@ pub(super) struct Preparing<'a, T, C> {
 /// Cures the servers that are down, chooses the run, evaluates preflight and asks for confirmation. It
 /// does not start the run, so it can be cancelled at any point.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
-    preparing: Preparing<'_, T, C>,
+    preparing: &Preparing<'_, T, C>,
     show: &mut Show,
 ) -> Result<Prepared, Error> {
     let Preparing {
@@ -122,12 +129,16 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session,
         nonce,
         ..
-    } = preparing;
+    } = *preparing;
     refuse_migration(&session.cluster)?;
     if !request.dry_run {
         session.kubernetes.kube.start_watches();
     }
     let mut first = Box::pin(FirstObservation::take(session, nonce)).await?;
+    let unattended = Unattended::of(request, session, nonce);
+    if let Some(unattended) = &unattended {
+        Box::pin(unattended.admit(&mut first)).await?;
+    }
     if request.driver_change == DriverChange::None
         && unapproved_pause(request, &first.cluster, &first.user).is_none()
         && let Some(end) = Box::pin(preparing.cure(&mut first, show)).await?
@@ -150,8 +161,14 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             .await?
             .unwrap_or(no_raft.into()));
     }
-    // A run has a trial and checks of its own.
-    if !selection.has_run() {
+    if let Some(unattended) = &unattended
+        && (matches!(selection, Selection::Chosen(RunChoice::Nothing(_)))
+            || only_waits(&selection, &first.observed))
+    {
+        return Ok(Box::pin(unattended.conclude_idle(selection, &first, &pending, show)).await);
+    }
+    // A run has a trial and checks of its own, and so has the end of an unattended command.
+    if !selection.has_run() && !request.is_unattended() {
         Box::pin(warn_about_mounted_files(
             session,
             &first.observed,
@@ -167,7 +184,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             run,
             resumed,
             otherwise,
-        } => (run, resumed, otherwise),
+        } => (run, resumed, otherwise.filter(|_| !request.is_unattended())),
         Selection::Chosen(nothing) => {
             if !request.dry_run {
                 Box::pin(pending::record_comparison(&session.kubernetes, &pending)).await;
@@ -176,42 +193,50 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
             return Ok(finish_without_run(request, show, cluster, nothing, unknown));
         }
         Selection::Relabel(relabeling) => {
-            pause_to_end(cluster, &first.user, request.change.run.end_pause)?;
-            show.result
-                .warnings
-                .extend(pending.doubt().map(|it| it.to_string()));
-            return Ok(if request.dry_run {
-                report_plan(
-                    request,
-                    in_place::plan(cluster, &relabeling),
-                    Vec::new(),
-                    None,
-                )
-            } else {
-                Prepared::InPlace(Box::new(first.cluster), relabeling)
-            });
+            return prepare_relabeling(request, first, relabeling, &pending, show);
         }
     };
     let role = pending
         .lacks_permission()
         .then(|| print_role(&cluster.reference));
     let prepared = Box::pin(check_and_confirm(
-        &preparing,
+        preparing,
         show,
         (first, &pending),
         (*run, resumed, otherwise),
     ))
     .await?;
     if matches!(prepared, Prepared::Run(_)) {
-        session
-            .kubernetes
-            .kube
-            .supplement
-            .borrow_mut()
-            .restarts_for_config = for_config;
+        let kube = &session.kubernetes.kube;
+        let mut supplement = kube.supplement.borrow_mut();
+        supplement.restarts_for_config = for_config;
+        supplement.config_written_at = config_written_at(&kube.server_details());
         show.result.advise(Vec::from_iter(role));
     }
     Ok(prepared)
+}
+
+fn prepare_relabeling(
+    request: &Request,
+    first: FirstObservation,
+    relabeling: Relabeling,
+    pending: &Pending,
+    show: &mut Show,
+) -> Result<Prepared, Error> {
+    pause_to_end(&first.cluster, &first.user, request.change.run.end_pause)?;
+    show.result
+        .warnings
+        .extend(pending.doubt().map(|it| it.to_string()));
+    Ok(if request.dry_run {
+        report_plan(
+            request,
+            in_place::plan(&first.cluster, &relabeling),
+            Vec::new(),
+            None,
+        )
+    } else {
+        Prepared::InPlace(Box::new(first.cluster), relabeling)
+    })
 }
 
 /// Reports the seal key and the certificate, which change without a commit.
@@ -240,6 +265,7 @@ async fn warn_about_mounted_files<T: Transport, C: Clock + 'static>(
 /// `otherwise` is the choice of a command that cannot restart a server, if it may then succeed.
 async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     &Preparing {
+        nonce,
         request,
         session,
         events,
@@ -254,26 +280,15 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     show.suggestions.own = Some(UpgradeLine::of(&record, &cluster.reference).opening_command());
     let kube = session.ports().kube;
     Box::pin(learn_from_logs(&kube, &observed, &mut record)).await;
+    let keeps_file = resumed || otherwise.is_some() || request.is_unattended();
     let intent = apply_flags(
         request,
         session,
-        (&mut record, resumed || otherwise.is_some()),
+        (&mut record, keeps_file),
         (&cluster, &observed),
         first.now,
     )?;
-    let checks = Checks {
-        session,
-        intent: &intent,
-        resumed,
-        overwrites: request.change.run.force,
-        start_timeout: request.change.run.start_timeout,
-        versions: &request.versions,
-        subject: Subject::Run,
-        proposal: None,
-        pending,
-        is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
-        invoker: invoker(request, &user),
-    };
+    let checks = checks_of(request, session, &intent, resumed, pending, &user);
     let was_starting = !resumed && !are_pods_ready(&observed) && observed.user_managed().is_some();
     let mut evaluation =
         Box::pin(checks.evaluate(observed, &mut record, retry_duration(session))).await;
@@ -296,13 +311,16 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         request,
         trial.as_ref().filter(|it| it.earlier(session).is_none()),
     );
-    let refused = preflight_error(request, session, &plan, &findings, show)?;
+    let needs_flags = lacks_only_flags(&findings, true);
+    let warning = next_restart(pending, &survey.observed, &record, needs_flags);
+    let refused = preflight_error(request, session, &plan, &findings, warning.clone(), show)?;
     let has_consent = request.dry_run || request.change.run.yes || checks.invoker.asked;
     if let Some(nothing) = otherwise
         && (refused.is_some() || !has_consent)
         && lacks_only_flags(&findings, session.nodes.token_source().is_some())
     {
-        let unapplied = unapplied_config_warning(request, session, &plan, &findings);
+        let mut unapplied = unapplied_config_warning(request, session, &plan, &findings);
+        unapplied.1.extend(warning);
         return Ok(finish_without_run(
             request,
             show,
@@ -319,7 +337,13 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
     }
     emit_findings(events, session, &findings, &plan).await;
     if let Some(error) = refused {
-        show.result.error = Some(error.body());
+        let saved = match Unattended::of(request, session, nonce) {
+            Some(it) => {
+                Box::pin(it.save_before_restart(&record, &survey.observed, &findings)).await
+            }
+            None => None,
+        };
+        show.result.error = Some(error.steps(saved).body());
         return Ok(Prepared::Over(ExitCode::PreflightFailed));
     }
     // Finish printing the findings and the plan before the prompt appears.
@@ -349,6 +373,31 @@ async fn check_and_confirm<T: Transport, C: Clock + Clone + 'static>(
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
         user,
     })))
+}
+
+/// The checks of a run that this command is about to start or continue.
+pub(super) fn checks_of<'a, T, C>(
+    request: &'a Request,
+    session: &'a Session<T, C>,
+    intent: &'a Intent,
+    resumed: bool,
+    pending: &'a Pending,
+    user: &'a str,
+) -> Checks<'a, T, C> {
+    Checks {
+        session,
+        intent,
+        resumed,
+        overwrites: request.change.run.force,
+        start_timeout: request.change.run.start_timeout,
+        versions: &request.versions,
+        one_way_limit: request.change.supplement.standing.one_way_limit,
+        subject: Subject::Run,
+        proposal: None,
+        pending,
+        is_trial_forced: request.change.supplement.trial == TrialArgs::Forced,
+        invoker: invoker(request, user),
+    }
 }
 
 fn are_pods_ready(observed: &Observation) -> bool {
@@ -419,7 +468,14 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
                 later.extend(Box::pin(last_checks::check_plan_is_current(session, run)).await);
             }
         }
-        let Some(error) = refusal(&later) else {
+        let mut last = vec![NextStep::note("This command changed nothing")];
+        last.extend(next_restart(
+            checks.pending,
+            &survey.observed,
+            record,
+            false,
+        ));
+        let Some(error) = refusal_with(&later, last) else {
             return Ok(None);
         };
         finding::update(&mut findings, later);
@@ -592,7 +648,7 @@ async fn select_action<T, C: Clock + 'static>(
 
 /// How long preflight retries. It does not retry if a flag is missing, because waiting cannot fix
 /// that.
-fn retry_duration<T, C>(session: &Session<T, C>) -> Duration {
+pub(super) fn retry_duration<T, C>(session: &Session<T, C>) -> Duration {
     if session.missing_flags.is_empty() {
         PATIENCE
     } else {
@@ -628,114 +684,6 @@ fn build_plan<T, C>(
     plan
 }
 
-/// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
-/// because no flag can waive it.
-pub(super) fn preflight_error<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
-    plan: &Plan,
-    findings: &[Finding],
-    show: &Show,
-) -> Result<Option<Error>, Error> {
-    let mut last = Vec::from_iter(complete_command(request, session, plan, findings));
-    last.push(NextStep::note(format!(
-        "This command changed nothing{}",
-        show.besides_cures()
-    )));
-    match &session.no_trust {
-        Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
-        None => Ok(refusal_with(findings, last)),
-    }
-}
-
-/// The user's command with the flags that it lacks, if any. A pipeline repeats it for later commits, so
-/// only a person's command gets the plan's version.
-fn complete_command<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
-    plan: &Plan,
-    findings: &[Finding],
-) -> Option<NextStep> {
-    let (has_yes, has_terminal) = (request.change.run.yes, prompt::can_ask());
-    let missing = missing_flags(session, findings);
-    let lacks_yes = !has_yes && !has_terminal && !request.dry_run;
-    let mut names: Vec<&str> = missing
-        .iter()
-        .filter_map(|it| it.split(' ').next())
-        .collect();
-    if names.is_empty() && !(lacks_yes && lacks_only_flags(findings, true)) {
-        return None;
-    }
-    let mut typed = if has_terminal {
-        command_with_version(request, plan)
-    } else {
-        request.typed.clone()
-    };
-    if names.contains(&"--token-file") {
-        typed = typed.without("--no-token");
-    }
-    if names.contains(&"--snapshot") {
-        typed = typed.without("--snapshot");
-    }
-    names.extend(lacks_yes.then_some("--yes"));
-    let command = missing.iter().fold(typed, Typed::with).again(&plan.cluster);
-    Some(NextStep::run(
-        format!("The complete command, with {}", names.join(", ")),
-        command.args((lacks_yes || has_yes && !has_terminal).then_some("--yes")),
-    ))
-}
-
-/// The user's command with the plan's version, so that it cannot apply another one when it is pasted.
-fn command_with_version(request: &Request, plan: &Plan) -> Typed {
-    let typed = request.typed.clone();
-    match request.goal {
-        Goal::To { .. } | Goal::Colours(ColourGoal::Declared { .. }) => {
-            typed.with(format!("--to {}", plan.to))
-        }
-        _ => typed,
-    }
-}
-
-fn missing_flags<'a, T, C>(session: &Session<T, C>, findings: &'a [Finding]) -> Vec<&'a str> {
-    let mut missing: Vec<&str> = session.missing_flags.clone();
-    for flag in findings
-        .iter()
-        .filter(|it| it.verdict.stops())
-        .flat_map(|it| &it.missing_flags)
-    {
-        missing.extend(Some(flag.as_str()).filter(|it| !missing.contains(it)));
-    }
-    missing
-}
-
-/// The warning and the steps for a configuration that this command cannot apply. Pipelines that were
-/// written for an earlier release must not fail for that.
-fn unapplied_config_warning<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
-    plan: &Plan,
-    findings: &[Finding],
-) -> (String, Vec<NextStep>) {
-    let causes = reported(findings)
-        .into_iter()
-        .map(|it| it.0)
-        .filter(|it| it.verdict.stops());
-    let why = causes
-        .clone()
-        .next()
-        .map_or("a restart without a terminal requires --yes", |it| {
-            &it.message
-        });
-    let remedies = causes
-        .filter(|it| it.missing_flags.is_empty())
-        .flat_map(|it| it.next_steps.clone());
-    let steps = remedies.chain(complete_command(request, session, plan, findings));
-    (
-        format!("the new configuration was not applied: {why}"),
-        steps.collect(),
-    )
-}
-
 fn finish_without_run(
     request: &Request,
     show: &mut Show,
@@ -767,12 +715,15 @@ fn finish_without_run(
 /// Collects the request's options and the run's target version into an `Intent`, which preflight
 /// checks.
 pub(super) fn build_intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
+    let supplement = &request.change.supplement;
+    let mut waivers = trial::waivers(&request.change.waivers, supplement.trial);
+    waivers.extend(consent(supplement.standing.one_way_limit, record));
     Intent {
         cluster: cluster.reference.clone(),
         version: record.target.version.clone(),
         image: None,
         order: request.order,
-        waivers: trial::waivers(&request.change.waivers, request.change.supplement.trial),
+        waivers,
         snapshot: request.change.run.snapshot.clone(),
         step_down: request.change.run.step_down_via.into(),
         take_over: request.driver_change.takes_over(),

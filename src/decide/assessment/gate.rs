@@ -67,6 +67,7 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
         P::NoEndpoint => (StopsNewVersion, &[check_id::SERVICE_SELECTORS]),
         P::CannotLead => (StopsFleet, &[check_id::BAO_STANDBY_READS]),
         P::CertificateExpiring => (Passes, &[check_id::BAO_TLS]),
+        P::PendingIrreversible => (Passes, &[check_id::VERSION_ONE_WAY_PAIR]),
         P::NonVoter => (Passes, &[check_id::RAFT_VOTERS_ARE_PODS]),
         P::RolloutUnchecked | P::RolloutHeld => (Passes, &[check_id::CHART_STRATEGY]),
         P::NamespaceSealed => (Passes, &[check_id::BAO_NAMESPACE_SEALS]),

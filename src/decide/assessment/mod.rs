@@ -104,11 +104,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             .known()
             .and_then(|it| rollout::problem(own, it, other_storage.is_none())),
     );
-    problems.extend(template::problem(
-        own,
-        evidence.servers(),
-        evidence.details(),
-    ));
+    // A template that cannot start upgrades nothing.
+    let fault = template::problem(own, evidence.servers(), evidence.details());
+    problems.extend(fault.or_else(|| template::irreversible(own)));
     problems.extend(template::downgrade(own));
     problems.extend(context.expiring_certificate());
     problems.extend(seal::pending_change(context));

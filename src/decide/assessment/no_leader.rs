@@ -58,6 +58,16 @@ impl Context<'_> {
             );
             return Some(problem.steps([NextStep::note(first)]));
         }
+        if self.was_never_initialized() {
+            return Some(
+                Problem::new(ProblemId::NoLeader, "no server is initialized").steps([
+                    NextStep::note(
+                        "If the cluster is new, initialize its first server with `bao operator \
+                         init`, and unseal it",
+                    ),
+                ]),
+            );
+        }
         // A blue/green upgrade creates and removes its own servers, and an unreadable record could be one.
         let cluster = (self.observed.cluster.known())
             .filter(|it| it.run.known().is_some() && !members::are_changing(self.observed))
@@ -94,6 +104,24 @@ impl Context<'_> {
                 self.no_election(problem, quorum, recovery(description).filter(|_| has_lost))
             }
         })
+    }
+
+    /// Whether a release that has not changed since its installation has no data that a repair could find.
+    fn was_never_initialized(self) -> bool {
+        let is_empty = |name: PodName| match self.observed.pod(&name) {
+            Some(_) => self
+                .observed
+                .node(&name)
+                .and_then(|it| it.health.known())
+                .is_some_and(|it| !it.initialized),
+            None => !self.evidence.inventory.may_have_volume(&name),
+        };
+        self.observed
+            .user_managed()
+            .and(self.observed.voters.known())
+            .is_some_and(|set| {
+                set.generation == 1 && !set.pods.is_empty() && set.pod_names().all(is_empty)
+            })
     }
 
     /// Completes the problem of enough running voters that have not elected a leader. The `recovery`

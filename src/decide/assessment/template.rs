@@ -1,7 +1,10 @@
 //! Assesses the pod template of a Helm chart cluster.
 
 use crate::{
-    decide::facts::{image_version, plugin_advice, startup, storage_advice, storage_type},
+    decide::facts::{
+        image_version, leadership, plugin_advice, startup, storage_advice, storage_type,
+        versions::is_one_way,
+    },
     model::{
         assessment::{Problem, ProblemId},
         chart_hold::ALL_PODS,
@@ -74,4 +77,25 @@ pub(super) fn downgrade(observed: &Observation) -> Option<Problem> {
         "Set the image back to {running} in the Helm values now"
     ));
     Some(Problem::new(ProblemId::PendingDowngrade, message).steps([step]))
+}
+
+/// A template with which any restart can make an irreversible upgrade that no run has prepared.
+pub(super) fn irreversible(observed: &Observation) -> Option<Problem> {
+    observed
+        .user_managed()
+        .filter(|it| it.run == Fact::Known(None))?;
+    let set = observed
+        .voters
+        .known()
+        .filter(|it| it.partition() != Some(ALL_PODS))?;
+    let next = image_version::by_tag(set.image.as_deref()?, observed)?;
+    let running = leadership::leader(observed).ok()?.node.version()?;
+    is_one_way(running, &next).then(|| {
+        let message = format!(
+            "the pod template has {next}, so any pod that restarts can upgrade the cluster from \
+             {running} irreversibly, without a snapshot"
+        );
+        let step = NextStep::note("Either revert the change, or accept it and run the upgrade now");
+        Problem::new(ProblemId::PendingIrreversible, message).steps([step])
+    })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::versions::is_one_way;
 use crate::model::{
     cluster::Cluster,
     command::Command,
@@ -9,6 +10,7 @@ use crate::model::{
     next_step::NextStep,
     observation::Observation,
     pending_change::{Difference, Doubt, LabelChanges, Pending, PendingChange, TemplateDifference},
+    record::RunRecord,
     server_details::ChartCopy,
     workload::Workload,
 };
@@ -226,4 +228,39 @@ pub(crate) fn restart_anyway(cluster: &ClusterRef) -> NextStep {
         "If you have changed the configuration, apply it with",
         Command::baoctl("upgrade rolling", cluster).arg("--restart"),
     )
+}
+
+/// The warning for a change that baoctl refuses, but that the pod template or the ConfigMap already has.
+pub(crate) fn next_restart(
+    pending: &Pending,
+    observed: &Observation,
+    run: &RunRecord,
+    lacks_only_flags: bool,
+) -> Option<NextStep> {
+    let set = observed.user_managed().and(observed.voters.known())?;
+    let is_applied = match pending {
+        Pending::Compared(_) => pending.restarts() > 0,
+        _ => set.outdated().next().is_some(),
+    };
+    if !is_applied || set.withholds_template() {
+        return None;
+    }
+    let (from, to) = (&run.from, &run.target.version);
+    let effect = if is_one_way(from, to) {
+        format!(
+            "starts {to} without these checks. If it becomes leader, only a snapshot can return \
+             you to {from}"
+        )
+    } else {
+        "gets it without these checks".to_owned()
+    };
+    let other = if lacks_only_flags {
+        "accept it"
+    } else {
+        "fix the cause above"
+    };
+    Some(NextStep::note(format!(
+        "The change is already applied, so the next pod that restarts {effect}. Either revert the \
+         change, or {other}"
+    )))
 }

@@ -2,7 +2,8 @@
 //! built into baoctl.
 
 use crate::model::{
-    blue_green_run::Until, record::RunRecord, version::Version, version_data::VersionData,
+    blue_green_run::Until, one_way_limit::OneWayLimit, record::RunRecord, version::Version,
+    version_data::VersionData, waiver::Waiver,
 };
 
 /// The maximum number of advisories that a message lists by name. Above this, it gives only the
@@ -32,6 +33,12 @@ pub(crate) fn is_reversible(data: &VersionData, from: &Version, to: &Version) ->
     from.without_vendor_suffix() <= to.without_vendor_suffix()
         && !data.is_irreversible(from, to)
         && !may_be_one_way(data, from, to)
+}
+
+/// The waiver that `--accept-one-way=VERSION` gives this run. It accepts no other irreversible change.
+pub(crate) fn consent(limit: Option<OneWayLimit>, run: &RunRecord) -> Option<Waiver> {
+    let to = &run.target.version;
+    (limit?.covers(to) && is_one_way(&run.from, to)).then_some(Waiver::AcceptOneWay)
 }
 
 /// The known releases that a cluster on `from` can upgrade to, newest first.

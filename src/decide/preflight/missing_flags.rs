@@ -1,4 +1,4 @@
-//! A command that lacks the flags for a restart leaves a new configuration unapplied, and succeeds.
+//! Which findings ask only for a flag, and what a command does that lacks it.
 
 use crate::model::{
     check_id,
@@ -22,4 +22,41 @@ pub(crate) fn warn_about_flags(findings: &mut [Finding], has_credential: bool) {
             finding.verdict = Verdict::Warn;
         }
     }
+}
+
+/// Whether a finding asks only for consent to a restart.
+fn needs_consent(finding: &Finding) -> bool {
+    let flags = ["--accept-one-way", "--allow-downtime", "--wait-for-unseal"];
+    finding
+        .missing_flags
+        .iter()
+        .any(|it| flags.iter().any(|flag| it.starts_with(flag)))
+}
+
+/// Whether an irreversible upgrade would start if the user consented to it and to its restarts.
+pub(crate) fn lacks_only_consent(findings: &[Finding]) -> bool {
+    let mut causes = reported(findings)
+        .into_iter()
+        .map(|it| it.0)
+        .filter(|it| it.verdict.stops())
+        .peekable();
+    causes.peek().is_some() && causes.all(needs_consent)
+}
+
+/// The findings of a restart that is not due, which would also stop the next change.
+pub(crate) fn against_next_change(findings: &[Finding], has_raft: bool) -> Vec<Finding> {
+    let counts = |it: &&Finding| {
+        it.verdict.stops()
+            && !needs_consent(it)
+            // A drain ends by itself, and only some changes need a snapshot.
+            && it.id != check_id::WORKLOAD_NODE_DRAIN
+            && !it.missing_flags.iter().any(|it| it.starts_with("--snapshot"))
+            && (has_raft || it.id != check_id::WORKLOAD_STORAGE)
+    };
+    reported(findings)
+        .into_iter()
+        .map(|it| it.0)
+        .filter(counts)
+        .cloned()
+        .collect()
 }

@@ -72,6 +72,7 @@ use crate::model::{
     intent::Intent,
     login_failure::LoginFailure,
     next_step::NextStep,
+    one_way_limit::OneWayLimit,
     pending_spec::PendingSpec,
     record::RunRecord,
     record_supplement::RecordSupplement,
@@ -136,6 +137,7 @@ pub(crate) struct Supplement {
     pub(crate) trial: TrialMode,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
+    pub(crate) one_way_limit: Option<OneWayLimit>,
     pub(crate) subject: Subject,
     pub(crate) restart: Restart,
     /// What is wrong with the file of the run's snapshot on this machine.

@@ -8,10 +8,12 @@ use crate::{
     model::{
         assessment::ProblemId,
         check_id,
+        command::Command,
         evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
         names::{PodName, Pool},
+        next_step::NextStep,
         node::NodeView,
         remark,
         run_kind::TargetSource,
@@ -125,10 +127,23 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             ID,
             "auto-unseal is not configured, so a restarted server stays sealed",
         )
-        .remedy(
-            "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders \
-             ready",
-        )
+        .steps(if preflight.invoker.asked {
+            vec![NextStep::note(
+                "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders \
+                 ready",
+            )]
+        } else {
+            // In a job that no person watches, that flag would leave a server sealed.
+            vec![
+                NextStep::run(
+                    "With the unseal key holders present, run this on a terminal",
+                    Command::guided_upgrade(&preflight.intent.cluster),
+                ),
+                NextStep::note(
+                    "Only if an unsealer enters the keys for you, pass --wait-for-unseal instead",
+                ),
+            ]
+        })
         .needs("--wait-for-unseal"),
         None => Finding::unknown(
             ID,

@@ -107,7 +107,7 @@ pub(super) fn conclude(
     pending: &Pending,
     mut finding: Finding,
 ) -> Finding {
-    let needs = |flag: &str| finding.missing_flags.iter().any(|it| it == flag);
+    let needs = |flag: &str| finding.missing_flags.iter().any(|it| it.starts_with(flag));
     if matches!(supplement.restart, Restart::ByScaling | Restart::ByUser)
         && (needs("--allow-downtime") || needs("--wait-for-unseal"))
     {

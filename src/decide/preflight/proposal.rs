@@ -264,6 +264,8 @@ fn answer(
         .filter(|it| it.verdict == Verdict::Skipped && !only_cures);
     let mut flags: Vec<&str> = waived
         .flat_map(|it| &it.missing_flags)
+        // The answer already says that the keys are needed, and no pipeline has those.
+        .filter(|it| *it != "--wait-for-unseal")
         .map(|it| {
             if it.starts_with("--snapshot") {
                 "--snapshot DIRECTORY"

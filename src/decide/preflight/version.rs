@@ -22,6 +22,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         next_step::NextStep,
+        one_way_limit::OneWayLimit,
         record_supplement::RecordSupplement,
         remark,
         run_kind::TargetSource,
@@ -86,7 +87,7 @@ pub(super) fn check(
     };
     let based_on_data = [
         bad_pair,
-        one_way(preflight, data),
+        one_way(preflight, data, supplement.one_way_limit),
         seal,
         storage(preflight, data),
         plugins,
@@ -303,7 +304,18 @@ fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Opt
     )
 }
 
-fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
+/// Fails for an upgrade past the value of `--accept-one-way`.
+fn beyond_limit(what: &str, limit: OneWayLimit, to: &Version) -> Finding {
+    let flag = format!("--accept-one-way={}", OneWayLimit::of(to));
+    Finding::fail(
+        check_id::VERSION_ONE_WAY_PAIR,
+        format!("{what}; you have accepted only upgrades up to {limit}"),
+    )
+    .remedy(format!("To accept it, pass {flag}"))
+    .needs(&flag)
+}
+
+fn one_way(preflight: &Preflight<'_>, data: &VersionData, limit: Option<OneWayLimit>) -> Finding {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
     if let Some(finding) = added_irreversible_step(preflight, data) {
@@ -320,6 +332,17 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
             } else {
                 format!("baoctl knows nothing about {newer}, so a rollback from it is untested")
             };
+            if let Some(limit) = limit
+                && !limit.covers(to)
+                && may_be_one_way(data, from, to)
+                && preflight
+                    .survey
+                    .observed
+                    .recorded_run()
+                    .is_none_or(|it| it.target.version != *to)
+            {
+                return beyond_limit(&message, limit, to);
+            }
             return Finding::warn(ID, message).remedy(format!(
                 "Read the release notes of {newer}, and pass --snapshot FILE"
             ));
@@ -358,6 +381,8 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
             ID,
             format!("{what}; baoctl asks you to confirm this separately"),
         )
+    } else if let Some(limit) = limit {
+        beyond_limit(&what, limit, to)
     } else {
         Finding::fail(ID, what)
             .remedy(

@@ -19,6 +19,7 @@ mod set_image;
 pub(crate) mod take_over;
 mod target_image;
 mod template;
+pub(crate) mod unattended;
 mod unfinished;
 
 pub use self::{

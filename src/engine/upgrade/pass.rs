@@ -248,6 +248,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let stopped = self.stopped(run_state, ownership, inspectors, StopReason::AtTheDoor);
         let stopped = stopped.await;
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
+        run_state.supplement.borrow_mut().has_stopped_early = true;
         let record = Box::new(RunRecord {
             until_no_return: false,
             ..self.run.clone()

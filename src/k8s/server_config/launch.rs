@@ -211,6 +211,10 @@ impl Launch<'_> {
             Some(Ok(None)) => found.lacks(Gap::Unreadable(format!("{source} does not exist"))),
             Some(Ok(Some(contents))) => {
                 let is_chart = matches!(source, Source::ConfigMap(name) if name == self.config_map);
+                found.details.written_at = found.details.written_at.max(contents.changed);
+                if is_chart {
+                    found.details.chart.clone_from(&contents.chart);
+                }
                 let compared = if is_chart { self.compared } else { None };
                 if self.started.is_none() || contents.changed <= self.started.max(compared) {
                     found.details.is_assumed |= self.started.is_some() && !contents.is_dated;

@@ -246,6 +246,7 @@ fn with_proposed(mut sources: Sources, proposed: Option<&RenderedObjects>) -> So
             data,
             changed: None,
             is_dated: true,
+            chart: None,
         };
         sources.insert(source, Ok(Some(contents)));
     }

@@ -14,7 +14,7 @@ use crate::{
         client::{errors::clean, wire},
         names::{core_path, is_name},
     },
-    model::server_config::Gap,
+    model::{chart::CHART_LABEL, server_config::Gap},
     ports::{Clock, PortError},
 };
 
@@ -42,6 +42,8 @@ pub(in crate::k8s) struct Contents {
     pub(in crate::k8s) changed: Option<Timestamp>,
     /// Whether the API server has recorded that time. Otherwise, `changed` is only the creation.
     pub(in crate::k8s) is_dated: bool,
+    /// The name and version of the chart that has rendered the object.
+    pub(in crate::k8s) chart: Option<String>,
 }
 
 /// The result of reading each source: `None` if it does not exist.
@@ -73,6 +75,7 @@ impl<C: Clock + 'static> Kube<C> {
                 changed: data_changed(&metadata)
                     .max(metadata.creation_timestamp.as_ref().map(|it| it.0)),
                 is_dated: data_changed(&metadata).is_some(),
+                chart: metadata.labels.and_then(|mut it| it.remove(CHART_LABEL)),
             })),
             Err(PortError::Forbidden(_)) => {
                 Err(Gap::Inaccessible(format!("you cannot get {what}")))

@@ -24,6 +24,7 @@ fn stored(source: Source, data: &[(&str, &str)]) -> (Source, Result<Option<Conte
         data: data.collect(),
         changed: at(100),
         is_dated: true,
+        chart: None,
     };
     (source, Ok(Some(contents)))
 }

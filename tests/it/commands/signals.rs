@@ -94,7 +94,10 @@ fn the_first_signal_cancels_a_stalled_snapshot_download() {
     );
     let (code, text) = ended_by("TERM", under_way("", &flags, "hangs for"));
     assert_eq!(code, Some(143), "{text}");
-    assert!(text.contains("stopped at a safe point"), "{text}");
+    assert!(
+        text.contains("stopped while a server needs attention"),
+        "{text}"
+    );
     assert!(!snapshot.exists(), "half a file was left");
     fs::remove_file(scenario).expect("the file is there");
 }

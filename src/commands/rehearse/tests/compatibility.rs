@@ -192,6 +192,9 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             failed_mounts,
             uses_step_down_job,
             restarts_for_config,
+            // No release has stored these yet.
+            has_stopped_early: _,
+            config_written_at: _,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),

@@ -14,7 +14,7 @@ use crate::{
     sim::{executor::Ended, kubernetes::Kind},
 };
 
-fn set_tag(cluster: &Cluster, tag: &str) -> String {
+pub(super) fn set_tag(cluster: &Cluster, tag: &str) -> String {
     let mut spec = object(cluster, Kind::StatefulSet, "prod")["spec"]["template"]["spec"].take();
     let (repository, _) = spec["containers"][0]["image"]
         .as_str()

@@ -23,7 +23,7 @@ const FILE: &str = "extraconfig-from-values.hcl";
 const DEBUG: &str = "log_level = \"debug\"";
 const CHECK: &str = "--only config --only version --only workload --only chart";
 
-fn installed(replicas: u32, rest: &str) -> Cluster {
+pub(super) fn installed(replicas: u32, rest: &str) -> Cluster {
     let cluster = Cluster::new(&format!(
         "name: everyday\nto: 2.6.2\ncluster: {{ strategy: chart, replicas: {replicas}, leader: 0 \
          }}\n{rest}"

@@ -29,4 +29,5 @@ mod shown_status;
 mod stale_image;
 mod stuck_waits;
 mod take_over;
+mod unattended;
 mod verify;

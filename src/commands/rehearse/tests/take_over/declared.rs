@@ -212,8 +212,7 @@ fn set_template_image(cluster: &Cluster, image: &str) {
 #[test]
 fn the_chart_hook_replaces_a_broken_pod_after_a_commit_corrects_or_reverts_the_image() {
     on_a_thread(|| {
-        let example = include_str!("../../../../../examples/pipelines/argo-cd-chart.yaml");
-        let upgrade = upgrade_command(example);
+        let upgrade = "baoctl upgrade rolling prod -n vault --unattended".to_owned();
         for image in [format!("mirror.example/openbao:{NEW}"), image(OLD)] {
             let mut cluster = cluster("strategy: chart", Some("imageMissing"));
             assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());

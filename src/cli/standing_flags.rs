@@ -1,0 +1,74 @@
+//! The flags that can stay in a pipeline or in Git: `--unattended`, and the value of `--accept-one-way`.
+
+use clap::{Arg, ArgAction, ArgMatches, Args};
+
+use crate::model::one_way_limit::OneWayLimit;
+
+const UNATTENDED: &str = "unattended";
+/// The value that clap gives a switch.
+pub(super) const SWITCHED_ON: &str = "true";
+
+/// This defines no flag itself, because the types that do cannot gain fields.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct StandingFlags {
+    pub(crate) is_unattended: bool,
+    pub(crate) one_way_limit: Option<OneWayLimit>,
+}
+
+pub(super) fn unattended_flag() -> Arg {
+    let help = "Run without a person, also on a timer. Implies --yes";
+    let details = "Exit code 0 then means that the servers run what is declared, and that the \
+                   next change can be applied. A halted run stays halted until the template or \
+                   the configuration changes.";
+    Arg::new(UNATTENDED)
+        .long(UNATTENDED)
+        .action(ArgAction::SetTrue)
+        .help_heading(None)
+        .help(help)
+        .long_help(format!("{help}\n\n{details}"))
+        .conflicts_with_all(["restart", "take_over", "until_point_of_no_return"])
+}
+
+/// Parses `--accept-one-way`. With a version, it is no general consent.
+pub(super) fn is_general_consent(text: &str) -> Result<bool, String> {
+    match text {
+        SWITCHED_ON => Ok(true),
+        "false" => Ok(false),
+        version => version.parse::<OneWayLimit>().map(|_| false),
+    }
+}
+
+impl StandingFlags {
+    /// Reads the flags from the matches of a command or of the whole command line.
+    pub(super) fn of(mut matches: &ArgMatches) -> Self {
+        while let Some((_, inner)) = matches.subcommand() {
+            matches = inner;
+        }
+        let values = matches.try_get_raw("accept_one_way").ok().flatten();
+        Self {
+            is_unattended: matches.try_get_one::<bool>(UNATTENDED).ok().flatten() == Some(&true),
+            one_way_limit: values.and_then(|mut it| it.next()?.to_str()?.parse().ok()),
+        }
+    }
+}
+
+impl clap::FromArgMatches for StandingFlags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self::of(matches))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::of(matches);
+        Ok(())
+    }
+}
+
+impl Args for StandingFlags {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        command
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        command
+    }
+}

@@ -1,0 +1,330 @@
+//! `upgrade rolling --unattended` on a timer, with the printed Role.
+
+use std::{fs, time::Duration};
+
+use serde_json::json;
+
+use super::{
+    cluster::{Cluster, DONE, KILLED, REFUSED},
+    cure::set_tag,
+    everyday::{UPGRADE, append, object, pipeline, restarts, with_role},
+};
+use crate::{
+    cli::trial::TrialArgs,
+    model::{assessment::ProblemId, exit_code::ExitCode, rights::Purpose},
+    sim::{executor::Ended, kubernetes::Kind, repair::Scratch},
+    ui::document::ErrorBody,
+};
+
+const TIMER: &str = "baoctl upgrade rolling prod -n vault --unattended";
+const DEBUG: &str = "log_level = \"debug\"";
+const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
+const LEFT_ALONE: Ended<ExitCode> = Ended::With(ExitCode::Paused);
+
+fn commit_tag(cluster: &Cluster, tag: &str) -> String {
+    let image = set_tag(cluster, tag);
+    cluster.wait(Duration::from_secs(2));
+    image
+}
+
+/// Runs a command that must end with this code and restart nothing, and returns its error.
+#[track_caller]
+fn fails(cluster: &mut Cluster, line: &str, code: Ended<ExitCode>) -> ErrorBody {
+    let before = cluster.uids();
+    assert_eq!(cluster.paste(line), code, "{}", cluster.report());
+    assert_eq!(cluster.replaced_since(&before), 0);
+    cluster
+        .refusal
+        .clone()
+        .or_else(|| cluster.result().error)
+        .expect("an error")
+}
+
+fn printed(error: &ErrorBody) -> Vec<String> {
+    let commands = error.next_steps.iter().filter_map(|it| it.command.as_ref());
+    commands.map(ToString::to_string).collect()
+}
+
+fn files(directory: &Scratch) -> usize {
+    directory.0.read_dir().expect("the directory").count()
+}
+
+#[test]
+fn an_idle_cluster_needs_no_consent_and_gets_no_snapshot() {
+    for replicas in [1, 2, 3] {
+        let (mut cluster, directory) = (pipeline(replicas, ""), Scratch::new());
+        let line = format!("{TIMER} --snapshot {}", directory.0.display());
+        assert_eq!((restarts(&mut cluster, &line), files(&directory)), (0, 0));
+        assert_eq!(cluster.result().warnings, [""; 0]);
+    }
+}
+
+#[test]
+fn an_idle_command_fails_for_what_the_next_change_needs() {
+    let mut cluster = pipeline(1, "");
+    let error = fails(
+        &mut cluster,
+        &format!("{TIMER} --snapshot /nonexistent/"),
+        REFUSED,
+    );
+    assert!(error.message.contains("/nonexistent"), "{error:?}");
+
+    let mut reader = with_role(
+        super::everyday::installed(3, ""),
+        Purpose::Status,
+        TrialArgs::default(),
+    );
+    assert_eq!(restarts(&mut reader, UPGRADE), 0);
+    assert!(
+        fails(&mut reader, TIMER, REFUSED)
+            .message
+            .contains("kube.permissions")
+    );
+}
+
+#[test]
+fn an_unapplied_configuration_fails_and_its_complete_command_applies_it() {
+    let mut cluster = pipeline(1, "");
+    append(&cluster, DEBUG);
+    let error = fails(&mut cluster, TIMER, REFUSED);
+    assert!(
+        error
+            .hint
+            .as_ref()
+            .is_some_and(|it| it.contains("already applied")),
+        "{error:?}"
+    );
+    assert_eq!(
+        printed(&error),
+        [format!("{UPGRADE} --allow-downtime --unattended")]
+    );
+    assert_eq!(restarts(&mut cluster, &printed(&error)[0]), 1);
+    assert_eq!(restarts(&mut cluster, TIMER), 0);
+}
+
+#[test]
+fn a_configuration_that_the_role_cannot_compare_fails() {
+    let mut cluster = with_role(
+        super::everyday::installed(3, ""),
+        Purpose::Rolling,
+        TrialArgs::Waived,
+    );
+    append(&cluster, DEBUG);
+    let error = fails(&mut cluster, TIMER, REFUSED);
+    assert!(
+        printed(&error).contains(&"baoctl rbac prod -n vault".to_owned()),
+        "{error:?}"
+    );
+}
+
+#[test]
+fn a_commit_during_the_run_is_no_success() {
+    let mut cluster = pipeline(1, "");
+    append(&cluster, DEBUG);
+    let (old, mut map) = (
+        cluster.uids(),
+        object(&cluster, Kind::ConfigMap, "prod-config")["data"].take(),
+    );
+    for text in map.as_object_mut().expect("files").values_mut() {
+        *text = json!(format!(
+            "{}\ncache_size = 1\n",
+            text.as_str().expect("text")
+        ));
+    }
+    cluster.meanwhile = Some(Box::new(move |world| {
+        let is_replaced = world
+            .kubernetes
+            .pods()
+            .iter()
+            .any(|it| it.ready && !old.contains(&it.uid));
+        let (key, now) = (
+            crate::sim::kubernetes::Key::new(Kind::ConfigMap, "vault", "prod-config"),
+            world.now(),
+        );
+        is_replaced
+            && world
+                .kubernetes
+                .edit(&key, json!({ "data": map }), "helm", now)
+    }));
+    let line = format!("{TIMER} --allow-downtime");
+    assert_eq!(cluster.paste(&line), HALTED, "{}", cluster.report());
+    assert_eq!(restarts(&mut cluster, &line), 1);
+}
+
+#[test]
+fn a_pod_that_only_starts_gets_no_run() {
+    let (mut cluster, directory) = (pipeline(3, ""), Scratch::new());
+    let now = cluster.world.lock().now();
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .delete_pod("vault", "prod-2", false, now);
+    let line = format!("{TIMER} --snapshot {}", directory.0.display());
+    assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+    assert_eq!((cluster.result().run, files(&directory)), (None, 0));
+}
+
+fn halted() -> (Cluster, String) {
+    let mut cluster = pipeline(3, "");
+    let image = commit_tag(&cluster, "2.6.3");
+    cluster.world.lock().kubernetes.faults().crashing = [(image, 1)].into();
+    assert_eq!(cluster.paste(TIMER), HALTED, "{}", cluster.report());
+    cluster.wait(Duration::from_secs(60));
+    let record = cluster.record();
+    let error = fails(&mut cluster, TIMER, HALTED);
+    assert!(
+        error.message.contains("stays halted, CrashLoop"),
+        "{error:?}"
+    );
+    assert_eq!(cluster.record(), record);
+    (cluster, printed(&error).remove(0))
+}
+
+#[test]
+fn a_halt_stays_until_the_template_changes() {
+    let mut cluster = halted().0;
+    commit_tag(&cluster, "2.6.2");
+    assert_eq!(restarts(&mut cluster, TIMER), 1);
+}
+
+#[test]
+#[ignore = "long"]
+fn a_new_configuration_gets_one_more_attempt() {
+    let mut cluster = halted().0;
+    append(&cluster, DEBUG);
+    assert_eq!(cluster.paste(TIMER), HALTED);
+    assert!(cluster.refusal.is_none(), "{}", cluster.report());
+    assert!(
+        fails(&mut cluster, TIMER, HALTED)
+            .message
+            .contains("stays halted")
+    );
+}
+
+#[test]
+#[ignore = "long"]
+fn a_halt_ends_once_a_person_has_resumed() {
+    let (mut cluster, resume) = halted();
+    cluster.world.lock().kubernetes.faults().crashing.clear();
+    cluster.terminate_after = Some(Duration::from_secs(10));
+    assert_eq!(
+        cluster.paste(&resume),
+        Ended::With(ExitCode::Terminated),
+        "{}",
+        cluster.report()
+    );
+    cluster.terminate_after = None;
+    cluster.wait(Duration::from_secs(300));
+    restarts(&mut cluster, TIMER);
+    assert_eq!(cluster.record(), None);
+}
+
+#[test]
+fn a_killed_run_continues() {
+    let mut cluster = pipeline(
+        3,
+        "faults: [{ when: { event: podReady }, what: { crash: {} } }]",
+    );
+    append(&cluster, DEBUG);
+    assert_eq!(cluster.paste(TIMER), KILLED);
+    assert_eq!(restarts(&mut cluster, TIMER), 2);
+}
+
+#[test]
+fn a_pause_stays_until_its_printed_command_ends_it() {
+    let mut cluster = pipeline(1, "");
+    cluster.request_pause();
+    append(&cluster, DEBUG);
+    let line = format!("{TIMER} --allow-downtime");
+    let error = fails(&mut cluster, &line, LEFT_ALONE);
+    assert_eq!(restarts(&mut cluster, &printed(&error)[0]), 0);
+    assert_eq!(restarts(&mut cluster, &line), 1);
+}
+
+#[test]
+fn the_hold_of_a_pipeline_ends() {
+    let mut cluster = pipeline(3, "");
+    cluster.world.lock().use_rolling_update(None);
+    cluster.wait(Duration::from_secs(5));
+    cluster.request_pause();
+    assert_eq!(restarts(&mut cluster, TIMER), 0);
+    assert_eq!(cluster.discovered().pause_requested, None);
+}
+
+#[test]
+fn a_run_that_a_person_has_stopped_before_its_irreversible_step_stays_there() {
+    let mut cluster = pipeline(3, "");
+    commit_tag(&cluster, "2.7.2");
+    let consent = "--accept-one-way=2.7 --allow-no-snapshot";
+    assert_eq!(
+        cluster.paste(&format!("{UPGRADE} {consent} --until-point-of-no-return")),
+        LEFT_ALONE
+    );
+    let error = fails(&mut cluster, &format!("{TIMER} {consent}"), LEFT_ALONE);
+    assert_eq!(restarts(&mut cluster, &printed(&error)[0]), 1);
+}
+
+#[test]
+fn half_of_a_release_is_not_rolled_out() {
+    let mut cluster = pipeline(3, "");
+    let label = json!({ "metadata": { "labels": { "helm.sh/chart": "openbao-0.30.0" } } });
+    append(&cluster, DEBUG);
+    cluster.edit(Kind::ConfigMap, "prod-config", label.clone());
+    assert!(
+        fails(&mut cluster, TIMER, REFUSED)
+            .message
+            .contains("only a part of the release")
+    );
+    cluster.edit(
+        Kind::StatefulSet,
+        "prod",
+        json!({ "spec": { "template": label } }),
+    );
+    assert_eq!(restarts(&mut cluster, TIMER), 3);
+}
+
+#[test]
+fn an_upgrade_beyond_the_limit_gets_one_snapshot_and_waits_for_consent() {
+    let (mut cluster, directory) = (pipeline(1, ""), Scratch::new());
+    commit_tag(&cluster, "2.7.2");
+    let assessment = cluster.status_report(&mut None).assessment;
+    assert!(assessment.problem(ProblemId::PendingIrreversible).is_some());
+    let line = format!(
+        "{TIMER} --allow-downtime --accept-one-way=2.6 --snapshot {}",
+        directory.0.display()
+    );
+    fails(&mut cluster, &line, REFUSED);
+    let error = fails(&mut cluster, &line, REFUSED);
+    assert_eq!(files(&directory), 1, "{error:?}");
+    assert!(
+        error
+            .hint
+            .as_ref()
+            .is_some_and(|it| it.contains("restarts starts 2.7.2")),
+        "{error:?}"
+    );
+    let saved = directory
+        .0
+        .read_dir()
+        .expect("the directory")
+        .flatten()
+        .next()
+        .expect("a file");
+    assert!(fs::metadata(saved.path()).expect("its size").len() > 0);
+    assert_eq!(restarts(&mut cluster, &printed(&error)[0]), 1);
+}
+
+#[test]
+fn the_limit_also_refuses_an_unknown_minor_version() {
+    let mut cluster = pipeline(3, "");
+    commit_tag(&cluster, "2.7.2");
+    let line = format!("{TIMER} --accept-one-way=2.7 --allow-no-snapshot");
+    assert_eq!(restarts(&mut cluster, &line), 3);
+    commit_tag(&cluster, "2.99.0");
+    assert!(
+        fails(&mut cluster, &line, REFUSED)
+            .message
+            .contains("only upgrades up to 2.7")
+    );
+}

@@ -1,0 +1,233 @@
+//! What `--unattended` leaves alone, and what it requires before it reports success.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{Beginning, Refusal, RunChoice, pending::Selection};
+use crate::{
+    decide::{
+        diagnosis::another_target,
+        facts::{
+            cure, members,
+            pending::{print_role, restart_anyway},
+            unseal,
+        },
+        safety::irreversible,
+    },
+    model::{
+        chart::CHART_LABEL,
+        command::Command,
+        halt::HaltReason,
+        next_step::NextStep,
+        observation::Observation,
+        pending_change::{Doubt, Pending},
+        record_supplement::{LastHalt, RecordSupplement},
+        sanitize::sanitized,
+        server_config::Server,
+        server_details::{ServerDetails, config_written_at},
+        workload::{ContainerState, Pod},
+    },
+};
+
+/// How long a pod may take to become a Ready voter before its state counts as a problem.
+pub(crate) const SETTLES: SignedDuration = SignedDuration::from_secs(180);
+/// A process releases the Lease within this time after it has recorded its halt.
+const RELEASES: SignedDuration = SignedDuration::from_secs(30);
+
+/// Whether pods are starting or stopping, for example after a scaling or a drain, and none needs help.
+pub(crate) fn is_settling(observed: &Observation) -> bool {
+    let (Some(set), None) = (observed.voters.known(), observed.recorded_run()) else {
+        return false;
+    };
+    let needs_help = |pod: &Pod| {
+        let health = observed
+            .node(&pod.pod.name)
+            .and_then(|it| it.health.known());
+        cure::is_down(pod, observed)
+            || health.is_some_and(|it| it.initialized && it.sealed && it.keys.is_some())
+    };
+    let is_joining = |pod: &Pod| {
+        let since = match pod.container {
+            ContainerState::Running { since } => since,
+            _ => pod.created,
+        };
+        let peer = observed
+            .membership
+            .known()
+            .and_then(|it| it.peer(&pod.pod.name));
+        let lacks_vote =
+            peer.is_some_and(|it| !it.voter) && !members::is_spare(&pod.pod.name, observed);
+        (!pod.ready || lacks_vote)
+            && since.is_some_and(|it| observed.at.duration_since(it) < SETTLES)
+    };
+    !set.pods.iter().any(needs_help)
+        && (set.pods.len() != set.replicas as usize
+            || set.pods.iter().any(|it| it.terminating || is_joining(it)))
+}
+
+/// The work of a person, which only that person continues.
+pub(crate) fn work_of_a_person(
+    beginning: &Beginning<'_>,
+    stored: &RecordSupplement,
+    ends_pause: bool,
+    waits_for_unseal: bool,
+) -> Option<Refusal> {
+    let (cluster, set) = (beginning.cluster, beginning.observed.voters.known());
+    let leave = |why: String| {
+        Refusal::new(format!(
+            "{why}, so baoctl has left {} alone",
+            cluster.reference
+        ))
+    };
+    // A pipeline pauses only to keep Kubernetes or the operator from replacing the pods.
+    let is_for_pipelines =
+        !cluster.platform().has_user_template() || set.is_some_and(|it| it.partition().is_some());
+    if let Some(pause) = &cluster.pause_requested
+        && !ends_pause
+        && !(is_for_pipelines && pause.by == beginning.user)
+    {
+        let resume = Command::baoctl("resume", &cluster.reference).arg("--end-pause");
+        return Some(
+            leave(format!("the cluster was paused by {pause}")).run("To end the pause", resume),
+        );
+    }
+    if set.is_some_and(|it| it.replicas == 0) && !cluster.has_unfinished_repair() {
+        return Some(leave("the StatefulSet is scaled to zero".to_owned()));
+    }
+    let run = beginning.observed.recorded_run()?;
+    // A revert of the template is the decision that such a run waits for.
+    let is_reverted = run.kind().is_on_chart() && set.is_some_and(|it| it.image == run.from_image);
+    let why = if (run.until_no_return || stored.has_stopped_early)
+        && irreversible::is_ahead(run, beginning.observed)
+        && !is_reverted
+    {
+        "stops before its irreversible step"
+    } else if unseal::is_manual(run) && !waits_for_unseal {
+        "needs the unseal key holders"
+    } else {
+        return None;
+    };
+    let refusal = leave(format!("the unfinished run of {} {why}", run.user));
+    Some(refusal.run(
+        "To continue that run",
+        run.resume_command(&cluster.reference),
+    ))
+}
+
+/// Refuses the run that has halted with what is still declared. Another attempt would break the same pod.
+///
+/// `released_at` is when the last process has released the Lease. A process that has resumed the run since
+/// the halt has either kept the Lease or released it later.
+pub(crate) fn kept_halt(
+    beginning: &Beginning<'_>,
+    halt: Option<&LastHalt>,
+    released_at: Option<Timestamp>,
+    servers: &[ServerDetails],
+) -> Option<Refusal> {
+    let (cluster, observed) = (beginning.cluster, beginning.observed);
+    let run = observed.recorded_run()?;
+    let (reason, message) = if cluster.platform().has_user_template() {
+        let halt = halt?;
+        let is_kept = released_at?.duration_since(halt.at) < RELEASES
+            && run.target.revision.as_ref() == Some(&observed.voters.known()?.update_revision)
+            && config_written_at(servers) <= halt.config_written_at.or(Some(halt.at));
+        is_kept.then_some((&halt.reason, &halt.message))?
+    } else {
+        let halt = cluster.status.condition("Degraded")?;
+        let is_kept = halt.status == "True"
+            && released_at.is_some()
+            && HaltReason::named(&halt.reason).is_some()
+            && another_target::corrected_spec(run, observed).is_none();
+        is_kept.then_some((&halt.reason, &halt.message))?
+    };
+    Some(
+        Refusal::new(format!("run {} stays halted, {reason}: {message}", run.id))
+            .hint("This command continues it once the template or the configuration changes")
+            .run(
+                "If you have fixed the cause in another way",
+                run.resume_command(&cluster.reference),
+            ),
+    )
+}
+
+/// Refuses a ConfigMap and a pod template from different versions of the chart.
+pub(crate) fn half_of_a_release(servers: &[Server], details: &[ServerDetails]) -> Option<Refusal> {
+    let template = servers.first()?.next_labels.get(CHART_LABEL)?;
+    let config = details
+        .first()?
+        .next
+        .chart
+        .as_ref()
+        .filter(|it| *it != template)?;
+    let [config, template] = [config, template].map(|it| sanitized(it, 63));
+    let why = format!(
+        "only a part of the release is applied: its ConfigMap is from {config}, and its pod \
+         template from {template}"
+    );
+    Some(Refusal::new(why).hint(
+        "No server was restarted. Find out why Helm, Flux or Argo CD has not applied the rest, \
+         for example because of an admission policy. Then apply the release again, or revert it",
+    ))
+}
+
+/// Whether a new run would replace no pod, and only wait for those that are not Ready.
+pub(crate) fn only_waits(selection: &Selection, observed: &Observation) -> bool {
+    matches!(selection, Selection::Chosen(RunChoice::Run { run, resumed: false })
+        if run.kind().is_on_chart() && run.restarts.is_empty() && run.template_image.is_none())
+        && observed
+            .voters
+            .known()
+            .is_some_and(|it| it.outdated().next().is_none())
+}
+
+/// Why the servers are not known to run what is declared.
+pub(crate) fn unapplied(
+    beginning: &Beginning<'_>,
+    pending: &Pending,
+    servers: &[ServerDetails],
+) -> Option<Refusal> {
+    let cluster = &beginning.cluster.reference;
+    let refusal = match pending.doubt() {
+        // Only the pod template determines a file that no object has.
+        Some(Doubt::Hidden(_)) if !servers.iter().any(|it| it.next.has_denied_source) => None,
+        Some(doubt @ Doubt::Overwritten(_)) => {
+            Some(Refusal::new(doubt.to_string()).steps([restart_anyway(cluster)]))
+        }
+        Some(doubt @ Doubt::Failed(_)) => Some(Refusal::new(doubt.to_string())),
+        Some(doubt) => Some(Refusal::new(doubt.to_string()).steps([print_role(cluster)])),
+        None => None,
+    };
+    let is_outdated = beginning.observed.user_managed().is_some()
+        && beginning
+            .observed
+            .voters
+            .known()
+            .is_none_or(|it| !it.is_observed() || it.outdated().next().is_some());
+    refusal.or_else(|| {
+        (is_outdated || pending.restarts() > 0).then(|| {
+            Refusal::new(format!(
+                "the template or the configuration of {cluster} has changed again"
+            ))
+            .hint("The next run of this command applies that change")
+        })
+    })
+}
+
+/// The remark for a cluster whose members do not match its replicas.
+pub(crate) fn scaling(observed: &Observation) -> Option<NextStep> {
+    let members = observed
+        .membership
+        .known()
+        .filter(|it| !it.assumed)?
+        .peers
+        .len();
+    let replicas = observed
+        .user_managed()
+        .and(observed.voters.known())?
+        .replicas as usize;
+    (members != replicas).then(|| {
+        NextStep::note(format!(
+            "The StatefulSet has {replicas} replicas, and Raft has {members} members. baoctl \
+             leaves a scaling to you"
+        ))
+    })
+}
