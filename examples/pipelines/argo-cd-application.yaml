@@ -1,5 +1,5 @@
-# The Argo CD Application for argo-cd-chart.yaml or argo-cd-operator.yaml. The directory
-# `openbao` contains the hooks from one of those files, and the chart or the OpenBaoCluster.
+# The Argo CD Application for argo-cd-operator.yaml. The directory
+# `openbao` contains the hooks from that file, and the OpenBaoCluster.
 # Do not put this file in that directory.
 #
 # Keep other workloads, hooks and sync waves out of this Application, because their health

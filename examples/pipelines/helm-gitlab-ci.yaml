@@ -12,8 +12,8 @@
 # - The File variable OPENBAO_CA, with the servers' CA certificate. If the servers have no
 #   TLS (the chart's default), replace --ca-cert with --allow-plain-http.
 #
-# Add --allow-downtime to the upgrade if you have one or two servers, and --wait-for-unseal
-# if you unseal them manually. The check needs neither.
+# Add --allow-downtime to the upgrade if you have one or two servers. With a Shamir seal, add
+# --wait-for-unseal only if an unsealer enters the keys. The check needs neither.
 #
 # Do not run baoctl as a chart hook or under `helm upgrade --rollback-on-failure`. If
 # the pods fail, Helm restores the old template while some pods are already upgraded.
@@ -48,8 +48,8 @@ upgrade:
   script:
     - helm repo add openbao https://openbao.github.io/openbao-helm
     - helm upgrade openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml
-    # An irreversible upgrade also requires --accept-one-way.
-    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --yes --timeout 2h --record upgrade.ndjson
+    # An irreversible upgrade also requires --accept-one-way=2.7, which can then stay.
+    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --unattended --timeout 2h --record upgrade.ndjson
   artifacts:
     when: always
     paths: [upgrade.ndjson]

@@ -17,6 +17,8 @@ use clap::CommandFactory as _;
 use clap_complete::Shell;
 use serde_json::Value;
 
+use crate::support::program::baoctl;
+
 fn path(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(name)
 }
@@ -144,6 +146,17 @@ fn rbac_example() -> Vec<u8> {
 #[test]
 fn the_rbac_example_matches_the_output_of_baoctl_rbac() {
     generated("examples/rbac.yaml", &rbac_example());
+}
+
+#[test]
+fn the_role_of_the_chart_matches_the_output_of_baoctl_rbac() {
+    let output = baoctl("rbac the-cluster -n vault --kind statefulset");
+    let role = String::from_utf8(output.stdout).expect("UTF-8");
+    let rules = &role[role.find("rules:").expect("a Role")..];
+    generated(
+        "examples/chart/rules.yaml",
+        rules.replace("the-cluster", "CLUSTER").as_bytes(),
+    );
 }
 
 #[test]

@@ -105,7 +105,9 @@ fn every_command_line_of_the_pipelines_is_accepted() {
     let mut files = files("examples/pipelines", "yaml");
     // These files run no command.
     files.retain(|file| {
-        !file.ends_with("argo-cd-application.yaml") && !file.ends_with("snapshot-claim.yaml")
+        !file.ends_with("argo-cd-application.yaml")
+            && !file.ends_with("snapshot-claim.yaml")
+            && !file.ends_with("snapshot-shell.yaml")
     });
     files.push(root().join("examples/job.yaml"));
     for file in files {
@@ -140,8 +142,6 @@ fn known<T: DeserializeOwned + Serialize>(manifest: &Value) -> Value {
 fn the_example_jobs_have_no_unknown_kubernetes_fields() {
     let files = [
         "job",
-        "pipelines/argo-cd-chart",
-        "pipelines/flux-chart",
         "pipelines/argo-cd-operator",
         "pipelines/flux-operator",
     ];

@@ -120,8 +120,6 @@ fn the_pipelines_override_the_entrypoint_shell_and_user_for_the_image() {
 #[test]
 fn each_pipeline_passes_the_flags_required_for_its_cluster_type() {
     for (name, required) in [
-        ("argo-cd-chart", "--ca-cert"),
-        ("flux-chart", "--ca-cert"),
         ("helm-gitlab-ci", "--ca-cert"),
         ("helm-gitlab-ci", "helm repo add"),
         ("argo-cd-operator", "--as-operator="),

@@ -22,9 +22,7 @@ fn jobs(name: &str) -> Vec<Value> {
 fn every_job_has_the_settings_that_restricted_pod_security_requires() {
     for name in [
         "job",
-        "pipelines/argo-cd-chart",
         "pipelines/argo-cd-operator",
-        "pipelines/flux-chart",
         "pipelines/flux-operator",
     ] {
         for job in jobs(name) {
@@ -51,15 +49,15 @@ fn every_job_has_the_settings_that_restricted_pod_security_requires() {
 /// Argo CD starts a later phase or wave only after the StatefulSet is healthy, which it never is
 /// while a broken pod waits for baoctl to replace it.
 #[test]
-fn the_argo_cd_chart_hook_runs_in_the_same_step_as_the_statefulset() {
-    let name = "pipelines/argo-cd-chart";
-    for job in jobs(name) {
-        assert_eq!(job["metadata"]["annotations"][HOOK], "Sync");
-    }
-    for manifest in manifests(name) {
-        let annotations = &manifest["metadata"]["annotations"];
-        assert_eq!(annotations.get("argocd.argoproj.io/sync-wave"), None);
-    }
+fn the_hook_of_the_chart_runs_in_the_same_step_as_the_statefulset() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/chart/templates");
+    let files = fs::read_dir(folder).expect("the templates").flatten();
+    let text: String = files.flat_map(|it| fs::read_to_string(it.path())).collect();
+    let steps = text
+        .lines()
+        .map(str::trim)
+        .filter(|it| it.starts_with(&format!("{HOOK}:")) || it.contains("sync-wave"));
+    assert_eq!(steps.collect::<Vec<_>>(), [format!("{HOOK}: Sync")]);
 }
 
 /// Within one wave, Argo CD creates a Job before it applies a custom resource.
@@ -103,12 +101,7 @@ fn gitlab_retries_only_runner_failures_and_safe_exit_codes() {
 #[test]
 fn the_gitops_jobs_work_in_a_directory_that_outlives_the_pod() {
     let claim = &manifests("pipelines/snapshot-claim")[0]["metadata"]["name"];
-    for name in [
-        "argo-cd-chart",
-        "argo-cd-operator",
-        "flux-chart",
-        "flux-operator",
-    ] {
+    for name in ["argo-cd-operator", "flux-operator"] {
         let job = jobs(&format!("pipelines/{name}")).pop().expect(name);
         let pod = &job["spec"]["template"]["spec"];
         let (container, volume) = (&pod["containers"][0], &pod["volumes"][0]);

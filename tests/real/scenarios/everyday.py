@@ -62,17 +62,20 @@ _HISTORY = (
     Commit("OnDelete", {"update_strategy": "OnDelete"}),
     Commit("another Raft path", {"raft_path": "/openbao/data/new"}, refusal="without its data"),
     Commit("the checksum annotation", {"config_annotation": True, "extra_config": _BASE}, restarts=True),
-    Commit("a minor version", {"image": image_of("2.7.2")}, restarts=True, flags=("--accept-one-way",)),
+    Commit("a minor version", {"image": image_of("2.7.2")}, restarts=True, flags=("--accept-one-way=2.7",)),
 )
 
 
 class Pipeline:
-    """The two jobs of the example, each with the credentials that its comments describe."""
+    """The two jobs of the example, each with the credentials that its comments describe.
 
-    def __init__(self, ctx: Context, cluster: ChartCluster) -> None:
+    By default, the step has `--yes` in place of `--unattended`, like a pipeline that was written for a release.
+    """
+
+    def __init__(self, ctx: Context, cluster: ChartCluster, consent: str = "--yes") -> None:
         self.ctx, self.cluster, self.snapshots = ctx, cluster, ctx.workdir / "snapshots"
         self.snapshots.mkdir()
-        text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ")
+        text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ").replace("--unattended", consent)
         self.trust = ["--ca-cert", str(ca_file(ctx, cluster))] if cluster.values.tls else ["--allow-plain-http"]
         text = text.replace('--ca-cert "$OPENBAO_CA"', shlex.join(self.trust)).replace(
             "$SNAPSHOTS", str(self.snapshots)
@@ -165,14 +168,14 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
     return run
 
 
-def new_pipeline(ctx: Context, **values: Any) -> Pipeline:
+def new_pipeline(ctx: Context, consent: str = "--yes", **values: Any) -> Pipeline:
     values = {"tls": True, "http_readiness": True, "chart_version": "0.28.6", "extra_config": _BASE, **values}
-    return Pipeline(ctx, installed(ctx, **values))
+    return Pipeline(ctx, installed(ctx, **values), consent)
 
 
 def history(ctx: Context, commits: Sequence[Commit], **values: Any) -> Entry:
     """Each commit restarts exactly the servers that it changes, and repeating the command changes nothing."""
-    pipeline = new_pipeline(ctx, **values)
+    pipeline = new_pipeline(ctx, "--unattended", **values)
     cluster = pipeline.cluster
     ctx.stack.ensure_images(*(it.values["image"] for it in commits if "image" in it.values))
     with KeyHolder(cluster) if cluster.values.shamir else contextlib.nullcontext():
@@ -224,7 +227,7 @@ def released_pipeline(ctx: Context) -> Entry:
 
 def scale_up(ctx: Context) -> Entry:
     """A commit that only adds servers passes both jobs, and restarts nothing."""
-    pipeline = new_pipeline(ctx, replicas=1, retry_join=(0,))
+    pipeline = new_pipeline(ctx, "--unattended", replicas=1, retry_join=(0,))
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     answer = pipeline.review(replace(cluster.values, replicas=3))
     check("restarts no server" in answer and "Fix " not in answer, answer)

@@ -29,6 +29,7 @@ def certificate(ctx: Context) -> Entry:
     mount_certificate(cluster, renewed)
     result = pipeline.upgrade().finish().result
     check("expires at" in str(result["warnings"]) and "tls_auto_reload" in str(result), str(result))
+    check("expires at" in pipeline.upgrade("--unattended").finish(3).result["error"]["message"], "a timer succeeds")
     (reload,) = printed(result, "is newer")
     pipeline.paste(shlex.join(reload))
     pipeline.paste(status)

@@ -220,6 +220,11 @@ def seal_key(ctx: Context) -> Entry:
     check("/seal/key has changed" in str(result["warnings"]), f"the step does not report the key: {result}")
     error = Baoctl(ctx, *result["nextSteps"][0]["command"]["args"], **pipeline.writer).finish(3).result["error"]
     check("cannot decrypt" in str(error), f"the printed trial reports {error}")
+    error = pipeline.upgrade("--unattended").finish(3).result["error"]
+    check("cannot decrypt" in str(error), f"a timer reports {error}")
+    mount(key)
+    pipeline.upgrade("--unattended").finish()
+    mount(secrets.token_hex(32))
 
     _restart(pipeline, "prod-0")
     until(lambda: "unseal-failing" in str(_status(pipeline)["problems"]), 90, "prod-0 cannot unseal")

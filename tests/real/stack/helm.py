@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import shutil
@@ -40,6 +41,9 @@ def prepare(directory: str | None) -> None:
     """Make scenarios install the chart in `directory`, or the imitation if it is None."""
     if directory is None:
         os.environ.pop(_CHART, None)
+        # Only the scenarios of baoctl's own chart need helm then.
+        with contextlib.suppress(StackError):
+            os.environ[_HELM] = str(_binary())
         return
     found = find_chart(directory)
     os.environ.update({_CHART: str(found), _HELM: str(_binary())})
@@ -53,7 +57,7 @@ def chart() -> Path | None:
 
 def run(kubeconfig: Path, workdir: Path, *arguments: str, stdin: str, cwd: Path | None = None) -> str:
     """Run helm without the caller's Helm settings and plugins, and return its output."""
-    command = [os.environ[_HELM], f"--kubeconfig={kubeconfig}", *arguments]
+    command = [os.environ.get(_HELM, "helm"), f"--kubeconfig={kubeconfig}", *arguments]
     environment = {"PATH": os.environ["PATH"], "HOME": str(workdir / "helm")}
     done = subprocess.run(
         command, input=stdin, cwd=cwd, env=environment, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS

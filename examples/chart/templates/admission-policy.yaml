@@ -1,0 +1,45 @@
+{{- if .Values.admissionPolicy }}
+{{- $name := printf "%s.%s" .Values.name .Release.Namespace }}
+{{- $max := semver .Values.maxVersion }}
+# baoctl can refuse an upgrade, but any pod that restarts gets the StatefulSet's image.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ quote $name }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [statefulsets]
+        resourceNames: [{{ quote .Values.cluster }}]
+        operations: [CREATE, UPDATE]
+  variables:
+    # The minor version of the new image, and then that of the old one. It is 0 if the tag shows none.
+    - name: versions
+      expression: >-
+        (oldObject == null ? [object] : [object, oldObject])
+        .map(set, set.spec.template.spec.containers.filter(it, it.name == 'openbao')[0].image)
+        .map(image, image.split('@')[0].find(':v?[0-9]+[.][0-9]+[^/]*$').findAll('[0-9]+'))
+        .map(numbers, size(numbers) < 2 ? 0 : int(numbers[0]) * 1000 + int(numbers[1]))
+  validations:
+    # A StatefulSet that is already beyond the limit can still be corrected or reverted.
+    - expression: >-
+        variables.versions[0] <= {{ add (mul $max.Major 1000) $max.Minor }} ||
+        size(variables.versions) == 2 && variables.versions[0] <= variables.versions[1]
+      message: >-
+        An upgrade beyond OpenBao {{ .Values.maxVersion }} can be irreversible. Revert this change, or accept it by
+        raising maxVersion in baoctl's chart. Then sync again in Argo CD, or run flux reconcile helmrelease --reset.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ quote $name }}
+spec:
+  policyName: {{ quote $name }}
+  validationActions: [Deny]
+{{- end }}

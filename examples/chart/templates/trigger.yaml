@@ -1,0 +1,28 @@
+{{- if eq .Values.trigger "argocd" }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ quote .Values.name }}
+  namespace: {{ quote .Release.Namespace }}
+  annotations:
+    # Argo CD creates this Job just after it has applied the StatefulSet. In another phase or wave, the
+    # sync would wait for healthy pods, and so block the commit that corrects them.
+    argocd.argoproj.io/hook: Sync
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
+spec:
+  {{- include "baoctl.job" . | nindent 2 }}
+{{- else }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ quote .Values.name }}
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  schedule: {{ quote .Values.schedule }}
+  concurrencyPolicy: Forbid
+  # A run that is delayed by an upgrade would count as older than that upgrade's success, and hide its own failure.
+  startingDeadlineSeconds: 20
+  jobTemplate:
+    spec:
+      {{- include "baoctl.job" . | nindent 6 }}
+{{- end }}

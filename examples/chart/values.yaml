@@ -1,0 +1,56 @@
+# Install this chart in the namespace of the OpenBao release. See docs/guides/gitops.md.
+
+# The name of the OpenBao StatefulSet.
+cluster: openbao
+# baoctl's image. Required.
+image: ""
+# The last minor version of OpenBao that you accept, such as "2.6". Required.
+# A later one can be irreversible, so raise this value yourself, and keep bots away from it.
+maxVersion: ""
+# What starts baoctl: `cronjob` for Flux and plain Helm, or `argocd` for a Sync hook.
+trigger: cronjob
+
+# The Secret with the CA of the servers' certificates. Without it, baoctl logs in over plain HTTP.
+ca:
+  secret: ""
+  key: ca.crt
+# The login in OpenBao.
+auth:
+  mount: kubernetes
+  role: baoctl
+# A cluster of one or two servers is down while a server restarts. If false, its changes wait for you.
+allowDowntime: true
+# Set this only if a program enters the unseal keys. Otherwise, a Shamir server is never restarted.
+hasUnsealer: false
+# Keeps an image beyond maxVersion out of the StatefulSet. It needs permission to create cluster-scoped objects.
+admissionPolicy: true
+# The ConfigMaps and Secrets of further -config files, which baoctl must be able to read.
+configSources:
+  configMaps: []
+  secrets: []
+
+schedule: "*/5 * * * *"
+# A run stops after this time, and the next one continues it.
+timeoutMinutes: 30
+# The claim for snapshots and for the recordings of upgrades. Uninstalling the chart keeps it.
+snapshots:
+  size: 2Gi
+  storageClass: ""
+# Further flags of `baoctl upgrade rolling`.
+extraArgs: []
+
+# The name of this chart's objects. Change it for a second cluster in the namespace.
+name: baoctl
+imagePullSecrets: []
+nodeSelector: {}
+tolerations: []
+podLabels: {}
+podAnnotations: {}
+# Set this to null on OpenShift, which assigns the user and the group.
+userId: 65532
+resources:
+  requests:
+    cpu: 50m
+    memory: 64Mi
+  limits:
+    memory: 256Mi

@@ -1,0 +1,290 @@
+"""baoctl's chart, set up with the manual's commands. Only exit codes and termination messages are read."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import re
+import subprocess
+import time
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from fixture.chart import ChartCluster
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack import baoctl_image, helm, images
+from stack.errors import StackError
+from stack.paths import REPOSITORY
+from stack.scenarios_run import Context
+
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
+from .chart import ca_file, token
+from .chart_case import FROM, TO, Entry, installed
+from .everyday import check_applied
+from .rest import pod_uids
+from .terminal import shell
+
+_CHART = REPOSITORY / "examples/chart"
+_MANUAL = (REPOSITORY / "docs/guides/gitops.md").read_text()
+_NEVER = "0 0 29 2 *"
+
+
+def _documented(word: str) -> str:
+    """Return the manual's block of commands that has this word."""
+    (block,) = (it for it in re.findall(r"```console\n(.*?)```", _MANUAL, re.DOTALL) if word in it)
+    return str(block)
+
+
+class Release:
+    """A release of baoctl's chart, and the shell of its user."""
+
+    def __init__(self, ctx: Context, **cluster: Any) -> None:
+        self.ctx, self.kubectl, self.runs = ctx, partial(ctx.stack.kubectl, "-n", NAMESPACE), itertools.count()
+        self.cluster: ChartCluster = installed(ctx, http_readiness=True, chart_version="0.29.2", **cluster)
+        ctx.stack.ensure_images(baoctl_image.REFERENCE, image_of("2.7.2"))
+        self.values: dict[str, Any] = {
+            "cluster": "prod",
+            "image": baoctl_image.REFERENCE,
+            "maxVersion": "2.6",
+            "schedule": _NEVER,
+            **({"ca": {"secret": "prod-tls"}} if self.cluster.values.tls else {}),
+        }
+        self.environment = shell(ctx)[1]
+        images.extract_bao(FROM, ctx.workdir / "bin/bao")
+
+    def __enter__(self) -> Release:
+        self.install()
+        # Kubernetes does not apply the pod's fsGroup to the stack's hostPath volumes.
+        claim = partial(self.cluster.object, "persistentvolumeclaims", "baoctl-snapshots")
+        volume = until(lambda: claim()["spec"].get("volumeName"), 30, "the claim is bound")
+        self.snapshots = Path(
+            self.ctx.stack.api("GET", f"/api/v1/persistentvolumes/{volume}")["spec"]["hostPath"]["path"]
+        )
+        self.snapshots.chmod(0o777)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.helm("uninstall", "baoctl")
+
+    def helm(self, *words: str, **values: Any) -> str:
+        stack = self.ctx.stack
+        return helm.run(
+            stack.kubeconfig, stack.workdir, *words, "-n", NAMESPACE, stdin=json.dumps({**self.values, **values})
+        )
+
+    def install(self, **values: Any) -> None:
+        self.values.update(values)
+        self.helm("upgrade", "--install", "baoctl", str(_CHART), "--values=-")
+
+    def paste(self, lines: str, expect: int = 0) -> str:
+        """Run commands on the user's own machine, and return what they print."""
+        values = self.cluster.values
+        environment = {
+            **self.environment,
+            **token(self.cluster),
+            "BAO_ADDR": f"{values.scheme}://{self.cluster.node(0).address}:8200",
+            "BAO_CACERT": str(ca_file(self.ctx, self.cluster)),
+            "BAO_TLS_SERVER_NAME": f"prod.{NAMESPACE}.svc",
+        }
+        done = subprocess.run(
+            ["bash", "-eo", "pipefail", "-c", lines],
+            cwd=self.ctx.workdir,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=300,
+        )
+        check(done.returncode == expect, f"`{lines}` exits {done.returncode}: {done.stdout[-3000:]}")
+        return done.stdout
+
+    def tick(self, expect: int = 0, *, says: str = "", restarts: int = 0) -> str:
+        """Run the CronJob once, or the hook as Argo CD would. Return the termination message."""
+        pods, name = set(pod_uids(self.cluster).values()), f"baoctl-run-{next(self.runs)}"
+        if self.values.get("trigger") == "argocd":
+            name = "baoctl"
+            self.kubectl("delete", "job", name, "--ignore-not-found", "--cascade=foreground")
+            self.kubectl(
+                "create",
+                "-f",
+                "-",
+                input=self.helm("template", "baoctl", str(_CHART), "-s", "templates/trigger.yaml", "--values=-"),
+            )
+        else:
+            self.kubectl("create", "job", name, "--from=cronjob/baoctl")
+
+        def ended() -> dict[str, Any] | None:
+            found = json.loads(self.kubectl("get", "pods", "-l", f"job-name={name}", "-o", "json").stdout)["items"]
+            states = (it["state"] for pod in found for it in pod["status"].get("containerStatuses", ()))
+            return next((it["terminated"] for it in states if "terminated" in it), None)
+
+        state = until(ended, 420, "baoctl exits", every=1)
+        log, message = self.kubectl("logs", f"job/{name}").stdout, str(state.get("message", ""))
+        with (self.ctx.workdir / "runs.log").open("a") as file:
+            file.write(
+                f"== {name}: exit code {state['exitCode']}, {state['startedAt']} to {state['finishedAt']}\n{log}"
+            )
+        check(
+            state["exitCode"] == expect and says in " ".join(message.split()), f"exit code {state['exitCode']}: {log}"
+        )
+        check(len(pods - set(pod_uids(self.cluster).values())) == restarts, f"expected {restarts} restarts: {log}")
+        commands = re.findall(r"^ +(baoctl .*)", message, re.MULTILINE)
+        check(not re.search("/snapshots|/ca/|--auth-role", str(commands)), f"a command needs the pod: {message}")
+        check(bool(commands) == bool(expect) and message.rstrip().endswith("".join(commands[-1:])), message)
+        return message
+
+    def saved(self) -> list[str]:
+        return sorted(it.name for it in self.snapshots.glob("*.snap"))
+
+
+def _is_denied(cluster: ChartCluster, image: str) -> bool:
+    patch = {"spec": {"template": {"spec": {"containers": [{"name": "openbao", "image": image}]}}}}
+    words = ("patch", "statefulset", "prod", "-n", NAMESPACE, "--dry-run=server", "-p", json.dumps(patch))
+    return "raising maxVersion" in cluster.stack.kubectl(*words, check=False).stderr
+
+
+def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
+    """A missing login fails at once. With it, a new patch release is applied, and a new minor version is denied."""
+    release = Release(ctx, **values)
+    cluster = release.cluster
+    with release:
+        if trigger != "cronjob":
+            release.values["trigger"] = trigger
+        release.tick(3, says="auth.login")
+        release.paste(_documented("bao auth enable"))
+        printed = Baoctl(ctx, "rbac", *ON, "--kind", "statefulset", output="json").finish().result["items"][0]
+        role = json.loads(release.kubectl("get", "role", "baoctl-prod", "-o", "json").stdout)
+        check(role["rules"] == printed["rules"], f"the chart's Role has {role['rules']}")
+        cluster.helm_upgrade(image_of(TO))
+        release.tick(restarts=cluster.values.replicas)
+        check_applied(cluster)
+        release.tick()
+        recordings = list(release.snapshots.glob("baoctl/runs/*"))
+        check(len(release.saved()) == len(recordings) == 1, f"the claim has {release.saved()} and {recordings}")
+        for image, is_denied in (
+            ("example.com/openbao:2.7.0", True),
+            ("example.com:5000/openbao:v3.0.0-ubi@sha256:" + "0" * 64, True),
+            ("10.1.2.3:5000/openbao:2.6.9", False),
+            ("example.com:9.9/openbao:latest", False),
+            ("example.com/openbao:2.5.0", False),
+        ):
+            check(_is_denied(cluster, image) == is_denied, f"the policy misjudges {image}")
+    return entry(FROM, TO, exit_code=0, replicas=cluster.values.replicas)
+
+
+def _wrong_access(release: Release) -> None:
+    release.tick(3, says="auth.login")
+    release.paste(_documented("bao auth enable"))
+    for values, says in (({"auth": {"role": "typo"}}, "typo"), ({"extraArgs": ["--ca-cert=/ca/none"]}, "/ca/none")):
+        before = dict(release.values)
+        release.install(**values)
+        release.tick(2 if "extraArgs" in values else 3, says=says)
+        release.values = before
+    release.install()
+    release.snapshots.chmod(0o755)
+    release.tick(3, says="/snapshots")
+    release.snapshots.chmod(0o777)
+    release.tick()
+
+
+def _bad_commit(release: Release) -> None:
+    cluster = release.cluster
+    cluster.helm_upgrade(log_format="text")
+    release.tick(3, says="the next pod that restarts")
+    release.kubectl("delete", "pod", "prod-0")
+    until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 120, "prod-0 crashes")
+    release.tick(3, says="prod-0")
+    check("log format" in release.paste(_documented("jsonpath")), "the manual's command lacks the cause")
+    cluster.helm_upgrade(log_format="")
+    release.tick(restarts=1)
+    release.install(allowDowntime=False)
+    cluster.helm_upgrade(extra_config='log_level = "debug"')
+    release.tick(3, says="set the value allowDowntime")
+    release.install(allowDowntime=True)
+    release.paste("baoctl pause prod -n vault")
+    release.tick(7, says="paused by")
+    release.paste("baoctl resume prod -n vault")
+    release.tick(restarts=1)
+
+
+def _minor_version(release: Release) -> str:
+    cluster, before = release.cluster, release.saved()
+    try:
+        cluster.helm_upgrade(image_of("2.7.2"), chart_version="0.30.0")
+    except (StackError, RuntimeError) as error:
+        check("raising maxVersion" in str(error), str(error))
+    release.tick(3, says="only a part of the release")
+    release.install(admissionPolicy=False)
+    until(lambda: not _is_denied(cluster, image_of("2.7.2")), 30, "the policy is gone")
+    cluster.helm_upgrade()
+    for _ in range(2):
+        status = release.tick(3, says="set the value maxVersion").splitlines()[-1]
+    (snapshot,) = set(release.saved()) - set(before)
+    check("pending-irreversible" in release.paste(f"{status} --check", 5), "status does not warn")
+    release.install(admissionPolicy=True, maxVersion="2.7")
+    release.tick(restarts=1)
+    check_applied(cluster)
+    return snapshot
+
+
+def _snapshots(release: Release, snapshot: str) -> None:
+    manifest = release.ctx.workdir / "examples/pipelines/snapshot-shell.yaml"
+    manifest.parent.mkdir(parents=True)
+    text = (REPOSITORY / "examples/pipelines" / manifest.name).read_text()
+    manifest.write_text(re.sub(r"busybox:\S+", image_of(FROM), text))
+    check(snapshot in release.paste(_documented("snapshot-shell.yaml")), "the snapshot is not listed")
+    kept = set(release.saved()) - {snapshot}
+    os.utime(release.snapshots / snapshot, (0, time.time() - 100 * 86400))
+    release.paste(_documented("cat SNAPSHOT").replace("SNAPSHOT", snapshot))
+    check(set(release.saved()) == kept, f"{release.saved()} are left")
+    check("OpenBao 2.6" in release.paste("baoctl snapshot verify prod.snap"), "the snapshot is too late")
+    release.paste(_documented("baoctl restore").strip() + " --yes")
+    release.cluster.wait()
+    check_applied(release.cluster)
+
+
+def nights(ctx: Context) -> Entry:
+    """Wrong access, a bad commit and its revert, a pause, an irreversible upgrade, and the CronJob's own timer."""
+    with Release(ctx, replicas=1, tls=True) as release:
+        _wrong_access(release)
+        _bad_commit(release)
+        _snapshots(release, _minor_version(release))
+        release.install(schedule="* * * * *")
+        status = partial(release.kubectl, "get", "cronjob", "baoctl", "-o", "jsonpath={.status}")
+        until(
+            lambda: len(set(re.findall("lastS[a-z]+Time", status().stdout))) == 2, 120, "a timed run succeeds", every=2
+        )
+    return entry(FROM, "2.7.2", exit_code=0, replicas=1)
+
+
+def shamir(ctx: Context) -> Entry:
+    """A merge at night seals no server, and a new installation gets no advice to repair it."""
+    with Release(ctx, replicas=1, shamir=True) as release:
+        cluster = release.cluster
+        release.paste(_documented("bao auth enable"))
+        release.tick()
+        cluster.helm_upgrade(image_of(TO))
+        message = release.tick(3, says="key holders")
+        check(message.rstrip().endswith("  baoctl upgrade prod -n vault --allow-plain-http"), message)
+        release.install(hasUnsealer=True)
+        with KeyHolder(cluster):
+            release.tick(restarts=1)
+        check_applied(cluster)
+        cluster.reinstall(replicas=3)
+        check("repair" not in release.tick(3, says="bao operator init"), "a new cluster gets a repair")
+    return entry(FROM, TO, exit_code=0, replicas=1)
+
+
+SCENARIOS = [
+    Scenario("gitops-short", Stage.CI, "baoctl's chart upgrades one server", partial(upgraded, replicas=1)),
+    Scenario("gitops-three", Stage.CHART, "baoctl's chart upgrades three servers", upgraded),
+    Scenario(
+        "gitops-hook", Stage.CHART, "its hook upgrades three with TLS", partial(upgraded, trigger="argocd", tls=True)
+    ),
+    Scenario("gitops-nights", Stage.CHART, "its CronJob meets mistakes and 2.7", nights, needs_chart=True),
+    Scenario("gitops-shamir", Stage.CHART, "its CronJob meets a Shamir seal and an empty cluster", shamir),
+]
