@@ -12,6 +12,9 @@ use super::{
     finding::{Finding, Verdict},
 };
 
+/// Begins the step of a refusal that ends its remedies. Any later step is about the consequences.
+pub(crate) const UNCHANGED: &str = "This command changed nothing";
+
 pub(crate) const ACCEPTED: &str = "you accepted";
 pub(crate) const DELETES_PODS: &str = "with --allow-downtime, baoctl deletes each pod instead";
 pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unseal it";

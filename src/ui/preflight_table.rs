@@ -197,9 +197,12 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
         ids.join(", ")
     );
     let shown: Vec<_> = run.findings.iter().flat_map(|it| &it.next_steps).collect();
-    error
-        .next_steps
-        .retain(|step| step.command.is_some() && !shown.contains(&step));
+    let mut is_consequence = false;
+    error.next_steps.retain(|step| {
+        let is_new = is_consequence || step.command.is_some() && !shown.contains(&step);
+        is_consequence |= step.description.starts_with(remark::UNCHANGED);
+        is_new
+    });
     error.hint = crate::model::next_step::paragraph(&error.next_steps);
     Some(Document::UpgradeResult(run))
 }

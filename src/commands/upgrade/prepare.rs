@@ -67,6 +67,7 @@ use crate::{
         pending_change::Pending,
         plan::{Plan, PlanStep},
         record::RunRecord,
+        remark::UNCHANGED,
         server_details::config_written_at,
         survey::Survey,
         upgrade_line::UpgradeLine,
@@ -468,7 +469,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Confirmed<'_, T, C> {
                 later.extend(Box::pin(last_checks::check_plan_is_current(session, run)).await);
             }
         }
-        let mut last = vec![NextStep::note("This command changed nothing")];
+        let mut last = vec![NextStep::note(UNCHANGED)];
         last.extend(next_restart(
             checks.pending,
             &survey.observed,

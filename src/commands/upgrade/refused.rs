@@ -18,6 +18,7 @@ use crate::{
         finding::{Finding, reported},
         next_step::NextStep,
         plan::Plan,
+        remark::UNCHANGED,
     },
     ui::prompt,
 };
@@ -39,12 +40,13 @@ pub(super) fn preflight_error<T, C>(
     warning: Option<NextStep>,
     show: &Show,
 ) -> Result<Option<Error>, Error> {
-    let mut last = Vec::from_iter(complete_command(request, session, plan, findings));
+    let complete = complete_command(request, session, plan, findings).into_iter();
+    let (mut last, note): (Vec<_>, Vec<_>) = complete.partition(|it| it.command.is_some());
     last.push(NextStep::note(format!(
-        "This command changed nothing{}",
+        "{UNCHANGED}{}",
         show.besides_cures()
     )));
-    last.extend(warning);
+    last.extend(warning.into_iter().chain(note));
     match &session.no_trust {
         Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
         None => Ok(refusal_with(findings, last)),

@@ -268,8 +268,8 @@ def shamir(ctx: Context) -> Entry:
         release.paste(_documented("bao auth enable"))
         release.tick()
         cluster.helm_upgrade(image_of(TO))
-        message = release.tick(3, says="key holders")
-        check(message.rstrip().endswith("  baoctl upgrade prod -n vault --allow-plain-http"), message)
+        message = release.tick(3, says="already applied")
+        check(message.rstrip().endswith("  baoctl upgrade vault/prod --allow-plain-http"), message)
         release.install(hasUnsealer=True)
         with KeyHolder(cluster):
             release.tick(restarts=1)
