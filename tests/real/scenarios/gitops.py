@@ -56,6 +56,10 @@ class Release:
         images.extract_bao(FROM, ctx.workdir / "bin/bao")
 
     def __enter__(self) -> Release:
+        self.install_with_claim()
+        return self
+
+    def install_with_claim(self) -> None:
         self.install()
         # Kubernetes does not apply the pod's fsGroup to the stack's hostPath volumes.
         claim = partial(self.cluster.object, "persistentvolumeclaims", "baoctl-snapshots")
@@ -64,7 +68,6 @@ class Release:
             self.ctx.stack.api("GET", f"/api/v1/persistentvolumes/{volume}")["spec"]["hostPath"]["path"]
         )
         self.snapshots.chmod(0o777)
-        return self
 
     def __exit__(self, *_: object) -> None:
         self.helm("uninstall", "baoctl")
@@ -274,7 +277,9 @@ def shamir(ctx: Context) -> Entry:
         with KeyHolder(cluster):
             release.tick(restarts=1)
         check_applied(cluster)
+        # This deletes every claim in the namespace.
         cluster.reinstall(replicas=3)
+        release.install_with_claim()
         check("repair" not in release.tick(3, says="bao operator init"), "a new cluster gets a repair")
     return entry(FROM, TO, exit_code=0, replicas=1)
 
