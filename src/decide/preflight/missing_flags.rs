@@ -48,7 +48,7 @@ pub(crate) fn against_next_change(findings: &[Finding], has_raft: bool) -> Vec<F
     let counts = |it: &&Finding| {
         it.verdict.stops()
             && !needs_consent(it)
-            // A drain ends by itself, and only some changes need a snapshot.
+            // A drain is temporary, and only some changes need a snapshot.
             && it.id != check_id::WORKLOAD_NODE_DRAIN
             && !it.missing_flags.iter().any(|it| it.starts_with("--snapshot"))
             && (has_raft || it.id != check_id::WORKLOAD_STORAGE)
