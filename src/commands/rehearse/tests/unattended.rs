@@ -207,6 +207,8 @@ fn a_new_configuration_gets_one_more_attempt() {
 fn a_halt_ends_once_a_person_has_resumed() {
     let (mut cluster, resume) = halted();
     cluster.world.lock().kubernetes.faults().crashing.clear();
+    // The kubelet starts the container again only after its back-off.
+    cluster.wait(Duration::from_secs(400));
     cluster.terminate_after = Some(Duration::from_secs(10));
     assert_eq!(
         cluster.paste(&resume),
