@@ -255,18 +255,19 @@ def rolling_update(ctx: Context) -> Entry:
     case = Migration(ctx, update_strategy="RollingUpdate", config_annotation=True)
     cluster, uid = case.cluster, case.cluster.node(0).uid
     case.token = cluster.token()
-    case.execute(suggested(case.run("migrate", expect=REFUSED), "pause"))
-    case.apply_raft_values()
-    refusal = case.run("migrate", expect=REFUSED)
+    *preparation, migrate = printed(case.run("migrate", expect=REFUSED))
+    for command in preparation:
+        case.execute(command)
     check([it.uid for it in cluster.nodes() if not it.leaving] == [uid], "the new values restarted the server")
     with KeyHolder(cluster):
-        result = case.complete(printed(refusal))
+        result = case.execute(migrate) or {}
+        check(result["exitCode"] == 0, f"the printed steps were not enough: {result}")
         case.complete([suggested(result, "resume")])
         check_strategy_restored(cluster)
         case.execute(["baoctl", "pause", *case.on])
         cluster.helm_upgrade(image_of(NEWER))
         case.serves("raft", VERSION)
-        case.complete([["baoctl", *case.words("upgrade rolling")]])
+        case.complete([["baoctl", *case.words("upgrade rolling", "--wait-for-unseal")]])
         check_strategy_restored(cluster)
         return case.serves("raft", NEWER)
 

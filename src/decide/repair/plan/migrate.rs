@@ -333,10 +333,14 @@ impl<'a> Draft<'a> {
                 Command::baoctl("pause", &self.cluster.reference),
             )
         });
+        // The new values can also change the template, which the pause would withhold from the server.
+        let let_through = (steps.is_some() && self.set.partition().is_some())
+            .then(|| switch_to_on_delete(&self.cluster.reference));
         self.obstacles.push(
             Refusal::new(why)
                 .steps(restart)
                 .steps(steps.into_iter().flatten())
+                .steps(let_through)
                 .hint(IN_HA_MODE)
                 .hint(
                     "If the server restarts before the migration, it is empty or does not start. \
