@@ -247,7 +247,7 @@ impl KubeSession<SystemClock> {
         let needs_ca = endpoints.as_ref().is_none_or(|it| {
             it.has_tls_server || !it.next.is_plain && matches!(used, Use::Upgrade(_) | Use::Repair)
         });
-        let nobody = || (Security::from(Trust::nobody()), None);
+        let untrusted = || (Security::from(Trust::nobody()), None);
         let (streams, (security, ca), no_trust) =
             match Box::pin(listeners::security(&self, access, &cluster, &found)).await {
                 Ok(security) => (self.streams(route, endpoints.clone()), security, None),
@@ -255,9 +255,13 @@ impl KubeSession<SystemClock> {
                     return Err(error);
                 }
                 Err(_) if !needs_ca && Listeners::of(&cluster).mixed_tls => {
-                    (self.streams(route, endpoints.clone()), nobody(), None)
+                    (self.streams(route, endpoints.clone()), untrusted(), None)
                 }
-                Err(error) => (Streams::None(error.body().message), nobody(), Some(error)),
+                Err(error) => (
+                    Streams::None(error.body().message),
+                    untrusted(),
+                    Some(error),
+                ),
             };
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let identity = Rc::clone(&self.kube.identity);
