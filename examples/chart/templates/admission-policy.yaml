@@ -8,7 +8,10 @@ metadata:
   name: {{ quote $name }}
 spec:
   failurePolicy: Ignore
+  # This block spells out its defaults, so that Argo CD sees no difference to the live object.
   matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchLabels:
         kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
@@ -18,6 +21,7 @@ spec:
         resources: [statefulsets]
         resourceNames: [{{ quote .Values.cluster }}]
         operations: [CREATE, UPDATE]
+        scope: Namespaced
   variables:
     # The minor version of the new image, and then that of the old one. It is 0 if the tag shows none.
     - name: versions

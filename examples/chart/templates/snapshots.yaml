@@ -24,6 +24,7 @@ kind: Job
 metadata:
   name: {{ printf "%s-bind-%s" .Values.name (sha256sum $pod | trunc 8) | quote }}
   namespace: {{ quote .Release.Namespace }}
+  labels: { app.kubernetes.io/name: {{ quote .Values.name }} }
 spec:
   template:
     {{- $pod | nindent 4 }}

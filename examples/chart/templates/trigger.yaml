@@ -23,6 +23,8 @@ spec:
   # A run that is delayed by an upgrade would count as older than that upgrade's success, and hide its own failure.
   startingDeadlineSeconds: 20
   jobTemplate:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ quote .Values.name }} }
     spec:
       {{- include "baoctl.job" . | nindent 6 }}
 {{- end }}
