@@ -44,6 +44,8 @@ class Commit:
     refusal: str = ""
     is_killed: bool = False
     flags: tuple[str, ...] = ()
+    # The step fails with this advice, because it could not apply the next change.
+    next_needs: str = ""
 
 
 _BUMP = Commit("a chart bump", {"chart_version": "0.29.0"})
@@ -58,7 +60,7 @@ _HISTORY = (
     Commit("a URL as an address", {"extra_config": _DEBUG + _URL}, refusal="cluster_address is a URL"),
     Commit("a chart bump with a new version", {"chart_version": "0.29.2", "image": image_of(TO)}, restarts=True),
     Commit("the old version", {"image": image_of(FROM)}, refusal="--ignore-check version.no-downgrade"),
-    Commit("RollingUpdate", {"update_strategy": "RollingUpdate"}),
+    Commit("RollingUpdate", {"update_strategy": "RollingUpdate"}, next_needs="rbac prod -n vault --rolling-update"),
     Commit("OnDelete", {"update_strategy": "OnDelete"}),
     Commit("another Raft path", {"raft_path": "/openbao/data/new"}, refusal="without its data"),
     Commit("the checksum annotation", {"config_annotation": True, "extra_config": _BASE}, restarts=True),
@@ -152,6 +154,10 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
     else:
         cost = "needs the unseal keys" if before.shamir else "the only server, with downtime"
         check((cost if commit.restarts else "restarts no server") in answer and "revert" not in answer, answer)
+    if commit.next_needs:
+        run = pipeline.upgrade(*flags).finish(3)
+        check(commit.next_needs in run.result["error"]["hint"] and pod_uids(cluster) == pods, run.stdout)
+        return run
     if commit.is_killed:
         pipeline.upgrade(*flags, kill_at=on("podReplaced")).finish(-9)
     run = pipeline.upgrade(*flags).finish()
