@@ -27,6 +27,8 @@ pub(crate) struct Typed {
     flags: Vec<Flag>,
     /// The kubectl command that invoked baoctl, if baoctl runs as a kubectl plugin.
     pub(crate) plugin: Option<String>,
+    /// Whether the printed commands are for another machine, which has none of this one's files.
+    is_portable: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -231,6 +233,7 @@ impl Typed {
     #[must_use]
     pub(crate) fn portable(mut self) -> Self {
         self.flags.retain(|it| class::is_portable(&it.name));
+        self.is_portable = true;
         self
     }
 
@@ -242,7 +245,12 @@ impl Typed {
     }
 
     /// Adds the flags that every baoctl command gets.
-    pub(crate) fn carry(&self, command: Command) -> Command {
+    pub(crate) fn carry(&self, mut command: Command) -> Command {
+        // The path comes from the record of a run that has yet to save its snapshot.
+        let mut from_flag = command.args.iter_mut().skip_while(|it| *it != "--snapshot");
+        if let Some(path) = from_flag.nth(1).filter(|_| self.is_portable) {
+            "./".clone_into(path);
+        }
         let is_carried = |it| matches!(it, Class::Connection { .. } | Class::Carried);
         let flags = self.shared_with(&command, is_carried);
         inserted(command, flags)

@@ -231,3 +231,19 @@ fn a_script_can_append_a_flag_that_a_printed_command_already_has() {
         "baoctl resume prod --timeout 2h --end-pause"
     );
 }
+
+#[test]
+fn a_command_for_another_machine_has_no_path_of_this_one() {
+    let typed = typed("baoctl upgrade rolling prod --ca-cert /ca/ca.crt --snapshot /snapshots/");
+    let resume = command("resume prod -n vault --snapshot /snapshots/prod.snap");
+    assert!(
+        typed
+            .carry(resume.clone())
+            .args
+            .ends_with(&resume.args[4..])
+    );
+    assert_eq!(
+        typed.portable().carry(resume).to_string(),
+        "baoctl resume prod -n vault --snapshot ./"
+    );
+}
