@@ -151,3 +151,18 @@ fn default_halt_steps(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec
         ),
     ]
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+
+    #[test]
+    fn a_run_that_another_process_has_taken_over_does_not_blame_the_api_server() {
+        let world = Example::three("2.6.2");
+        let cluster = &world.observed.cluster.known().expect("a cluster").reference;
+        let halt = Halt::new(HaltReason::LockLost, "another run has taken over");
+        let steps = default_halt_steps(&halt, &world.run, cluster);
+        assert!(steps[0].description.contains("other process"), "{steps:?}");
+    }
+}

@@ -12,7 +12,11 @@ use super::{
 use crate::{
     cli::trial::TrialArgs,
     model::{assessment::ProblemId, exit_code::ExitCode, rights::Purpose},
-    sim::{executor::Ended, kubernetes::Kind, repair::Scratch},
+    sim::{
+        executor::Ended,
+        kubernetes::{Key, Kind},
+        repair::Scratch,
+    },
     ui::document::ErrorBody,
 };
 
@@ -138,7 +142,7 @@ fn a_commit_during_the_run_is_no_success() {
             .iter()
             .any(|it| it.ready && !old.contains(&it.uid));
         let (key, now) = (
-            crate::sim::kubernetes::Key::new(Kind::ConfigMap, "vault", "prod-config"),
+            Key::new(Kind::ConfigMap, "vault", "prod-config"),
             world.now(),
         );
         is_replaced

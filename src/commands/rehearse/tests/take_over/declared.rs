@@ -60,6 +60,23 @@ fn the_spec_version_is_the_target_with_or_without_the_to_flag() {
 }
 
 #[test]
+fn an_unattended_run_applies_the_spec_and_then_finds_nothing_to_do() {
+    on_a_thread(|| {
+        let mut cluster = cluster(ROLLING, None);
+        pause(&cluster, USER);
+        cluster.declare(NEW);
+        cluster.world.lock().oracle.declared_by_others();
+        let command = "baoctl upgrade rolling prod -n vault --unattended";
+        cluster.assert_finishes(command, NEW);
+        let pods = cluster.pod_uids();
+        assert_eq!(cluster.paste(command), DONE, "{}", cluster.report());
+        pause(&cluster, "colleague");
+        assert_eq!(cluster.paste(command), Ended::With(ExitCode::Paused));
+        assert_eq!(cluster.pod_uids(), pods);
+    });
+}
+
+#[test]
 fn a_halted_gitops_upgrade_rolls_back_to_the_previous_image() {
     on_a_thread(|| {
         for (shape, command) in STRATEGIES {
