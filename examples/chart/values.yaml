@@ -14,6 +14,8 @@ trigger: cronjob
 ca:
   secret: ""
   key: ca.crt
+  # The name in the certificates, if they do not have the pods' DNS names.
+  serverName: ""
 # The login in OpenBao.
 auth:
   mount: kubernetes

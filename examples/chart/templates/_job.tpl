@@ -63,6 +63,7 @@ spec:
 {{- $args = append $args (print "--accept-one-way=" .Values.maxVersion) }}
 {{- $args = concat $args (list (print "--auth-mount=" .Values.auth.mount) (print "--auth-role=" .Values.auth.role)) }}
 {{- $args = append $args (empty .Values.ca.secret | ternary "--allow-plain-http" "--ca-cert=/ca/ca.crt") }}
+{{- with .Values.ca.serverName }}{{ $args = append $args (print "--tls-server-name=" .) }}{{ end }}
 {{- if .Values.allowDowntime }}{{ $args = append $args "--allow-downtime" }}{{ end }}
 {{- if .Values.hasUnsealer }}{{ $args = append $args "--wait-for-unseal" }}{{ end -}}
 # A pod that cannot start blocks every later run until this deadline.

@@ -37,7 +37,8 @@ spec:
         size(variables.versions) == 2 && variables.versions[0] <= variables.versions[1]
       message: >-
         An upgrade beyond OpenBao {{ .Values.maxVersion }} can be irreversible. Revert this change, or accept it by
-        raising maxVersion in baoctl's chart. Then sync again in Argo CD, or run flux reconcile helmrelease --reset.
+        raising maxVersion in baoctl's chart. The next retry then succeeds. If there is none, sync again in Argo CD,
+        or run flux reconcile helmrelease --reset.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -237,6 +237,10 @@ impl Typed {
         self
     }
 
+    pub(crate) const fn is_portable(&self) -> bool {
+        self.is_portable
+    }
+
     /// The user's command, if the cluster is its only operand.
     pub(crate) fn again(&self, cluster: &ClusterRef) -> Command {
         let command = Command::new(Command::BAOCTL, "").args(&self.subcommand);

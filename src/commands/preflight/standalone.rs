@@ -7,7 +7,7 @@ use crate::{
     commands::{connect::session::Session, output::suggestions::Suggestions, request::Request},
     decide::preflight::restart_offer,
     error::Error,
-    model::{check_id, finding::Finding},
+    model::{check_id, finding::Finding, next_step::NextStep},
     ports::Clock,
     ui::document::Document,
 };
@@ -39,10 +39,12 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
     })
 }
 
-/// The error of an upgrade: the faults of the change, or else the ways to apply it.
+/// The error of an upgrade: the faults of the change, or else the ways to apply it. `warning` says what a
+/// restart would do with a faulty change.
 pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     request: &Request,
+    warning: Option<NextStep>,
 ) -> Result<Option<Error>, Error> {
     let mut findings = check(session, request, false).await?;
     // A trial creates a pod, which needs consent.
@@ -54,5 +56,6 @@ pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static
     for finding in &mut findings {
         finding.next_steps = suggestions.steps(&finding.next_steps);
     }
-    Ok(refusal(&findings))
+    let is_faulty = restart_offer(&findings).is_none();
+    Ok(refusal(&findings).map(|it| it.steps(warning.filter(|_| is_faulty))))
 }

@@ -19,6 +19,15 @@ use crate::{
 };
 
 const LONGEST_REASON: usize = 600;
+/// The values of the chart in `examples/chart` that stand for a flag.
+const CHART_VALUES: [(&str, &str); 6] = [
+    ("--accept-one-way", "maxVersion"),
+    ("--allow-downtime", "allowDowntime"),
+    ("--auth-role", "auth"),
+    ("--ca-cert", "ca"),
+    ("--tls-server-name", "ca.serverName"),
+    ("--wait-for-unseal", "hasUnsealer"),
+];
 
 /// Prints the error of the command, if it has ended with one, and then the last lines.
 pub(super) fn print(request: &Request, ended: Result<Ended, Error>) -> ExitCode {
@@ -40,8 +49,12 @@ pub(super) fn print(request: &Request, ended: Result<Ended, Error>) -> ExitCode 
         }
     };
     if let Some(document) = document.filter(|_| code != ExitCode::Ok) {
-        let steps = Suggestions::of(&request.typed.clone().portable())
-            .steps(&[next_step(request, &document)]);
+        let values = chart_values(&document).filter(|_| request.typed.is_portable());
+        let steps: Vec<NextStep> = values
+            .into_iter()
+            .chain([next_step(request, &document)])
+            .collect();
+        let steps = Suggestions::of(&request.typed.clone().portable()).steps(&steps);
         // A failed write to stderr cannot be reported.
         let _ = outcome::last_lines(
             &mut io::stderr().lock(),
@@ -61,6 +74,20 @@ fn reason(document: &Document) -> String {
         _ => document.exit_code().meaning().to_owned(),
     };
     sanitized(&reason, LONGEST_REASON)
+}
+
+/// Translates the flags that the error mentions, because a user of the chart passes none.
+fn chart_values(document: &Document) -> Option<NextStep> {
+    let error = document.error()?;
+    let steps = error.next_steps.iter().map(|it| &it.description);
+    let texts: Vec<&String> = steps.chain([&error.message]).collect();
+    let values: Vec<String> = CHART_VALUES
+        .iter()
+        .filter(|(flag, _)| texts.iter().any(|it| it.contains(flag)))
+        .map(|(flag, value)| format!("the value {value} sets {flag}"))
+        .collect();
+    (!values.is_empty())
+        .then(|| NextStep::note(format!("In baoctl's chart, {}", values.join(", and "))))
 }
 
 /// Both commands find out by themselves which flags a person needs.

@@ -158,7 +158,10 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if selection.has_run()
         && let Err(no_raft) = require_raft(&first.beginning())
     {
-        return Err(Box::pin(standalone::refuse(session, request))
+        let warning = selection
+            .run()
+            .and_then(|it| next_restart(&pending, &first.observed, it, false));
+        return Err(Box::pin(standalone::refuse(session, request, warning))
             .await?
             .unwrap_or(no_raft.into()));
     }

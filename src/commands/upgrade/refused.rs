@@ -23,13 +23,6 @@ use crate::{
     ui::prompt,
 };
 
-/// The values of the chart in `examples/chart` that stand for a flag.
-const CHART_VALUES: [(&str, &str); 3] = [
-    ("--accept-one-way", "maxVersion"),
-    ("--allow-downtime", "allowDowntime"),
-    ("--ca-cert", "ca"),
-];
-
 /// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
 /// because no flag can waive it. `warning` says what happens although the run is refused.
 pub(super) fn preflight_error<T, C>(
@@ -77,15 +70,9 @@ fn complete_command<T, C>(
     {
         return None;
     }
-    if request.is_unattended() && session.kubernetes.in_cluster {
-        let values = CHART_VALUES.iter().filter(|it| names.contains(&it.0));
-        let values: Vec<&str> = values.map(|it| it.1).collect();
-        return (!values.is_empty()).then(|| {
-            NextStep::note(format!(
-                "With baoctl's chart, set the value {}",
-                values.join(" and ")
-            ))
-        });
+    // A person does not run a pod's command.
+    if request.typed.is_portable() {
+        return None;
     }
     let mut typed = if has_terminal {
         command_with_version(request, plan)

@@ -235,7 +235,8 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Unattended<'a, T, C> {
             .known()
             .map_or(&[][..], Vec::as_slice);
         let has_raft = storage_type::in_use(observed, servers).is_none();
-        let findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
+        let mut findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
+        unattended::sort_by_cause(&mut findings, observed);
         let mut last = Vec::from_iter(unattended::scaling(observed));
         last.push(NextStep::note(
             "No restart is due, but this would stop the next change",

@@ -28,11 +28,15 @@ pub(crate) enum Selection {
 }
 
 impl Selection {
-    pub(crate) const fn has_run(&self) -> bool {
-        matches!(
-            self,
-            Self::Chosen(RunChoice::Run { .. }) | Self::Configure { .. }
-        )
+    pub(crate) fn has_run(&self) -> bool {
+        self.run().is_some()
+    }
+
+    pub(crate) fn run(&self) -> Option<&RunRecord> {
+        match self {
+            Self::Chosen(RunChoice::Run { run, .. }) | Self::Configure { run, .. } => Some(run),
+            _ => None,
+        }
     }
 
     /// Whether a command that lacks the flags for this run succeeds without it.

@@ -15,7 +15,9 @@ use crate::{
     },
     model::{
         chart::CHART_LABEL,
+        check_id,
         command::Command,
+        finding::Finding,
         halt::HaltReason,
         next_step::NextStep,
         observation::Observation,
@@ -108,7 +110,7 @@ pub(crate) fn work_of_a_person(
     };
     let refusal = leave(format!("the unfinished run of {} {why}", run.user));
     Some(refusal.run(
-        "To continue that run",
+        "Unless a process still continues that run",
         run.resume_command(&cluster.reference),
     ))
 }
@@ -210,6 +212,14 @@ pub(crate) fn unapplied(
             .hint("The next run of this command applies that change")
         })
     })
+}
+
+/// Puts a sealed or empty server first, because that explains why its pod is not Ready.
+pub(crate) fn sort_by_cause(findings: &mut [Finding], observed: &Observation) {
+    let mut answers = observed.nodes.values().filter_map(|it| it.health.known());
+    if answers.any(|it| it.sealed) {
+        findings.sort_by_key(|it| it.id != check_id::BAO_UNSEALED);
+    }
 }
 
 /// The remark for a cluster whose members do not match its replicas.

@@ -23,6 +23,7 @@ from stack.scenarios_run import Context
 from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import ca_file, token
 from .chart_case import FROM, TO, Entry, installed
+from .dialogue import Dialogue
 from .everyday import check_applied
 from .rest import pod_uids
 from .terminal import shell
@@ -182,12 +183,13 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
 def _wrong_access(release: Release) -> None:
     release.tick(3, says="auth.login")
     release.paste(_documented("bao auth enable"))
-    for values, says in (({"auth": {"role": "typo"}}, "typo"), ({"extraArgs": ["--ca-cert=/ca/none"]}, "/ca/none")):
+    no_ca = {"secret": "prod-tls", "key": "none"}
+    for values, says in (({"auth": {"role": "typo"}}, "typo"), ({"ca": no_ca}, "the value ca sets --ca-cert")):
         before = dict(release.values)
         release.install(**values)
-        release.tick(2 if "extraArgs" in values else 3, says=says)
+        release.tick(2 if "ca" in values else 3, says=says)
         release.values = before
-    release.install()
+    release.install(ca={"secret": "prod-tls", "serverName": f"prod.{NAMESPACE}.svc"})
     release.snapshots.chmod(0o755)
     release.tick(3, says="/snapshots")
     release.snapshots.chmod(0o777)
@@ -206,7 +208,7 @@ def _bad_commit(release: Release) -> None:
     release.tick(restarts=1)
     release.install(allowDowntime=False)
     cluster.helm_upgrade(extra_config='log_level = "debug"')
-    release.tick(3, says="set the value allowDowntime")
+    release.tick(3, says="the value allowDowntime")
     release.install(allowDowntime=True)
     release.paste("baoctl pause prod -n vault")
     release.tick(7, says="paused by")
@@ -225,7 +227,7 @@ def _minor_version(release: Release) -> str:
     until(lambda: not _is_denied(cluster, image_of("2.7.2")), 30, "the policy is gone")
     cluster.helm_upgrade()
     for _ in range(2):
-        status = release.tick(3, says="set the value maxVersion").splitlines()[-1]
+        status = release.tick(3, says="the value maxVersion").splitlines()[-1]
     (snapshot,) = set(release.saved()) - set(before)
     check("pending-irreversible" in release.paste(f"{status} --check", 5), "status does not warn")
     release.install(admissionPolicy=True, maxVersion="2.7")
@@ -256,7 +258,11 @@ def nights(ctx: Context) -> Entry:
         _wrong_access(release)
         _bad_commit(release)
         _snapshots(release, _minor_version(release))
-        release.install(schedule="* * * * *")
+        release.install(schedule="* * * * *", image="registry.example.com/baoctl:typo")
+        jobs = partial(release.kubectl, "get", "jobs", "-l", "app.kubernetes.io/name=baoctl", "-o", "name")
+        until(lambda: re.search(r"baoctl-\d+", jobs().stdout), 90, "a timed run cannot start", every=2)
+        release.install(image=baoctl_image.REFERENCE)
+        release.paste(_documented("delete jobs"))
         status = partial(release.kubectl, "get", "cronjob", "baoctl", "-o", "jsonpath={.status}")
         until(
             lambda: len(set(re.findall("lastS[a-z]+Time", status().stdout))) == 2, 120, "a timed run succeeds", every=2
@@ -273,6 +279,14 @@ def shamir(ctx: Context) -> Entry:
         cluster.helm_upgrade(image_of(TO))
         message = release.tick(3, says="already applied")
         check(message.rstrip().endswith("  baoctl upgrade vault/prod --allow-plain-http"), message)
+        with KeyHolder(cluster, after=2):
+            dialogue = Dialogue(ctx, ctx.workdir, {**release.environment, **token(cluster)}, message.splitlines()[-1])
+            dialogue.answer("Create a temporary token?", "y")
+            dialogue.answer_when_asked({"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""})
+            dialogue.answer("[y/N]", "y")
+            dialogue.finish()
+        release.tick()
+        cluster.helm_upgrade(extra_config='log_level = "debug"')
         release.install(hasUnsealer=True)
         with KeyHolder(cluster):
             release.tick(restarts=1)
@@ -280,7 +294,8 @@ def shamir(ctx: Context) -> Entry:
         # This deletes every claim in the namespace.
         cluster.reinstall(replicas=3)
         release.install_with_claim()
-        check("repair" not in release.tick(3, says="bao operator init"), "a new cluster gets a repair")
+        message = release.tick(3, says="bao operator init")
+        check("repair" not in message and "not initialized" in message.rpartition("failed: ")[2], message)
     return entry(FROM, TO, exit_code=0, replicas=1)
 
 
