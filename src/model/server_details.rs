@@ -114,6 +114,13 @@ pub(crate) enum ChartCopy {
 }
 
 impl ConfigDetails {
+    /// Whether a static seal gets its key from a Secret through a variable. No Role that baoctl prints can
+    /// see that Secret change.
+    pub(crate) fn has_variable_key(&self) -> bool {
+        matches!(self.seal.get("current_key"), Some(SealSetting::Location(_)))
+            && (self.key_references.first()).is_none_or(|it| it.starts_with("env://"))
+    }
+
     pub(crate) const DEFAULT_READ_TIMEOUT: Duration = Duration::from_secs(30);
 
     /// A short digest of the seal's settings and of `context`, which is safe to store.

@@ -45,6 +45,7 @@ pub(crate) enum Reason {
     UnknownVersion,
     NewAuditDevice,
     ChangedKey,
+    VariableKey,
     /// A standby could take this risk, so the trial is omitted if the user may not run one.
     ChangedSetting,
     /// The pod that a cure replaces has served before.
@@ -60,6 +61,7 @@ impl fmt::Display for Reason {
             Self::UnknownVersion => "the upgrade may be irreversible",
             Self::NewAuditDevice => "only a leader creates a new audit device",
             Self::ChangedKey => "the seal's key file has changed",
+            Self::VariableKey => "the seal's key comes from a variable that may have changed",
             Self::ChangedSetting => "a setting or a variable changes",
             Self::MayRecover => "the present pod may still recover",
             Self::Requested => "you passed --trial",

@@ -8,6 +8,7 @@ mod last_checks;
 mod last_lines;
 mod prepare;
 mod refused;
+mod seal_key;
 mod unattended;
 
 use std::{pin::pin, sync::Arc};

@@ -1,21 +1,22 @@
 //! The additional steps of `--unattended`: what it leaves alone, and the tests before it reports success.
 
-use std::{collections::BTreeSet, path::PathBuf};
+use std::path::PathBuf;
 
-use super::prepare::{Prepared, build_intent, checks_of, retry_duration};
+use super::{
+    prepare::{Prepared, build_intent, checks_of, retry_duration},
+    seal_key,
+};
 use crate::{
     bao::Transport,
-    cli::trial::TrialArgs,
     commands::{
         connect::{first_reads::PAUSE, session::Session},
         output::show::Show,
         preflight::{
-            self, first_observation::FirstObservation, flags::apply_to_record, pending,
+            first_observation::FirstObservation, flags::apply_to_record, pending,
             refusal::refusal_with,
         },
         request::Request,
         snapshot,
-        trial::Planned,
     },
     decide::{
         assessment::{Context, assess},
@@ -27,16 +28,8 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
-        check_id,
-        evidence::Evidence,
-        exit_code::ExitCode,
-        finding::{Finding, Verdict},
-        intent::DriverChange,
-        next_step::NextStep,
-        observation::Observation,
-        pending_change::Pending,
-        record::RunRecord,
-        trial::{Assignment, Reason},
+        evidence::Evidence, exit_code::ExitCode, finding::Finding, intent::DriverChange,
+        next_step::NextStep, observation::Observation, pending_change::Pending, record::RunRecord,
     },
     ports::{Clock, Inspection, Leases as _, of_requests, within},
 };
@@ -211,7 +204,12 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Unattended<'a, T, C> {
             );
         }
         match changed_key(pending, observed) {
-            Some(changed) => Box::pin(self.try_key(first, changed)).await,
+            Some(changed) => {
+                Box::pin(seal_key::try_changed(self.request, session, first, changed)).await
+            }
+            None if tests == Tests::All => {
+                Box::pin(seal_key::try_variable(self.request, session, first)).await
+            }
             None => Ok(()),
         }
     }
@@ -242,50 +240,6 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Unattended<'a, T, C> {
             "No restart is due, but this would stop the next change",
         ));
         refusal_with(&findings, last).map_or(Ok(()), Err)
-    }
-
-    /// A key file also gets a new time if its key is rotated correctly or restored, which only a trial shows.
-    async fn try_key(
-        &self,
-        first: &FirstObservation,
-        (warning, step): (String, NextStep),
-    ) -> Result<(), Error> {
-        let (request, session) = (self.request, self.session);
-        let untried = |step| Error::new(ExitCode::PreflightFailed, &warning).steps([step]);
-        if request.dry_run
-            || session.is_simulated
-            || request.change.supplement.trial == TrialArgs::Waived
-        {
-            return Err(untried(step));
-        }
-        let devices = BTreeSet::new();
-        let planned = Planned::of_template(
-            &session.kubernetes,
-            &first.cluster,
-            Some(&devices),
-            Assignment::new(Reason::ChangedKey),
-        );
-        let planned = Box::pin(planned).await?;
-        let findings = Box::pin(preflight::run_trial(
-            request.screen,
-            session,
-            &first.observed,
-            planned,
-        ))
-        .await;
-        if let Some(error) = refusal_with(
-            &findings,
-            vec![NextStep::note(format!("Restore the key: {warning}"))],
-        ) {
-            return Err(error);
-        }
-        match findings
-            .iter()
-            .find(|it| it.id == check_id::TRIAL_SERVER && it.verdict != Verdict::Pass)
-        {
-            Some(incomplete) => Err(untried(NextStep::note(&incomplete.message)).steps([step])),
-            None => Ok(()),
-        }
     }
 
     /// Any restart can make an irreversible upgrade that was only not accepted, so this saves its snapshot.

@@ -111,7 +111,16 @@ impl Context<'_> {
         }
     }
 
-    fn would_differ(self, pod: &Pod, set: &Workload) -> bool {
+    /// Whether a server that cannot unseal may get a restored key. Only a new container reads its variable again.
+    fn may_get_other_key(self, problem: &Problem) -> bool {
+        let mut details = self.evidence.details().iter();
+        matches!(
+            problem.id,
+            ProblemId::SealKeyMissing | ProblemId::UnsealFailing
+        ) && details.any(|it| it.next.has_variable_key())
+    }
+
+    fn would_differ(self, pod: &Pod, problem: &Problem, set: &Workload) -> bool {
         let pending = &self.evidence.pending;
         let differs = match pending.of_pod(&pod.pod.name) {
             Some((difference, change)) => {
@@ -119,6 +128,7 @@ impl Context<'_> {
                     change,
                     PendingChange::Settings(_) | PendingChange::Unknown(Doubt::Overwritten(_))
                 ) || difference.changed_key.is_some()
+                    || self.may_get_other_key(problem)
             }
             None => {
                 matches!(pending, Pending::NotRead) && !pending_change::has_same_image(pod, set)
@@ -167,17 +177,22 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
     let is_refused = has_any(&BAD_TEMPLATE);
     let pods = cure::candidates(observed).filter(|pod| {
         let problem = assessment.condition_of(&pod.pod.name);
-        problem.is_some_and(|it| context.is_curable(pod, it)) && context.would_differ(pod, set)
+        problem.is_some_and(|it| context.is_curable(pod, it) && context.would_differ(pod, it, set))
     });
     let pods: Vec<_> = pods.map(|it| it.pod.name.clone()).collect();
     for problem in &mut assessment.problems {
         let is_theirs = !problem.pods.is_empty() && problem.pods.iter().all(|it| pods.contains(it));
         if is_theirs && !is_refused {
+            let why = if context.may_get_other_key(problem) {
+                "Its key comes from a variable, so first correct that Secret"
+            } else {
+                "Its template, configuration or key has changed since"
+            };
             problem.next_steps.retain(|it| !it.may_stop_pods());
             problem.next_steps.insert(
                 0,
                 NextStep::run(
-                    format!("Its template, configuration or key has changed since. To {action}"),
+                    format!("{why}. To {action}"),
                     Command::baoctl(subcommand, &cluster.reference),
                 ),
             );

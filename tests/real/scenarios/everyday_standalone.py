@@ -61,6 +61,7 @@ def standalone(ctx: Context) -> Entry:
         cluster.helm_upgrade(image, standalone_config=config)
         result = pipeline.upgrade("--allow-downtime", "--wait-for-unseal").finish(3).result
         check(not any("delete" in it for it in printed(result)), f"a fatal restart is advised: {result}")
+        check("Either revert the change" in result["error"]["hint"], f"the next restart is not mentioned: {result}")
     check(pod_uids(cluster) == pods, "the server restarted")
     cluster.helm_upgrade(image_of(TO), standalone_config="")
     _restart_as_printed(pipeline, "migrate")

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import re
+import secrets
 import subprocess
 import time
 from functools import partial
@@ -299,6 +300,29 @@ def shamir(ctx: Context) -> Entry:
     return entry(FROM, TO, exit_code=0, replicas=1)
 
 
+def variable_key(ctx: Context) -> Entry:
+    """A wrong key in a variable fails within an hour. Once it is restored, the next run replaces the sealed server."""
+    with Release(ctx, replicas=1, seal_variable="SEAL_KEY") as release:
+        cluster, key = release.cluster, release.cluster.object("secrets", "prod-seal")["data"]
+        release.paste(_documented("bao auth enable"))
+        release.tick()
+        (marker,) = release.snapshots.glob("baoctl/.key-tried/*")
+        tried_at = marker.stat().st_mtime
+        release.tick()
+        check(marker.stat().st_mtime == tried_at, "the second run has repeated the trial")
+        cluster.patch("secrets", "prod-seal", {"stringData": {"key": secrets.token_hex(32)}})
+        os.utime(marker, (0, tried_at - 3600))
+        for _ in range(2):
+            release.tick(3, says="cannot decrypt")
+        release.kubectl("delete", "pod", "prod-0")
+        log = partial(release.kubectl, "logs", "prod-0", check=False)
+        until(lambda: log().stdout.count("failed to unseal") > 3, 90, "prod-0 cannot unseal", every=2)
+        cluster.patch("secrets", "prod-seal", {"data": key})
+        release.tick(restarts=1)
+        check_applied(cluster)
+    return entry(FROM, FROM, exit_code=0, replicas=1)
+
+
 SCENARIOS = [
     Scenario("gitops-short", Stage.CI, "baoctl's chart upgrades one server", partial(upgraded, replicas=1)),
     Scenario("gitops-three", Stage.CHART, "baoctl's chart upgrades three servers", upgraded),
@@ -307,4 +331,5 @@ SCENARIOS = [
     ),
     Scenario("gitops-nights", Stage.CHART, "its CronJob meets mistakes and 2.7", nights, needs_chart=True),
     Scenario("gitops-shamir", Stage.CHART, "its CronJob meets a Shamir seal and an empty cluster", shamir),
+    Scenario("gitops-variable-key", Stage.CHART, "its CronJob tries a key variable", variable_key, needs_chart=True),
 ]
