@@ -322,6 +322,8 @@ fn parse_label(text: &str) -> Result<(String, String), &'static str> {
 #[derive(Debug, Clone, Args)]
 pub(crate) struct BackupArg {
     /// File for the snapshot of the current data [default: CLUSTER-before-ID.snap]
+    ///
+    /// Inside a chart or a Git work tree, the default is in `$XDG_STATE_HOME/baoctl/NAMESPACE`.
     #[arg(long, value_name = "FILE")]
     backup: Option<String>,
 }

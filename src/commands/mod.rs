@@ -2,6 +2,7 @@
 
 pub mod completions;
 mod connect;
+mod files;
 mod fleet;
 mod guide;
 mod output;

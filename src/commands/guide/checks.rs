@@ -5,11 +5,11 @@ use std::{env, path::PathBuf};
 use super::{
     Guide,
     environment::{Environment, SessionOf},
-    files,
 };
 use crate::{
     cli::{guide::GuideCli, preflight::PreflightArgs},
     commands::{
+        files,
         preflight::{self, Extras, flags::first_unused_path},
         snapshot::check_destination,
     },

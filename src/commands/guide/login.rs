@@ -7,7 +7,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 use super::{
     Guide, POLL,
     environment::{Environment, SessionOf},
-    files::Unrevoked,
+    unrevoked::Unrevoked,
 };
 use crate::{
     bao::{TemporaryToken, TokenSource},

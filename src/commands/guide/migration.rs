@@ -3,12 +3,13 @@
 use super::{
     Guide, Seen,
     environment::{Environment, SessionOf},
-    files, parsed, unexpected,
+    parsed, unexpected,
     values::APPLIED,
 };
 use crate::{
     cli::{Parsed, recovery::Task},
     commands::{
+        files,
         repair::{Finished, Input},
         status, storage_values,
     },

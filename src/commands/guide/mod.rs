@@ -7,11 +7,11 @@ mod checks;
 mod choices;
 mod ending;
 pub(super) mod environment;
-mod files;
 mod login;
 mod migration;
 mod restart;
 pub(super) mod terminal;
+mod unrevoked;
 pub(super) mod user;
 mod values;
 mod waiting;
@@ -294,7 +294,7 @@ impl<E: Environment> Guide<'_, E> {
         if is_reversible
             && !is_decided
             && !seen.session.is_simulated
-            && let Some(directory) = files::private(&self.cluster, ".")
+            && let Some(directory) = super::files::private(&self.cluster, ".")
         {
             self.answer(&format!(
                 "--snapshot {}",

@@ -15,6 +15,7 @@ use crate::{
     cli::recovery::RepairArgs,
     commands::{
         connect::session::{AccountJwt, Session},
+        files,
         output::suggestions::Suggestions,
         preflight::{refusal::refusal, unseal_test},
         process::input,
@@ -247,6 +248,16 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let file = self
             .request
             .backup_file(&self.session.cluster.reference, repair);
+        let directory = &self.request.options.backup_directory;
+        if files::created(directory.clone()).is_none() {
+            let message = format!(
+                "cannot create {} for a snapshot of the current data",
+                directory.display()
+            );
+            return Err(
+                Error::new(ExitCode::Usage, message).hint("Pass another file with --backup")
+            );
+        }
         // A resumed repair may overwrite its own backup file. The earlier attempt may have been
         // interrupted after it saved the file but before it recorded the step.
         let is_ours = is_resumed
@@ -256,12 +267,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         if is_ours {
             self.session.nodes.allow_overwriting();
         }
-        let name = self
-            .request
-            .options
-            .backup
-            .as_ref()
-            .map_or("the current directory", |_| &file);
+        // Another run of the command would give the file another ID.
+        let name = match &self.request.options.backup {
+            Some(_) => file,
+            None if directory.as_os_str().is_empty() => "the current directory".to_owned(),
+            None => directory.display().to_string(),
+        };
         Ok(Some(format!(
             "The snapshot of the current data is saved to {name}"
         )))

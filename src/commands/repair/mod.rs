@@ -23,6 +23,7 @@ use super::{
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
+    files,
     output::suggestions::Suggestions,
     process::{clock::SystemClock, run_id, signals},
     shown, snapshot,
@@ -206,9 +207,12 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         cli,
         goal,
         opened,
-        options,
+        mut options,
         arguments,
     } = input;
+    if options.backup.is_none() && !session.is_simulated {
+        options.backup_directory = files::directory(&session.cluster.reference).unwrap_or_default();
+    }
     if arguments.allow_root_token {
         session.nodes.allow_root_token();
     }

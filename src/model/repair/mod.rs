@@ -147,6 +147,8 @@ pub(crate) struct Request {
 pub(crate) struct Options {
     /// The path given with `--backup`, if any.
     pub(crate) backup: Option<String>,
+    /// Where the backup goes without `--backup`. It is empty for the current directory.
+    pub(crate) backup_directory: std::path::PathBuf,
     pub(crate) accepts_data_loss: bool,
     pub(crate) accepts_new_version: bool,
     pub(crate) allows_unread_config: bool,
@@ -184,7 +186,14 @@ impl Request {
     /// number appended. The path is `--backup` or a default name, never the one in the repair
     /// record, because a path stored in the cluster is not trusted.
     pub(crate) fn backup_file(&self, cluster: &ClusterRef, repair: &Repair) -> String {
-        let default = || format!("{}-before-{}.snap", cluster.name, repair.id);
+        let default = || {
+            let name = format!("{}-before-{}.snap", cluster.name, repair.id);
+            self.options
+                .backup_directory
+                .join(name)
+                .display()
+                .to_string()
+        };
         let name = self.options.backup.clone().unwrap_or_else(default);
         match repair.completed().filter(|it| **it == Step::Save).count() {
             0 => name,

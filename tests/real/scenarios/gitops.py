@@ -248,7 +248,10 @@ def _snapshots(release: Release, snapshot: str) -> None:
     release.paste(_documented("cat SNAPSHOT").replace("SNAPSHOT", snapshot))
     check(set(release.saved()) == kept, f"{release.saved()} are left")
     check("OpenBao 2.6" in release.paste("baoctl snapshot verify prod.snap"), "the snapshot is too late")
-    release.paste(_documented("baoctl restore").strip() + " --yes")
+    release.paste("git init --quiet repository; cd repository; cp ../prod.snap .")
+    release.paste(f"cd repository; {_documented('baoctl restore').strip()} --yes")
+    backups = [it.parent for it in release.ctx.workdir.rglob("prod-before-*.snap")]
+    check(backups == [Path(release.environment["HOME"], ".local/state/baoctl/vault")], f"the backup is in {backups}")
     release.cluster.wait()
     check_applied(release.cluster)
 

@@ -121,7 +121,7 @@ def blocked_return(ctx: Context) -> Entry:
     file = case.save("before.snap")
     case.write(_LATER)
     case.kill(case.run_until("wrote: Initialize", "restore", file, *_FLAGS))
-    (backup,) = ctx.workdir.glob("prod-before-*.snap")
+    (backup,) = ctx.workdir.rglob("prod-before-*.snap")
     _cancel_without_node(case, cluster, (0, 1, 2))
     until(lambda: _key_shares(cluster) == _TEMPORARY_SHARES, 120, "prod-0 returns with the temporary cluster")
     diagnosed(case, "blocked", "empty", tolerated=("no-leader",))
