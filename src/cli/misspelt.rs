@@ -60,10 +60,18 @@ pub(super) fn corrected(mut error: Error, arguments: &[OsString]) -> Error {
         Some(ContextValue::Strings(tips)) => tips.iter().any(|tip| BEGINS.contains(&tip.as_str())),
         _ => false,
     };
-    let meant = if before.is_some_and(|it| it == "upgrade") && !begins {
+    if before.is_some_and(|it| it == "upgrade") && !begins {
         // Treat the word as a cluster name (`upgrade prod`), not as a misspelling of `promote`.
-        format!("rolling {word}")
-    } else if OF_UPGRADE.contains(&word.as_str()) {
+        let word = word.escape_debug();
+        return Error::raw(
+            ErrorKind::InvalidSubcommand,
+            format!(
+                "without a subcommand, 'upgrade' only asks questions, and does not take these \
+                 arguments\n\n  tip: use 'upgrade rolling {word}'\n"
+            ),
+        );
+    }
+    let meant = if OF_UPGRADE.contains(&word.as_str()) {
         format!("upgrade {word}")
     } else if let Some((_, command)) = TASKS.iter().find(|it| it.0 == word) {
         (*command).to_owned()
@@ -91,7 +99,7 @@ mod tests {
     #[test]
     fn a_mistyped_command_suggests_the_intended_one() {
         for (typed, meant) in [
-            ("baoctl upgrade prod --to 2.7.2", "'rolling prod'"),
+            ("baoctl upgrade prod --yes", "'upgrade rolling prod'"),
             ("baoctl rollback prod", "'upgrade rollback'"),
             ("baoctl abort prod -n vault", "'upgrade abort'"),
             ("baoctl upgrade rolinng prod", "'rolling'"),

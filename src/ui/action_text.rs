@@ -34,8 +34,12 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
             "green ({revision}) was scaled down outside this run; scaling it back to {replicas} \
              replicas"
         ),
-        Action::ScaleToNone { revision } => format!("scaling {revision} to 0 replicas"),
-        Action::DeletePart { revision, part } => format!("deleting the {part} of {revision}"),
+        Action::ScaleToNone { revision } => {
+            format!("scaling the retired servers ({revision}) to 0 replicas")
+        }
+        Action::DeletePart { revision, part } => {
+            format!("deleting the {part} of the retired servers ({revision})")
+        }
         Action::ChangeMember { member, change, .. } => match change {
             MemberChange::Promote => format!("promoting {member} to voter"),
             MemberChange::Demote => format!("demoting {member} to non-voter"),
@@ -97,14 +101,18 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
             format!("phase set to {phase}")
         }
         Action::EmptySelfInit => "self-init configuration cleared".to_owned(),
-        Action::CreateConfig { revision } => format!("ConfigMap of {revision} created"),
+        Action::CreateConfig { revision } => format!("ConfigMap of green ({revision}) created"),
         Action::WriteVoterConfig { revision } => {
-            format!("ConfigMap of {revision} updated: servers now join as voters")
+            format!("ConfigMap of green ({revision}) updated: servers now join as voters")
         }
-        Action::CreateStatefulSet { revision, .. } => format!("StatefulSet of {revision} created"),
+        Action::CreateStatefulSet { revision, .. } => {
+            format!("StatefulSet of green ({revision}) created")
+        }
         Action::RunHook { image } => format!("pre-promotion hook {image} started"),
         Action::DeleteHook { job, .. } => format!("Job {job} deleted"),
-        Action::MoveService { revision } => format!("Service switched to {revision}"),
+        Action::MoveService { revision } => {
+            format!("Service switched to the servers that stay ({revision})")
+        }
         Action::RetainVolumes { revision } => {
             format!("claim retention policy of {revision} set to Retain")
         }

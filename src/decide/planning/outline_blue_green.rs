@@ -105,8 +105,15 @@ impl<'a> Draft<'a> {
             return;
         }
         let resource = format!("openbaocluster/{}", self.cluster);
+        let text = if seen(self.observed, |it| {
+            it.is_locked_for_upgrade() && it.spec.paused != Some(true)
+        }) {
+            "record the run, pause the operator and take over its operation lock"
+        } else {
+            "acquire the operation lock, record the run and pause the operator"
+        };
         self.write(
-            "acquire the operation lock, record the run and pause the operator",
+            text,
             format!("{resource} status.operationLock, metadata.annotations, spec.paused"),
         );
     }

@@ -291,6 +291,10 @@ impl UpgradeStatus {
         }) {
             let (state, is_member) = match server.condition {
                 Some(ProblemId::SeveralClusters) => ("in another cluster", false),
+                // A Shamir server that joins is no member either until it is unsealed.
+                Some(ProblemId::Removed) if row.state.starts_with("sealed") => {
+                    ("sealed, not a member", false)
+                }
                 Some(ProblemId::Removed) => ("removed from Raft", false),
                 Some(ProblemId::StaleAddress | ProblemId::NotReplicating) => {
                     ("not replicating", true)

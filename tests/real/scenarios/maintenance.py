@@ -149,6 +149,8 @@ def scale_five(ctx: Context) -> Entry:
     with writing(cluster) as writes:
         user.edit(replicas=5)
         check_order(user.scale_up(), "unseal prod-3", "unseal prod-4")
+        shown = "".join(it.read_text() for it in ctx.workdir.glob("*-status*.stdout"))
+        check('"sealed, not a member"' in shown and '"removed from Raft"' not in shown, "a new server shows as removed")
         _scale_down(user, 3, "remove-peer", "remove-peer")
     return _finished(user, writes)
 

@@ -54,7 +54,8 @@ impl Draft<'_> {
             let lower = &lower.pod.name;
             let why =
                 format!("the StatefulSet would not recreate {pod} while {lower} is not Ready");
-            return Err(self.status(why).hint(format!("Repair {lower} first")));
+            let hint = format!("Wait until {lower} is Ready. If it stays unready, repair it first");
+            return Err(self.status(why).hint(hint));
         }
         self.check(checks::rejoins(pod, leader, self.set, view));
         // An unfinished upgrade has checked its own change of the seal.

@@ -22,6 +22,19 @@ fn stuck(shape: &str, fault: &str) -> Cluster {
 }
 
 #[test]
+fn the_plan_of_a_blue_green_take_over_pauses_the_operator_before_it_takes_the_lock() {
+    on_a_thread(|| {
+        let mut cluster = cluster(BLUE_GREEN, None);
+        cluster.declare(NEW);
+        cluster.wait_for_green_pod();
+        cluster.stop_operator();
+        let command = "baoctl upgrade bluegreen prod -n vault --take-over";
+        let first = cluster.plan(command).steps.remove(0).text;
+        assert!(first.ends_with("take over its operation lock"), "{first}");
+    });
+}
+
+#[test]
 fn status_explains_a_stuck_rolling_upgrade_and_recommends_a_rollback() {
     on_a_thread(|| {
         for fault in FAULTS {
