@@ -88,7 +88,7 @@ pub(crate) enum SnapshotCommand {
     ///
     /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
     /// FILE is created only once the download is complete and verified, and only its owner can
-    /// read it.
+    /// read it. If FILE is a directory, it gets a new file with the time in its name.
     #[command(override_usage = "baoctl snapshot save [OPTIONS] [CLUSTER] <FILE>", after_help = help::SNAPSHOT_EXAMPLES)]
     Save(Box<SaveArgs>),
     /// Check that a snapshot is complete, and print its index and size

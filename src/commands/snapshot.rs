@@ -19,7 +19,7 @@ use super::{
         session::{KubeSession, Session},
     },
     output::suggestions::Suggestions,
-    preflight::settings,
+    preflight::{flags::snapshot_path, settings},
     process::signals,
     shown, snapshot_format, snapshot_trial, status, wait_for,
 };
@@ -58,16 +58,23 @@ pub(super) async fn save(
     arguments: &SaveArgs,
     suggestions: &Suggestions,
 ) -> Result<ExitCode, Error> {
-    let file = arguments.operands.value();
-    check_destination(
-        file,
-        arguments.force,
-        "Pass another name, or --force to overwrite it",
-    )?;
+    let check = |file: &Path| {
+        check_destination(
+            file,
+            arguments.force,
+            "Pass another name, or --force to overwrite it",
+        )
+    };
+    let path = arguments.operands.value();
+    if !path.is_dir() {
+        check(path)?;
+    }
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes =
         KubeSession::open(target, arguments.operands.cluster.as_deref(), None, reads).await?;
     let cluster = kubernetes.cluster().await?;
+    let file = &snapshot_path(path, &cluster.reference, kubernetes.clock.wall());
+    check(file)?;
     let access = (&arguments.access, Use::Read);
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)

@@ -67,7 +67,7 @@ fn save_refuses_a_path_that_it_cannot_use() {
         ("kept.snap", "already exists"),
         ("vault/prod kept.snap", "already exists"),
         ("prod -n vault kept.snap", "already exists"),
-        ("prod . --force", "not a regular file"),
+        ("prod /dev/null --force", "not a regular file"),
         ("prod absent/new.snap", "does not exist"),
         ("prod -", "standard output"),
         ("vault/prod new.snap -n other", "conflicting namespaces"),

@@ -296,8 +296,9 @@ def first_snapshot(ctx: Context) -> Entry:
     """`snapshot save` is the first command on an operator cluster, whose upgrade ServiceAccount is missing."""
     cluster, _ = built(ctx, VERSION)
     cluster.api.delete(cluster.shape.path("serviceaccounts", "prod-upgrade-serviceaccount"))
-    Baoctl(ctx, "snapshot", "save", *ON, "first.snap", output="json").finish()
-    Baoctl(ctx, "snapshot", "verify", "first.snap", output="json").finish()
+    Baoctl(ctx, "snapshot", "save", *ON, ".", output="json").finish()
+    (saved,) = ctx.workdir.glob("vault_prod_*.snap")
+    Baoctl(ctx, "snapshot", "verify", saved, output="json").finish()
     return entry(VERSION, VERSION, exit_code=0)
 
 
