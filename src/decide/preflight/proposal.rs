@@ -79,9 +79,9 @@ fn immutable_change(fields: &[&str], is_ordered: bool) -> Finding {
                 "Parallel"
             }
         ),
-        "volumeClaimTemplates" => {
-            "Keep the present server.dataStorage and server.auditStorage in your values".to_owned()
-        }
+        "volumeClaimTemplates" => "Keep the present server.dataStorage and server.auditStorage in \
+                                   your values. To grow a volume, expand its claim instead"
+            .to_owned(),
         _ => "Keep the release name and the values that set this field".to_owned(),
     });
     remedies.fold(Finding::fail(ID, message), Finding::remedy)

@@ -96,6 +96,25 @@ def nodes(ctx: Context, is_local: bool) -> Entry:
     return _finished(user, writes)
 
 
+def grow(ctx: Context) -> Entry:
+    """The stack has no driver that resizes a volume, so this shows only the changes of the objects."""
+    user, cluster = _maintainer(ctx, replicas=1)
+    heading, pods = "Grow the volumes", pod_uids(cluster)
+    claim = partial(cluster.object, "persistentvolumeclaims", "data-prod-0")
+    expandable = '{"allowVolumeExpansion":true}'
+    ctx.stack.kubectl("patch", "storageclass", claim()["spec"]["storageClassName"], "-p", expandable)
+    with writing(cluster) as writes:
+        user.run(documented(heading, "pvc"))
+        user.edit(volume_size="20Gi")
+        check_mentions(user.preflight(SCALE, REFUSED)["findings"], "expand its claim")
+        user.run(documented(heading, "--cascade=orphan"), documented(heading, "helm"))
+        user.baoctl([*_UPGRADE, "--unattended"])
+    (template,) = cluster.object("statefulsets", "prod")["spec"]["volumeClaimTemplates"]
+    sizes = {it["spec"]["resources"]["requests"]["storage"] for it in (template, claim())}
+    check(sizes == {"20Gi"} and pod_uids(cluster) == pods, f"the sizes are {sizes}, or the server has restarted")
+    return _finished(user, writes)
+
+
 def _check_remaining(user: Maintainer, remaining: list[Command]) -> bool:
     """Check that a repeated preflight prints the remaining steps, and reports no outage."""
     result = user.preflight(SCALE, 0 if remaining[0][0] == "helm" else REFUSED)
@@ -337,6 +356,7 @@ SCENARIOS = [
         "resume replaces a pod with an old ConfigMap",
         corrected_config,
     ),
+    Scenario("maintenance-grow", Stage.MAINTENANCE, "a volume grows without a restart", grow),
     Scenario(
         "maintenance-nodes", Stage.MAINTENANCE, "a drain with a network volume", partial(nodes, is_local=False), nodes=3
     ),
