@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -99,8 +100,8 @@ def notices(crates: list[dict[str, Any]], libraries: dict[str, Path]) -> str:
     return "\n".join(sections)
 
 
-def pack(project: Project, platform: Platform, libraries: dict[str, Path], folder: Path, output: Path) -> None:
-    """Collect the files of an archive in `folder`, and write the archive."""
+def collect(project: Project, platform: Platform, libraries: dict[str, Path], folder: Path) -> None:
+    """Copy the files of an archive to `folder`."""
     shutil.copytree(ROOT / "completions", folder / "completions")
     shutil.copytree(ROOT / "docs/man", folder / "man")
     shutil.copy(ROOT / "LICENSE", folder)
@@ -109,21 +110,23 @@ def pack(project: Project, platform: Platform, libraries: dict[str, Path], folde
     for file in folder.rglob("*"):
         file.chmod(0o755 if file.is_dir() or file.name == "baoctl" else 0o644)
 
+
+def pack(project: Project, folder: Path, archive: Path) -> None:
     def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
         member.uid, member.gid, member.uname, member.gname, member.mtime = 0, 0, "", "", project.commit_time
         return member
 
-    with gzip.GzipFile(output / platform.archive, "wb", mtime=0) as out, tarfile.open(fileobj=out, mode="w") as tar:
+    with gzip.GzipFile(archive, "wb", mtime=0) as out, tarfile.open(fileobj=out, mode="w") as tar:
         for entry in sorted(folder.iterdir()):
             tar.add(entry, entry.name, filter=anonymous)
 
 
-def build_image(project: Project, base: str, scratch: Path, file: Path) -> None:
-    """Write one OCI archive with the image of each Linux platform."""
+def build_image(project: Project, platforms: Sequence[Platform], base: str, scratch: Path, file: Path) -> None:
+    """Write one OCI archive with the image of each platform."""
     # A store of its own keeps the images of an earlier build out of the manifest list.
     store = scratch / file.stem
     buildah = ("buildah", "--storage-driver=vfs", f"--root={store / 'root'}", f"--runroot={store / 'run'}")
-    for platform in LINUX:
+    for platform in platforms:
         if base != "scratch":
             # buildah only warns if the base has no image for a platform.
             image = run(*buildah, "pull", "--quiet", f"--platform=linux/{platform.architecture}", base).strip()
@@ -172,18 +175,26 @@ def krew_manifest(version: str, url: str, platforms: list[Platform], output: Pat
 
 def build_macos(project: Project, scratch: Path, output: Path) -> None:
     compile_for("build", MACOS)
-    pack(project, MACOS, {}, scratch / MACOS.target, output)
+    collect(project, MACOS, {}, scratch / MACOS.target)
+    pack(project, scratch / MACOS.target, output / MACOS.archive)
+
+
+def build_linux(project: Project, platforms: Sequence[Platform], shell_base: str, scratch: Path, output: Path) -> None:
+    """Write the images, and leave the files of each platform's archive in `scratch`."""
+    zig = install_zig(project)
+    compile_for("zigbuild", *platforms)
+    libraries = {"musl": zig / "libc/musl/COPYRIGHT", "libunwind": zig / "libunwind/LICENSE.TXT"}
+    for platform in platforms:
+        collect(project, platform, libraries, scratch / platform.target)
+    build_image(project, platforms, "scratch", scratch, output / "baoctl-image.tar")
+    if shell_base:
+        build_image(project, platforms, shell_base, scratch, output / "baoctl-shell-image.tar")
 
 
 def build_release(project: Project, options: argparse.Namespace, scratch: Path, output: Path) -> None:
-    zig = install_zig(project)
-    compile_for("zigbuild", *LINUX)
-    libraries = {"musl": zig / "libc/musl/COPYRIGHT", "libunwind": zig / "libunwind/LICENSE.TXT"}
+    build_linux(project, LINUX, options.shell_base, scratch, output)
     for platform in LINUX:
-        pack(project, platform, libraries, scratch / platform.target, output)
-    build_image(project, "scratch", scratch, output / "baoctl-image.tar")
-    if options.shell_base:
-        build_image(project, options.shell_base, scratch, output / "baoctl-shell-image.tar")
+        pack(project, scratch / platform.target, output / platform.archive)
     platforms = [*LINUX]
     if options.macos_archive:
         shutil.copy(options.macos_archive, output / MACOS.archive)
@@ -193,6 +204,11 @@ def build_release(project: Project, options: argparse.Namespace, scratch: Path, 
     (output / "openbao-upgrade.yaml").write_text(krew_manifest(project.version, options.url, platforms, output))
     sums = "".join(f"{sha256(it)}  {it.name}\n" for it in sorted(output.iterdir()))
     (output / "SHA256SUMS").write_text(sums)
+
+
+def own_platforms() -> list[Platform]:
+    system = os.uname()
+    return [it for it in LINUX if it.target.startswith(f"{system.machine}-") and system.sysname == "Linux"]
 
 
 def has_macos_binary(archive: Path) -> bool:
@@ -216,14 +232,19 @@ def parse() -> argparse.Namespace:
     parser.add_argument("output", type=Path, help="the directory to create")
     task = parser.add_mutually_exclusive_group(required=True)
     task.add_argument("--url", type=release_url, help="build the release, which users will download from this URL")
+    task.add_argument("--image", action="store_true", help="build only the image, for this machine's architecture")
     task.add_argument("--macos", action="store_true", help="on a Mac, build only its archive")
     parser.add_argument("--macos-archive", type=Path, metavar="FILE", help="include the archive that --macos built")
     parser.add_argument("--shell-base", metavar="IMAGE", help="also build an image on this base, which has a shell")
     options = parser.parse_args()
     if options.output.exists():
         parser.error(f"{options.output} already exists")
-    if options.macos and (options.macos_archive or options.shell_base):
-        parser.error("--macos-archive and --shell-base require --url")
+    if options.macos_archive and not options.url:
+        parser.error("--macos-archive requires --url")
+    if options.macos and options.shell_base:
+        parser.error("--shell-base requires --url or --image")
+    if options.image and not own_platforms():
+        parser.error("--image requires Linux on x86-64 or arm64")
     if options.macos_archive and not has_macos_binary(options.macos_archive):
         parser.error(f"{options.macos_archive} is not an archive with a baoctl for macOS")
     if not options.output.resolve().parent.is_dir():
@@ -244,6 +265,8 @@ def main() -> None:
             output.mkdir()
             if options.macos:
                 build_macos(project, Path(scratch), output)
+            elif options.image:
+                build_linux(project, own_platforms(), options.shell_base, Path(scratch), output)
             else:
                 build_release(project, options, Path(scratch), output)
             shutil.copytree(output, options.output)

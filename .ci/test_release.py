@@ -41,6 +41,10 @@ class InputTest(unittest.TestCase):
         self.assertIn("already exists", self.error(".", *URL))
         self.assertIn("does not exist", self.error("missing/files", *URL))
 
+    def test_the_image_needs_no_url_and_takes_no_archive(self):
+        self.assertIn(ACCEPTED, self.error("files", "--image", "--shell-base", "example.com/base"))
+        self.assertIn("requires --url", self.error("files", "--image", "--macos-archive", SCRIPT))
+
     def test_a_file_name_can_be_appended_to_the_url(self):
         for url in ("http://example.com", "https://", "https://example.com/?v=1", "https://example.com/a b"):
             self.assertIn("not an HTTPS URL", self.error("files", "--url", url))

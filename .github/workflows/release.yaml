@@ -1,4 +1,5 @@
-# For a tag such as v1.2.3, builds and attests the release files, and creates a draft release.
+# For a tag such as v1.2.3, builds and attests the release files, pushes the image and the chart, and
+# creates a draft release.
 # This workflow is linted by `.ci/full workflow`, but has not run on GitHub.
 name: release
 
@@ -47,6 +48,7 @@ jobs:
       attestations: write
       contents: write
       id-token: write
+      packages: write
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -72,6 +74,13 @@ jobs:
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-checksums: ${{ runner.temp }}/files/SHA256SUMS
+      - name: Push the image and the chart
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          printenv GH_TOKEN | skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
+          printenv GH_TOKEN | helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
+          .ci/push "$RUNNER_TEMP/files" "ghcr.io/${GITHUB_REPOSITORY,,}"
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}

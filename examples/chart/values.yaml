@@ -2,7 +2,7 @@
 
 # The name of the OpenBao StatefulSet.
 cluster: openbao
-# baoctl's image. Required.
+# baoctl's image. A chart from a registry already names the image that was pushed with it.
 image: ""
 # The last minor version of OpenBao that you accept, such as "2.6". Required.
 # A later one can be irreversible, so raise this value yourself, and keep bots away from it.

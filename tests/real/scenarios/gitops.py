@@ -15,6 +15,7 @@ from typing import Any
 
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
+from fixture.registry import registry
 from fixture.waiting import until
 from stack import baoctl_image, helm, images
 from stack.errors import StackError
@@ -58,11 +59,11 @@ class Release:
         images.extract_bao(FROM, ctx.workdir / "bin/bao")
 
     def __enter__(self) -> Release:
-        self.install_with_claim()
+        self.install()
+        self.open_claim()
         return self
 
-    def install_with_claim(self) -> None:
-        self.install()
+    def open_claim(self) -> None:
         # Kubernetes does not apply the pod's fsGroup to the stack's hostPath volumes.
         claim = partial(self.cluster.object, "persistentvolumeclaims", "baoctl-snapshots")
         volume = until(lambda: claim()["spec"].get("volumeName"), 30, "the claim is bound")
@@ -297,7 +298,8 @@ def shamir(ctx: Context) -> Entry:
         check_applied(cluster)
         # This deletes every claim in the namespace.
         cluster.reinstall(replicas=3)
-        release.install_with_claim()
+        release.install()
+        release.open_claim()
         message = release.tick(3, says="bao operator init")
         check("repair" not in message and "not initialized" in message.rpartition("failed: ")[2], message)
     return entry(FROM, TO, exit_code=0, replicas=1)
@@ -326,7 +328,41 @@ def variable_key(ctx: Context) -> Entry:
     return entry(FROM, FROM, exit_code=0, replicas=1)
 
 
+def _assembled_image(folder: Path) -> Path:
+    """Stand in for `.ci/release.py --image` with the binary under test, and return the directory."""
+    with (folder / "untagged.tar").open("wb") as file:
+        baoctl_image.write(file, folder)
+    tagged = f"oci-archive:baoctl-image.tar:{baoctl_image.REFERENCE.rpartition(':')[2]}"
+    subprocess.run(["skopeo", "copy", "--quiet", "oci-archive:untagged.tar", tagged], cwd=folder, check=True)
+    return folder
+
+
+def from_registry(ctx: Context) -> Entry:
+    """The manual's commands push the image and the chart, and the node pulls the chart's default image."""
+    files = os.environ.get("BAOCTL_OWN_IMAGE") or str(_assembled_image(ctx.workdir))
+    release = Release(ctx, replicas=1)
+    page = (REPOSITORY / "docs/guides/installation.md").read_text()
+    push, install = (re.findall(rf"^{it} .*", page, re.MULTILINE)[0] for it in (".ci/push", "helm install"))
+    with registry(ctx.workdir) as (address, certificate):
+        release.environment["SSL_CERT_FILE"] = str(certificate)
+        (ctx.workdir / "bin/helm").symlink_to(helm.program())
+        lines = f"{REPOSITORY}/{push.replace('../baoctl-files', files)}\n{install}"
+        release.paste(lines.replace("registry.example.com", address))
+        try:
+            release.kubectl("patch", "cronjob", "baoctl", "-p", json.dumps({"spec": {"suspend": True}}))
+            release.open_claim()
+            release.paste(_documented("bao auth enable"))
+            release.cluster.helm_upgrade(image_of(TO))
+            release.tick(restarts=1)
+            image = release.kubectl("get", "job", "baoctl-run-0", "-o", "jsonpath={..image}").stdout
+            check(image.startswith(f"{address}/baoctl:"), f"the Job ran {image}")
+        finally:
+            release.helm("uninstall", "baoctl")
+    return entry(FROM, TO, exit_code=0, replicas=1)
+
+
 SCENARIOS = [
+    Scenario("gitops-registry", Stage.PACKAGED, "baoctl's image and chart come from a registry", from_registry),
     Scenario("gitops-short", Stage.CI, "baoctl's chart upgrades one server", partial(upgraded, replicas=1)),
     Scenario("gitops-three", Stage.CHART, "baoctl's chart upgrades three servers", upgraded),
     Scenario(

@@ -55,9 +55,13 @@ def chart() -> Path | None:
     return Path(os.environ[_CHART]) if _CHART in os.environ else None
 
 
+def program() -> str:
+    return os.environ.get(_HELM, "helm")
+
+
 def run(kubeconfig: Path, workdir: Path, *arguments: str, stdin: str, cwd: Path | None = None) -> str:
     """Run helm without the caller's Helm settings and plugins, and return its output."""
-    command = [os.environ.get(_HELM, "helm"), f"--kubeconfig={kubeconfig}", *arguments]
+    command = [program(), f"--kubeconfig={kubeconfig}", *arguments]
     environment = {"PATH": os.environ["PATH"], "HOME": str(workdir / "helm")}
     done = subprocess.run(
         command, input=stdin, cwd=cwd, env=environment, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS
