@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 import subprocess
 import time
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -63,10 +65,12 @@ def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
     return entry(OLDER, FROM, replicas=1, exit_code=0)
 
 
-def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], paragraph: str, **variables: str) -> None:
-    """Run the first upgrade that follows this text in the README."""
-    lines = readme.console_lines(readme.README.read_text().split(f"**{paragraph}**")[1])
-    line = next(it for it in lines if it.startswith("baoctl upgrade rolling"))
+def _documented(paragraph: str, word: str) -> str:
+    """Return the first command with this word that follows this text in the README."""
+    return next(it for it in readme.console_lines(readme.README.read_text().split(f"**{paragraph}**")[1]) if word in it)
+
+
+def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], line: str, **variables: str) -> None:
     folder, environment = place
     ctx.say(f"  $ {line}")
     run = subprocess.run(
@@ -84,22 +88,29 @@ def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], para
 
 def chart_pipeline(ctx: Context) -> Entry:
     cluster = installed(ctx, FROM, TO, tls=True, http_readiness=True)
-    cluster.helm_upgrade(image_of(TO))
     place = shell(ctx)
-    with served(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, place, "The upgrade from 2.6 to 2.7", **token(cluster))
-    cluster.helm_upgrade(extra_config='log_level = "debug"')
     snapshots = place[0] / "snapshots"
     snapshots.mkdir()
-    _run_without_terminal(ctx, place, "With the Helm chart", SNAPSHOTS=str(snapshots), **token(cluster))
-    check(len(list(snapshots.iterdir())) == 1, "the new configuration got no snapshot")
+    variables = {"SNAPSHOTS": str(snapshots), **token(cluster)}
+    review, upgrade = (_documented("With the Helm chart", it) for it in ("preflight", "baoctl upgrade"))
+
+    def deliver(consent: str, **values: Any) -> None:
+        (place[0] / "rendered.yaml").write_text(chart_release.rendered(ctx.stack, replace(cluster.values, **values)))
+        _run_without_terminal(ctx, place, f"{review.rpartition('|')[2]} {consent} < rendered.yaml", **variables)
+        cluster.helm_upgrade(**values)
+        _run_without_terminal(ctx, place, f"{upgrade} {consent}", **variables)
+
+    with served(ctx, cluster, TO) as beside:
+        deliver("--accept-one-way=2.7", image=image_of(TO))
+    deliver("", extra_config='log_level = "debug"')
+    check(len(list(snapshots.iterdir())) == 2, "a restart got no snapshot")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
 def operator_pipeline(ctx: Context) -> Entry:
     cluster, _ = built(ctx, FROM, TO)
     with watched(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, shell(ctx), "With the operator")
+        _run_without_terminal(ctx, shell(ctx), _documented("With the operator", "upgrade"), SNAPSHOTS=".")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 

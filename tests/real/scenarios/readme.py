@@ -10,7 +10,7 @@ README = Path(__file__).resolve().parents[3] / "README.md"
 # The pages whose console blocks run on one operator cluster, in this order.
 _PAGES = ("docs/guides/installation.md", "docs/guides/rolling.md", "README.md", "docs/reference/pause-and-resume.md", "docs/reference/permissions.md")
 # Other CI steps build and test the repository.
-_ELSEWHERE = ("tests/real/run", "cargo ")
+_ELSEWHERE = ("tests/real/run", "cargo ", "helm ")
 # OpenBao's own client, which this machine does not have.
 _BAO = "| bao "
 # The guided scenarios answer its questions.
@@ -52,6 +52,7 @@ def _typed(line, folder, environment):
 def _body(ctx):
     cluster, _ = built(ctx, to="2.7.2")
     folder, environment = shell(ctx)
+    environment["SNAPSHOTS"] = str(folder)
     typed = _operator_commands()
     check(len(typed) >= 14, f"the pages have only {len(typed)} commands")
     with watched(ctx, cluster, "2.7.2") as beside:
