@@ -49,7 +49,7 @@ upgrade:
     - helm repo add openbao https://openbao.github.io/openbao-helm
     - helm upgrade openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml
     # An irreversible upgrade also requires --accept-one-way=2.7, which can then stay.
-    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "$SNAPSHOTS/" --unattended --timeout 2h --record upgrade.ndjson
+    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --snapshot "${SNAPSHOTS:?}/" --unattended --timeout 2h --record upgrade.ndjson
   artifacts:
     when: always
     paths: [upgrade.ndjson]
@@ -57,8 +57,7 @@ upgrade:
 # Checks a merge request against the live cluster, and changes nothing. A merge request can
 # edit this job, so give the environment `openbao-check` its own read-only credentials:
 # - The Role from `baoctl rbac openbao -n vault --kind statefulset --for status`.
-# - A token with the policy from `baoctl rbac --openbao-policy`, without the rules for
-#   sys/step-down and sys/storage/raft/snapshot.
+# - A read-only token (docs/reference/permissions.md#read-only-access).
 check:
   image: *image
   variables: *variables

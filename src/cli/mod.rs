@@ -356,7 +356,10 @@ pub enum Command {
         arg = rbac::rolling_update_flag(),
         arg = rbac::step_down_flag(),
         arg = rbac::self_init_flag(),
-        arg = TrialArgs::waiver("Omit the permission to create the pod of a throwaway server")
+        arg = TrialArgs::waiver(
+            "Omit the permissions to create a throwaway server, and to exec into and patch the \
+             servers. baoctl then cannot see a new configuration"
+        )
     )]
     Rbac(RbacArgs),
     /// Print a shell completion script

@@ -17,6 +17,9 @@ pub enum UpgradeCommand {
     ///
     /// Runs the preflight checks, shows the plan and asks for confirmation once. If the cluster
     /// has an unfinished run to the same version, this command finishes that run.
+    ///
+    /// With the Helm chart, it also restarts the servers whose configuration has changed. If only
+    /// the chart's version labels have changed, it updates them without a restart.
     #[command(
         after_help = help::first_examples(help::ROLLING_EXAMPLES),
         after_long_help = help::with_exit_codes(help::ROLLING_EXAMPLES),

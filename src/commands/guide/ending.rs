@@ -23,6 +23,7 @@ impl<E: Environment> Guide<'_, E> {
             .is_some_and(|(a, b)| is_one_way(a, b));
         let command = self.command();
         let accept = Some("--accept-one-way").filter(|it| is_irreversible && !command.has_flag(it));
+        let has_snapshot = command.has_flag("--snapshot");
         let holds = seen.session.kubernetes.kube.chart_hold() != ChartHold::Unneeded;
         let pause = Command::baoctl("pause", &self.cluster).arg("--require-hold");
         let mut steps = Vec::from_iter(holds.then(|| NextStep::run("Hold the rollout", pause)));
@@ -34,6 +35,11 @@ impl<E: Environment> Guide<'_, E> {
             description,
             command.args(accept).arg("--yes"),
         ));
+        steps.extend(has_snapshot.then(|| {
+            NextStep::note(
+                "There, pass --snapshot a directory outside the checkout that outlives the runner",
+            )
+        }));
         self.user.advise("To do the same in a pipeline", &steps);
     }
 

@@ -28,7 +28,7 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
     (
         check_id::CHART_BEHIND,
-        "no pod has been created from the new template yet",
+        "says what the upgrade restarts, and whether a pod already has the new template",
     ),
 ];
 

@@ -80,12 +80,12 @@ class Pipeline:
         text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ").replace("--unattended", consent)
         self.trust = ["--ca-cert", str(ca_file(ctx, cluster))] if cluster.values.tls else ["--allow-plain-http"]
         text = text.replace('--ca-cert "$OPENBAO_CA"', shlex.join(self.trust)).replace(
-            "$SNAPSHOTS", str(self.snapshots)
+            "${SNAPSHOTS:?}", str(self.snapshots)
         )
         self._upgrade, self._check = (shlex.split(it) for it in re.findall(r"- baoctl (.*)", text))
         writer, reader = re.findall(r"Role from `baoctl (.*?)`", text)
         policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
-        read_only = re.sub(r'path "sys/(step-down|storage/raft/snapshot)" \{.*?\}', "", policy, flags=re.DOTALL)
+        read_only = policy + (REPOSITORY / "docs/reference/permissions.md").read_text().split("EOF\n")[1]
         self.writer, self.reader = self._account("deploy", writer, policy), self._account("check", reader, read_only)
 
     def _account(self, name: str, rbac: str, policy: str) -> dict[str, Any]:

@@ -42,6 +42,7 @@ class _Reader:
         self.login = {"BAO_ADDR": f"http://{leader.address}:{leader.port}", "BAO_TOKEN": root_tokens[0]}
         _, environment = shell(ctx)
         self.environment = {**environment, **self.login, "PATH": f"{directory}:{environment['PATH']}"}
+        self.environment["SNAPSHOTS"] = str(directory)
 
     def check_root_token_is_refused(self) -> None:
         """Check that the page's first step is necessary."""
@@ -93,7 +94,8 @@ def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool =
                 reader.run(upgrade, interrupt_at="exec -it")
             reader.run(upgrade)
             reader.run(status)
-        for name in ("baoctl.token", "prod.snap"):
+        (snapshot,) = Path(scratch).glob("*.snap")
+        for name in ("baoctl.token", snapshot.name):
             check(stat.S_IMODE(Path(scratch, name).stat().st_mode) == 0o600, f"other users can read {name}")
     if strategy == "RollingUpdate":
         check_strategy_restored(cluster)

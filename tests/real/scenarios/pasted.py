@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from fixture import chart_release
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -107,6 +108,15 @@ def chart_pipeline(ctx: Context) -> Entry:
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
+def downgrade(ctx: Context) -> Entry:
+    cluster = installed(ctx, FROM, OLDER, tls=True, http_readiness=True)
+    (line,) = (it for it in readme.commands(readme.README.parent / "docs/guides/helm-chart.md") if "no-downgrade" in it)
+    cluster.helm_upgrade(image_of(OLDER))
+    with served(ctx, cluster, OLDER) as beside:
+        _run_without_terminal(ctx, shell(ctx), f"{line} --yes", **token(cluster))
+    return entry(FROM, OLDER, [], beside, exit_code=0)
+
+
 def operator_pipeline(ctx: Context) -> Entry:
     cluster, _ = built(ctx, FROM, TO)
     with watched(ctx, cluster, TO) as beside:
@@ -124,6 +134,7 @@ SCENARIOS = [
         "the unseal command if the pod has no CA",
         partial(unseal_with_tls, is_ca_mounted=False),
     ),
+    Scenario("pipeline-downgrade", Stage.PATHS, "the manual's command undoes a patch upgrade", downgrade),
     Scenario("pipeline-chart", Stage.PATHS, "the README's command for the chart, without a terminal", chart_pipeline),
     Scenario(
         "pipeline-operator", Stage.PATHS, "the README's command for the operator, without a terminal", operator_pipeline
