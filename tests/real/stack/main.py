@@ -259,6 +259,7 @@ def _lanes(names, count, plan, environment):
         return 0
     runs = [sandbox.Run() for _ in range(count)]
     plan = {**plan, "scenarios": names}
+    environment = {**environment, "BAOCTL_REAL_LANES": str(count)}
     letters = [{"BAOCTL_REAL_LANE": chr(ord("a") + lane)} if count > 1 else {} for lane in range(count)]
     try:
         return max(sandbox.attend(lambda: (
