@@ -40,8 +40,8 @@ pub(crate) struct Evidence {
     pub(crate) applied_later: BTreeMap<PodName, u64>,
     /// For each standby that named another leader than the majority, its response a moment later.
     pub(crate) named_later: BTreeMap<PodName, LeaderAnswer>,
-    /// The end of the leader's log, read again after a standby seemed to be ahead of it.
-    pub(crate) leader_later: Option<u64>,
+    /// For each standby that was ahead of the leader's log even afterwards, the end of that log.
+    pub(crate) leader_behind: BTreeMap<PodName, u64>,
     /// The last Raft configuration that a run read. It determines the quorum if no leader reports
     /// the current one.
     pub(crate) last_members: Option<Membership>,
@@ -98,7 +98,7 @@ impl Evidence {
             reads: BTreeMap::new(),
             applied_later: BTreeMap::new(),
             named_later: BTreeMap::new(),
-            leader_later: None,
+            leader_behind: BTreeMap::new(),
             last_members: None,
             external_seal: None,
             seal_migrations: BTreeMap::new(),

@@ -516,7 +516,7 @@ impl<'a> Context<'a> {
     /// A server skips every entry up to the index that it has applied.
     fn ahead(self, name: &PodName) -> Option<Problem> {
         let applied = self.observed.node(name)?.applied_index()?;
-        let end = self.evidence.leader_later.filter(|it| *it < applied)?;
+        let end = self.evidence.leader_behind.get(name)?;
         let leader = leadership::followed(self.observed).filter(|it| it != name)?;
         let message = format!(
             "{name} has other data than the leader: it has applied Raft index {applied}, but the \

@@ -701,9 +701,15 @@ fn a_standby_is_ahead_only_if_the_leader_is_still_behind_it_afterwards() {
     let mut case = Case::healthy();
     let index = case.raft(0).committed_index.expect("an index");
     case.raft(2).applied_index = Some(index + 17);
-    case.evidence.leader_later = Some(index + 17);
+    let examine = |case: &mut Case, end| {
+        case.evidence.leader_behind = leadership::ahead_of(&case.world.observed, end);
+    };
+    examine(&mut case, index + 17);
     case.expect(&[], &[], &[]);
-    case.evidence.leader_later = Some(index + 16);
+    // A halt assesses the same evidence again, after clients have written more.
+    case.raft(2).applied_index = Some(index + 40);
+    case.expect(&[], &[], &[]);
+    examine(&mut case, index + 39);
     case.expect(&["ahead-of-leader"], &["prod-2 --accept-data-loss"], &[]);
     assert!(case.assessed().is_at_risk());
 }

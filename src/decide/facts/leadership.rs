@@ -1,6 +1,6 @@
 //! Determines the leader from the servers' own responses.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use jiff::Timestamp;
 
@@ -139,6 +139,13 @@ pub fn followed(observed: &Observation) -> Option<PodName> {
         }) if agree >= needed => Some(leader),
         Err(_) => None,
     }
+}
+
+/// Maps each server that has applied more than the leader's log to `end`, where that log ends.
+pub(crate) fn ahead_of(observed: &Observation, end: u64) -> BTreeMap<PodName, u64> {
+    let servers = observed.nodes.iter();
+    let ahead = servers.filter(|(_, it)| it.applied_index() > Some(end));
+    ahead.map(|(pod, _)| (pod.clone(), end)).collect()
 }
 
 /// The standbys that know the leader by other addresses than a majority does. A former term of the

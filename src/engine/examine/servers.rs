@@ -70,12 +70,15 @@ pub(super) async fn test<K, B: BaoNodes, C: Clock>(
         });
     let (reads, indexes, named) =
         futures::join!(join_all(reads), join_all(indexes), join_all(named));
+    // A halt also assesses a newer observation, in which every server has passed this index.
+    let end = Box::pin(leader_later(ports, observed)).await;
+    let leader_behind = end.map(|end| leadership::ahead_of(observed, end));
     Evidence {
         reads: reads.into_iter().collect(),
         applied_later: indexes.into_iter().flatten().collect(),
         named_later: named.into_iter().flatten().collect(),
         external_seal: Box::pin(seal_of_stalled_cluster(ports, observed)).await,
-        leader_later: Box::pin(leader_later(ports, observed)).await,
+        leader_behind: leader_behind.unwrap_or_default(),
         ..Evidence::unread()
     }
 }
