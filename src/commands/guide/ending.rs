@@ -2,7 +2,7 @@
 
 use super::{Guide, POLL, RESUME, Seen, choices, environment::Environment, migration};
 use crate::{
-    decide::facts::versions::is_one_way,
+    decide::facts::{image_version, versions::is_one_way},
     error::Error,
     model::{
         chart_hold::{ALL_PODS, ChartHold},
@@ -10,6 +10,7 @@ use crate::{
         exit_code::ExitCode,
         fact::Fact,
         next_step::NextStep,
+        one_way_limit::OneWayLimit,
         remark,
         version::Version,
     },
@@ -18,12 +19,6 @@ use crate::{
 
 impl<E: Environment> Guide<'_, E> {
     pub(super) fn print_pipeline(&self, seen: &Seen<E>, from: Option<&Version>) {
-        let is_irreversible = from
-            .zip(self.to.as_ref())
-            .is_some_and(|(a, b)| is_one_way(a, b));
-        let command = self.command();
-        let accept = Some("--accept-one-way").filter(|it| is_irreversible && !command.has_flag(it));
-        let has_snapshot = command.has_flag("--snapshot");
         let holds = seen.session.kubernetes.kube.chart_hold() != ChartHold::Unneeded;
         let pause = Command::baoctl("pause", &self.cluster).arg("--require-hold");
         let mut steps = Vec::from_iter(holds.then(|| NextStep::run("Hold the rollout", pause)));
@@ -31,16 +26,38 @@ impl<E: Environment> Guide<'_, E> {
             Some(_) => "Apply the values, and then run, with a limited token in BAO_TOKEN",
             None => "Run",
         };
-        steps.push(NextStep::run(
-            description,
-            command.args(accept).arg("--yes"),
-        ));
-        steps.extend(has_snapshot.then(|| {
-            NextStep::note(
-                "There, pass --snapshot a directory outside the checkout that outlives the runner",
-            )
-        }));
+        let command = self.pipeline_command(seen, from);
+        let note = command
+            .has_flag("--snapshot")
+            .then(|| NextStep::note("SNAPSHOTS is a directory that outlives the runner"));
+        steps.push(NextStep::run(description, command));
+        steps.extend(note);
         self.user.advise("To do the same in a pipeline", &steps);
+    }
+
+    /// The command stays in the pipeline for later commits, and no key holder watches it.
+    fn pipeline_command(&self, seen: &Seen<E>, from: Option<&Version>) -> Command {
+        let mut flags = self.typed.clone();
+        for name in ["--wait-for-unseal", "--accept-one-way", "--force"] {
+            flags = flags.without(name);
+        }
+        if flags.has("--snapshot") {
+            flags = flags.without("--snapshot").with("--snapshot SNAPSHOTS/");
+        }
+        if let Some((_, to)) = from.zip(self.to.as_ref()).filter(|(a, b)| is_one_way(a, b)) {
+            flags = flags.with(format!("--accept-one-way={}", OneWayLimit::of(to)));
+        }
+        let tagged = |image| image_version::by_tag(image, &seen.observed);
+        let is_declared = seen.template_image().and_then(tagged).is_some()
+            && !["--set-image", "--restart", "--until-point-of-no-return"]
+                .iter()
+                .any(|it| flags.has(it));
+        if !is_declared {
+            return self.command_with(&flags).arg("--yes");
+        }
+        let flags = flags.without("--to").without("--image");
+        let command = Command::baoctl("upgrade rolling", &self.cluster);
+        flags.carry(flags.keep(command)).arg("--unattended")
     }
 
     /// Revokes the token. If the upgrade has not finished, names what remains, and how to continue.

@@ -343,13 +343,17 @@ impl<E: Environment> Guide<'_, E> {
 
     /// The command that the answers so far amount to.
     fn command(&self) -> Command {
+        self.command_with(&self.typed)
+    }
+
+    fn command_with(&self, typed: &Typed) -> Command {
         let command = Command::baoctl(self.subcommand, &self.cluster)
             .optional("--to", self.to.as_ref())
             .optional(
                 "--image",
                 self.image.as_ref().filter(|_| self.subcommand != RESUME),
             );
-        self.typed.carry(self.typed.keep(command))
+        typed.carry(typed.keep(command))
     }
 
     fn request(&self) -> Result<Request, Error> {

@@ -84,8 +84,10 @@ class _User:
         """Run the printed commands without a terminal. They find nothing left to do."""
         printed = commands(output.split("in a pipeline")[1])
         check(printed, f"no command for a pipeline is printed: {output}")
+        last = printed[-1]
+        check("--unattended" in last and not {"--to", "--wait-for-unseal"} & set(last), f"{last} cannot stay in a job")
         for command in printed:
-            words = [self.folder / it if it.endswith(".snap") else it for it in command[1:]]
+            words = [it.replace("SNAPSHOTS", str(self.folder)) for it in command[1:]]
             Baoctl(self.ctx, *words, environment={"BAO_TOKEN": self.cluster.token()}).finish()
 
     def check_ordinary_work(self) -> None:
@@ -199,7 +201,7 @@ def operator(ctx: Context) -> Entry:
         dialogue.answer("Snapshot file:", "")
         dialogue.answer(_CONFIRMATION, TO)
         (command,) = commands(dialogue.finish(0, tuple(cluster.secrets())).split("in a pipeline")[1])
-        Baoctl(ctx, *command[1:]).finish()
+        Baoctl(ctx, *(it.replace("SNAPSHOTS", str(folder)) for it in command[1:])).finish()
     return entry(FROM, TO, [], beside, exit_code=0, questions=dialogue.questions)
 
 

@@ -241,6 +241,11 @@ fn a_pending_change_is_recommended_and_keeps_the_version() {
         cluster.wait(Duration::from_secs(1));
         let (ended, printed) = guided(&cluster, &[("Upgrade to", "(recommended)")], async || ());
         assert_eq!(ended, DONE, "{printed}");
+        let (_, pipeline) = printed.split_once("in a pipeline").expect(&printed);
+        assert!(
+            pipeline.contains("--unattended") && !pipeline.contains("--to"),
+            "{pipeline}"
+        );
         assert_eq!(
             (cluster.result().pods.len(), cluster.result().to),
             (3, "2.6.1".parse().ok())
