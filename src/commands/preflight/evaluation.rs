@@ -209,6 +209,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let supplement = Supplement {
             failed_probe: Box::pin(self.test_changed_probes(run, survey, found)).await,
             replacements,
+            lacks_plain_http_consent: session.missing_flags == ["--allow-plain-http"],
             pending_spec: session.kubernetes.kube.pending_spec(),
             servers: evidence.details().to_vec(),
             backends: session.nodes.backend_details(),

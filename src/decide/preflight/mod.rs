@@ -122,6 +122,8 @@ pub struct Invoker<'a> {
 pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
     pub(crate) login_failure: Option<LoginFailure>,
+    /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
+    pub(crate) lacks_plain_http_consent: bool,
     pub(crate) record: RecordSupplement,
     pub(crate) servers: Vec<ServerDetails>,
     pub(crate) backends: BackendDetails,
@@ -182,7 +184,7 @@ fn check_assessed(
     let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
-    token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
+    token::check(preflight, supplement, &mut findings);
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);

@@ -1,6 +1,6 @@
 //! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, evaluate_fact, without_login};
+use super::{Preflight, Supplement, evaluate_fact, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
@@ -9,7 +9,6 @@ use crate::{
         fact::Fact,
         finding::Finding,
         intent::StepDownVia,
-        login_failure::LoginFailure,
         next_step::NextStep,
         plan::expected_seconds,
         rights::{CAPABILITIES_SELF, PATHS, PathNeed, line},
@@ -24,23 +23,23 @@ const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 pub(super) fn check(
     preflight: &Preflight<'_>,
-    failure: Option<&LoginFailure>,
+    supplement: &Supplement,
     findings: &mut Vec<Finding>,
 ) {
     let mut add = |id: &str, evaluate: &dyn Fn(&Preflight<'_>) -> Finding| {
         findings.push(without_login(preflight, id).unwrap_or_else(|| evaluate(preflight)));
     };
-    add(check_id::AUTH_LOGIN, &|it| login(it, failure));
+    add(check_id::AUTH_LOGIN, &|it| login(it, supplement));
     add(check_id::AUTH_NOT_ROOT, &not_root);
     add(check_id::AUTH_LIFETIME, &lifetime);
     add(check_id::AUTH_CAPABILITIES, &capabilities);
     add(check_id::AUTH_IDLE_ENTRY, &idle_entry);
 }
 
-fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
+fn login(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::AUTH_LOGIN;
     const FAILED: &str = "baoctl cannot log in to OpenBao";
-    let finding = match (&preflight.survey.login, failure) {
+    let finding = match (&preflight.survey.login, &supplement.login_failure) {
         (Fact::Known(login), None) if login.is_opaque() => {
             return Finding::pass(ID, &login.source);
         }
@@ -63,6 +62,9 @@ fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
             finding(ID, format!("{FAILED}: {failure}")).steps(login_advice::steps(failure))
         }
     };
+    if supplement.lacks_plain_http_consent {
+        return finding.remedy("Add --allow-plain-http to this command");
+    }
     // On a Helm chart cluster, also explain how to create a token. Only the operator provides a
     // login, so the user may not have one yet.
     if preflight.run.kind().is_on_chart() {

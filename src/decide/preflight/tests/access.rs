@@ -288,6 +288,19 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
 }
 
 #[test]
+fn a_token_that_lacks_only_consent_to_plain_http_is_not_to_be_replaced() {
+    let finding = Healthy::new().finding("auth.login", |f| {
+        f.survey.login = Fact::Unknown("the servers do not use TLS".to_owned());
+        f.supplement.lacks_plain_http_consent = true;
+    });
+    assert!(finding.verdict.stops());
+    assert_eq!(
+        finding.remedy.as_deref(),
+        Some("Add --allow-plain-http to this command")
+    );
+}
+
+#[test]
 fn a_root_token_is_refused_with_short_commands_that_create_another() {
     let finding = Healthy::new().finding("auth.not-root", |f| {
         f.survey.login = Fact::Known(Login::root("BAO_TOKEN".to_owned()));
