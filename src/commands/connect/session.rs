@@ -246,12 +246,12 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         }
         charts.retain(|name| *name != reference.name);
         if !charts.is_empty() {
-            let message = format!("cluster {reference} was not found");
-            return Error::new(ExitCode::Unreachable, message).hint(format!(
-                "A Helm chart cluster is named after its StatefulSet, not its release. Namespace \
-                 {namespace} has: {}",
+            let message = format!(
+                "cluster {reference} was not found, but namespace {namespace} has {}",
                 charts.join(", ")
-            ));
+            );
+            return Error::new(ExitCode::Unreachable, message)
+                .hint("A Helm chart cluster is named after its StatefulSet, not its release");
         }
         let reads = (&self.clock, self.first_reads);
         let missing = format!("namespace {namespace} has no cluster {}", reference.name);

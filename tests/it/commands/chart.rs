@@ -94,7 +94,7 @@ fn the_error_for_a_helm_release_name_suggests_the_statefulset() {
     install(&server, "bao", ["new", "new", "new"]);
     let text = transcript(&server, "status bao -n bao");
     assert!(
-        text.contains("has: bao-openbao") && text.ends_with("10\n\n"),
+        text.contains("has bao-openbao") && text.ends_with("10\n\n"),
         "{text}"
     );
 }
