@@ -88,8 +88,8 @@ spec:
             - --timeout=2h
             # Each run that restarts a server adds a file, and baoctl deletes none.
             - --snapshot=/snapshots/
-            # Add this for an irreversible upgrade, and remove it afterwards.
-            # - --accept-one-way
+            # Add this for the irreversible upgrade to 2.7.
+            # - --accept-one-way=2.7
             # The operator's ServiceAccount. If yours has another name, also pass that to `baoctl rbac`.
             - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.

@@ -69,5 +69,5 @@ check:
   script:
     - helm repo add openbao https://openbao.github.io/openbao-helm
     - helm template openbao openbao/openbao -n vault --version "$CHART_VERSION" -f values.yaml > rendered.yaml
-    # Add --accept-one-way here when you add it to the upgrade.
+    # Add --accept-one-way=2.7 here when you add it to the upgrade.
     - baoctl preflight openbao -n vault -f rendered.yaml --ca-cert "$OPENBAO_CA" --only config --only version --only workload --only chart --only raft.node-id --only auth.login

@@ -11,6 +11,7 @@ spec:
     runAsNonRoot: true
     # Only baoctl's user can read a snapshot.
     runAsUser: 65532
+    runAsGroup: 65532
     seccompProfile: { type: RuntimeDefault }
   containers:
     - name: shell

@@ -179,7 +179,7 @@ pub(super) const ROLLING_EXAMPLES: &str = "\
 Examples:
   baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
   baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  baoctl upgrade rolling prod -n vault --yes --timeout 30m -o ndjson
+  baoctl upgrade rolling prod -n vault --unattended --snapshot /snapshots/ --timeout 30m
   baoctl upgrade rolling prod --to 2.7.2 --as-operator
   baoctl upgrade rolling prod --restart
 

@@ -18,8 +18,8 @@ pub(crate) struct StandingFlags {
 pub(super) fn unattended_flag() -> Arg {
     let help = "Run without a person, also on a timer. Implies --yes";
     let details = "Exit code 0 then means that the servers run what is declared, and that the \
-                   next change can be applied. A halted run stays halted until the template or \
-                   the configuration changes.";
+                   login and the permissions are enough for a restart. A halted run stays halted \
+                   until the template or the configuration changes.";
     Arg::new(UNATTENDED)
         .long(UNATTENDED)
         .action(ArgAction::SetTrue)

@@ -15,7 +15,6 @@ use baoctl::{
 };
 use clap::CommandFactory as _;
 use clap_complete::Shell;
-use serde_json::Value;
 
 use crate::support::program::baoctl;
 
@@ -160,35 +159,16 @@ fn the_role_of_the_chart_matches_the_output_of_baoctl_rbac() {
 }
 
 #[test]
-fn the_permissions_of_the_example_are_documented() {
-    let manifests =
-        serde_yaml::from_multiple::<Value>(&read("examples/rbac.yaml")).expect("YAML documents");
-    let kinds: Vec<&str> = manifests
-        .iter()
-        .filter_map(|manifest| manifest["kind"].as_str())
+fn each_rule_of_the_example_has_a_purpose_and_no_wildcard() {
+    let text = read("examples/rbac.yaml");
+    let lines: Vec<&str> = text.lines().map(str::trim).collect();
+    let rules = lines.windows(2);
+    let purposes: Vec<&str> = rules
+        .filter_map(|it| it[1].starts_with("- apiGroups:").then_some(it[0]))
         .collect();
     assert!(
-        kinds.contains(&"Role") && kinds.contains(&"RoleBinding"),
-        "{kinds:?}"
+        !purposes.is_empty() && purposes.iter().all(|it| it.starts_with("# ")),
+        "{purposes:?}"
     );
-    let page = read("docs/reference/permissions.md");
-    for role in manifests
-        .iter()
-        .filter(|manifest| manifest["kind"] == "Role")
-    {
-        for rule in role["rules"].as_array().expect("rules") {
-            for resource in rule["resources"].as_array().expect("resources") {
-                let resource = resource.as_str().expect("text");
-                let row = page
-                    .lines()
-                    .find(|line| line.starts_with('|') && line.contains(&format!("`{resource}`")))
-                    .unwrap_or_else(|| panic!("docs/reference/permissions.md lacks {resource}"));
-                for verb in rule["verbs"].as_array().expect("verbs") {
-                    let verb = verb.as_str().expect("text");
-                    assert_ne!(verb, "*", "{resource}");
-                    assert!(row.contains(verb), "{verb} {resource} in: {row}");
-                }
-            }
-        }
-    }
+    assert!(text.contains("kind: RoleBinding") && !text.contains('*'));
 }

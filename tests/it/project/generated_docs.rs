@@ -127,7 +127,7 @@ fn the_input_page_lists_every_variable() {
     check_section("docs/reference/input-files.md", &table);
 }
 
-/// What the terminal of the scenario `manual-recordings` showed when a command had exited.
+/// What the terminal of a real scenario showed when a command had exited.
 fn screen(recording: &str) -> String {
     let mut terminal = vt100::Parser::new(500, 100, 0);
     let file = fs::File::open(path(&format!(
@@ -145,6 +145,7 @@ fn the_pages_show_the_recorded_output() {
     for (page, recording) in [
         ("docs/guides/first-upgrade.md", "upgrade"),
         ("docs/guides/first-upgrade.md", "trial"),
+        ("docs/guides/maintenance.md", "seal"),
         ("docs/guides/runbook.md", "status"),
         ("docs/guides/runbook.md", "repair"),
         ("docs/reference/halt-reasons.md", "halt"),

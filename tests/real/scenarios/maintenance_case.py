@@ -21,6 +21,7 @@ from .chart import access, token
 from .dialogue import Dialogue
 from .drill_case import Document, problems
 from .migrate_case import REFUSED, Command
+from .recorder import Recorder
 from .service_case import commands
 from .terminal import shell
 from .trial_case import expect
@@ -146,6 +147,9 @@ class Maintainer:
         steps = steps_of(result, "config.seal")
         check(steps, f"config.seal has no steps: {result}")
         self.run(*steps)
+        status = [*documented(SEAL, "status"), *map(str, access(self.ctx, self.cluster))]
+        check_order([self.next_remedy(status, 0)], "unseal -migrate")
+        Recorder(self.ctx, self._folder, self._environment).show("seal", shlex.join(status), self.cluster.token())
         # Wrong advice could destroy the data, so it must be right at every moment.
         steps += self.follow(documented(SEAL, "status"), settle_seconds=0)
         self.check_seal("static")

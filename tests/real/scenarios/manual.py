@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import gzip
 import secrets
 import shlex
 import shutil
@@ -24,6 +23,7 @@ from .base import Scenario, Stage, check, entry, image_of
 from .chart_case import Entry, check_secret, installed
 from .dialogue import Dialogue, commands
 from .drill_case import diagnosed
+from .recorder import Recorder
 from .repair_case import Case
 from .terminal import shell
 from .trial_case import audit_file
@@ -33,31 +33,6 @@ _REFUSED, _HALTED = 3, 5
 _SNAPSHOTS = readme.README.parent / "docs/guides/snapshots.md"
 
 
-class _Recorder:
-    """Runs commands on a terminal, and saves what it showed in the scenario's directory `recordings`."""
-
-    def __init__(self, ctx: Context, folder: Path) -> None:
-        self.ctx, self.folder = ctx, folder
-        _, self.environment = shell(ctx)
-        (ctx.workdir / "recordings").mkdir()
-
-    @contextlib.contextmanager
-    def record(self, name: str, line: str, token: str = "", expect: int = 0) -> Iterator[Dialogue]:
-        dialogue = Dialogue(self.ctx, self.folder, {**self.environment, "BAO_TOKEN": token}, line)
-        yield dialogue
-        dialogue.finish(expect, (token,) if token else ())
-        # The first and the last line are the terminal's settings.
-        shown = dialogue.seen.partition("\n")[2].rpartition(dialogue.text.split()[0])[0]
-        # A live view is redrawn hundreds of times.
-        compressed = gzip.compress(f"$ {line}\r\n{shown}".encode(), mtime=0)
-        (self.ctx.workdir / f"recordings/{name}.txt.gz").write_bytes(compressed)
-
-    def show(self, name: str, line: str, token: str, expect: int = 0) -> str:
-        with self.record(name, line, token, expect) as dialogue:
-            pass
-        return dialogue.text
-
-
 def recordings(ctx: Context) -> Entry:
     """A failed trial, an incident with its repair, the guided upgrade, and a halt."""
     root: list[str] = []
@@ -65,7 +40,7 @@ def recordings(ctx: Context) -> Entry:
     cluster = installed(ctx, FROM, TO, release="openbao", keep_root_token=root.append, **settings)
     case = Case(ctx, cluster)
     with tempfile.TemporaryDirectory() as folder:
-        recorder = _Recorder(ctx, Path(folder))
+        recorder = Recorder(ctx, Path(folder), shell(ctx)[1])
 
         values = replace(cluster.values, extra_config=audit_file("log", "/var/log/openbao/audit.log"))
         Path(folder, "rendered.yaml").write_text(chart_release.rendered(ctx.stack, values))
