@@ -210,7 +210,8 @@ def _applied_by_minority(ctx: Context, lost: tuple[int, ...], **values: Any) -> 
             volume.leave_free(3)
         run.finish(HALTED, seconds=120)
         stack.enter_context(lost_nodes(cluster, *(f"prod-{it}" for it in lost)))
-        until(lambda: cluster.leader_ordinal() in others, 60, "a server with the old data leads")
+        # If the leader dies while it sends the snapshot, the receiver cannot vote until that connection times out.
+        until(lambda: cluster.leader_ordinal() in others, 180, "a server with the old data leads")
         for volume in volumes:
             volume.leave_free(500)
         rerouted(case)
