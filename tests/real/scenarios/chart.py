@@ -1,17 +1,15 @@
 """Owns clusters of the plain Helm chart: a StatefulSet that nobody operates, after `helm upgrade`."""
 
 import contextlib
-import shlex
 
 from fixture import build_chart
 
 from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, Stage, built, check, entry, image_of
 from .events import done
 from .kubernetes_auth import login_flags
-from .readme import commands
 from .rest import lease_holder, pod_uids
 
-# Where the README's command has it.
+# The Helm chart guide's command uses this name.
 _CA = "ca.pem"
 _RUN = "baoctl.openbao.org/run"
 
@@ -68,9 +66,8 @@ def rolled(ctx, kill_at=None):
     frm, to = "2.6.2", "2.7.2"
     cluster = upgraded(ctx, frm, to, leader=1)
     before = pod_uids(cluster)
-    (typed,) = (it for it in commands() if it.startswith("baoctl upgrade rolling -n") and f"--to {to}" in it)
-    typed = (*shlex.split(typed.replace(" --yes", ""))[1:], "--yes", *login_flags(ctx, cluster))
-    access(ctx, cluster)
+    typed = ("upgrade", "rolling", "-n", NAMESPACE, "--to", to, "--accept-one-way", "--snapshot", "prod.snap", "--yes",
+             *login_flags(ctx, cluster))
     runs = []
     with served(ctx, cluster, to) as beside:
         runs.append(Baoctl(ctx, *typed, kill_at=kill_at))
