@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE=1
 unset BLESS BAOCTL
 timings=()
 # The latest release. The library must keep its public API.
-release=074166eeb5f2046e8a8458d585fa967c763544d2
+release=6d7c0f8c28e087e2d9ae9b86c6be04138d3ba485
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {
