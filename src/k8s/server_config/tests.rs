@@ -218,8 +218,11 @@ fn only_volumes_that_outlive_the_pod_are_persistent() {
 
 #[test]
 fn a_pod_that_a_release_marked_counts_as_compared() {
-    let text = include_str!("../../../tests/it/fixtures/released/074166e/compared-pod.json");
-    let pod = serde_json::from_str(text).expect("a pod");
+    let released = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/released");
     let marked = "2026-11-18T11:07:49Z".parse().expect("a time");
-    assert_eq!(running::last_compared(&pod), Some(marked));
+    for release in ["074166e", "6d7c0f8"] {
+        let text = std::fs::read_to_string(format!("{released}/{release}/compared-pod.json"));
+        let pod = serde_json::from_str(&text.expect(release)).expect("a pod");
+        assert_eq!(running::last_compared(&pod), Some(marked), "{release}");
+    }
 }

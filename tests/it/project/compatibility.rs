@@ -27,15 +27,17 @@ use crate::{
 };
 
 /// The releases whose commands, check ids, exit codes and event schema are recorded.
-const RELEASES: [&str; 7] = [
-    "d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e",
+const RELEASES: [&str; 8] = [
+    "d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
 ];
 /// The releases that have fleet commands.
-const FLEET_RELEASES: [&str; 6] = [
-    "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e",
+const FLEET_RELEASES: [&str; 7] = [
+    "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
 ];
 /// The releases that have a version data file.
-const VERSION_DATA_RELEASES: [&str; 5] = ["dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e"];
+const VERSION_DATA_RELEASES: [&str; 6] = [
+    "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
+];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -226,6 +228,7 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // record that has it is written with a higher `v`.
     const REVIEWED: [&[&str]; RELEASES.len()] = [
         &[".services", ".superseded", ".verify"],
+        &[],
         &[],
         &[],
         &[],

@@ -34,7 +34,7 @@ fn released<T: DeserializeOwned>(name: &str) -> T {
     serde_yaml::from_str(&text).expect(name)
 }
 
-/// A scenario that kills or halts baoctl, and the record that a release had written by then.
+/// A scenario that kills, halts or stops baoctl, and the record that a release had written by then.
 #[derive(Deserialize)]
 struct Interrupted {
     scenario: String,
@@ -70,6 +70,8 @@ impl Cluster {
             assert_eq!(ended, Ended::With(ExitCode::Halted), "{}", case.scenario);
             // The fault ends, and the StatefulSet controller's backoff after it.
             cluster.wait(Duration::from_secs(10 * 60));
+        } else if record.get("hasStoppedEarly").is_some() {
+            assert_eq!(ended, Ended::With(ExitCode::Paused), "{}", case.scenario);
         } else {
             assert_eq!(ended, KILLED, "{}", case.scenario);
         }
@@ -97,8 +99,8 @@ impl Cluster {
 
 #[test]
 fn run_records_from_the_latest_release_parse_without_loss_and_resume_successfully() {
-    for kind in ["blue-green", "chart", "halted", "rolling"] {
-        assert_record_resumes(&format!("074166e/records/{kind}"), "");
+    for kind in ["blue-green", "chart", "halted", "rolling", "stopped-early"] {
+        assert_record_resumes(&format!("6d7c0f8/records/{kind}"), "");
     }
 }
 
@@ -144,6 +146,10 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("9ce86bd/records/chart", ""),
         ("9ce86bd/records/halted", ""),
         ("9ce86bd/records/rolling", ""),
+        ("074166e/records/blue-green", ""),
+        ("074166e/records/chart", ""),
+        ("074166e/records/halted", ""),
+        ("074166e/records/rolling", ""),
     ] {
         assert_record_resumes(name, flags);
     }
@@ -161,15 +167,17 @@ fn assert_record_resumes(name: &str, flags: &str) {
 
 #[test]
 fn a_released_run_for_the_configuration_restarts_only_one_server_after_a_revert() {
-    let case: Interrupted = released("074166e/records/configuration");
-    case.read_whole();
-    let cluster = Cluster::new(&case.scenario);
-    let original = super::everyday::append(&cluster, "log_level = \"debug\"");
-    let mut cluster = cluster.interrupt(&case);
-    cluster.configure(&original);
-    let before = cluster.uids();
-    assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
-    assert_eq!(cluster.replaced_since(&before), 1);
+    for release in ["074166e", "6d7c0f8"] {
+        let case: Interrupted = released(&format!("{release}/records/configuration"));
+        case.read_whole();
+        let cluster = Cluster::new(&case.scenario);
+        let original = super::everyday::append(&cluster, "log_level = \"debug\"");
+        let mut cluster = cluster.interrupt(&case);
+        cluster.configure(&original);
+        let before = cluster.uids();
+        assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
+        assert_eq!(cluster.replaced_since(&before), 1, "{release}");
+    }
 }
 
 /// The pattern names every field, so a new one does not compile until it is reviewed here. A released
@@ -177,12 +185,14 @@ fn a_released_run_for_the_configuration_restarts_only_one_server_after_a_revert(
 #[test]
 fn each_field_of_the_supplement_is_read_from_a_released_record() {
     for (name, expected) in [
-        ("ba97117/records/snapshot", 0),
-        ("ba97117/records/blue-green", 1),
-        ("ba97117/records/halted", 2),
-        ("ba97117/records/failed-mounts", 3),
-        ("651894f/records/step-down-job", 4),
-        ("074166e/records/configuration", 5),
+        ("ba97117/records/snapshot", &[0][..]),
+        ("ba97117/records/blue-green", &[1]),
+        ("ba97117/records/halted", &[2]),
+        ("ba97117/records/failed-mounts", &[3]),
+        ("651894f/records/step-down-job", &[4]),
+        ("074166e/records/configuration", &[5]),
+        ("6d7c0f8/records/stopped-early", &[6]),
+        ("6d7c0f8/records/halted", &[2, 7]),
     ] {
         let case: Interrupted = released(name);
         let RecordSupplement {
@@ -192,8 +202,8 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             failed_mounts,
             uses_step_down_job,
             restarts_for_config,
-            // No release has stored these yet.
-            has_stopped_early: _,
+            has_stopped_early,
+            // Stored only as a part of `last_halt`.
             config_written_at: _,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
@@ -203,8 +213,10 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             failed_mounts.is_some(),
             uses_step_down_job.is_some(),
             restarts_for_config,
+            has_stopped_early,
+            last_halt.is_some_and(|it| it.config_written_at.is_some()),
         ];
-        let only_expected: [bool; 6] = std::array::from_fn(|it| it == expected);
+        let only_expected: [bool; 8] = std::array::from_fn(|it| expected.contains(&it));
         assert_eq!(found, only_expected, "{name}");
     }
 }
@@ -224,7 +236,7 @@ fn includes(outer: &Value, inner: &Value) -> bool {
 #[test]
 fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() {
     let list = |release| fs::read_dir(format!("{RELEASED}/{release}/repairs")).expect(release);
-    let releases = ["ba97117", "651894f", "9ce86bd", "074166e"];
+    let releases = ["ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8"];
     for file in releases.into_iter().flat_map(list) {
         let path = file.expect("a file").path();
         let (name, text) = (&path.display().to_string(), fs::read_to_string(&path));

@@ -394,7 +394,7 @@ fn a_repair_does_not_move_the_lock_of_a_raft_directory() {
 
 #[test]
 fn the_locks_of_a_released_migration_are_recognized_and_removed() {
-    for release in ["651894f", "9ce86bd", "074166e"] {
+    for release in ["651894f", "9ce86bd", "074166e", "6d7c0f8"] {
         assert_locks_are_removed(release);
     }
 }
