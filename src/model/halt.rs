@@ -31,6 +31,7 @@ pub struct Halt {
     pub next_steps: Box<[NextStep]>,
 }
 
+const POD_STATE: &str = "pod: ";
 const OWN_LOG: &str = "log: ";
 const CONTAINER_LOG: &str = "log of ";
 
@@ -45,6 +46,21 @@ pub(crate) fn log_evidence(container: Option<&str>, line: &str) -> String {
 /// Whether [`log_evidence`] wrote this line.
 pub(crate) fn is_log_evidence(line: &str) -> bool {
     line.starts_with(OWN_LOG) || line.starts_with(CONTAINER_LOG)
+}
+
+/// Formats a pod's state as evidence. The public types store evidence only as text.
+pub(crate) fn pod_evidence(state: &str) -> String {
+    format!("{POD_STATE}{state}")
+}
+
+/// The pod's state, if [`pod_evidence`] wrote this line.
+pub(crate) fn pod_state_in(line: &str) -> Option<&str> {
+    line.strip_prefix(POD_STATE)
+}
+
+/// A line of evidence without the label that names its source.
+pub(crate) fn without_label(line: &str) -> &str {
+    line.split_once(": ").map_or(line, |(_, text)| text)
 }
 
 impl Halt {

@@ -20,7 +20,7 @@ use crate::{
         command::Command,
         evidence::{Evidence, TestRead},
         fact::Fact,
-        halt::log_evidence,
+        halt::{log_evidence, pod_state_in},
         halt_cause::HaltCause,
         log_cause::LogCause,
         names::{PodName, Pool},
@@ -107,9 +107,8 @@ impl<'a> Context<'a> {
         let health = self.observed.node(name).and_then(|it| it.health.known());
         let awaits_keys = health.is_some_and(|it| it.initialized && it.keys.is_some());
         if is_symptom && !awaits_keys && problem.logged.is_none() {
-            let is_new = |it: &String| {
-                (it.strip_prefix("pod: ")).is_none_or(|state| !problem.message.contains(state))
-            };
+            let is_new =
+                |it: &String| pod_state_in(it).is_none_or(|state| !problem.message.contains(state));
             let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
             problem.evidence.extend(evidence);
         } else if awaits_keys {

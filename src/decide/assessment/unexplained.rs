@@ -5,7 +5,12 @@ use jiff::SignedDuration;
 use super::servers::Context;
 use crate::{
     decide::facts::{pod_failure, pod_state, server_log},
-    model::{halt::log_evidence, names::PodName, node::NodeView, warning::Warning},
+    model::{
+        halt::{log_evidence, pod_evidence},
+        names::PodName,
+        node::NodeView,
+        warning::Warning,
+    },
 };
 
 /// How many Kubernetes warnings to show.
@@ -36,7 +41,7 @@ impl Context<'_> {
         let log = self.evidence.logs.get(name).map_or(&[][..], Vec::as_slice);
         let is_serving = self.observed.node(name).is_some_and(NodeView::is_unsealed);
         let lines = server_log::latest_errors(log, other.is_some() || !is_serving).into_iter();
-        (state.map(|it| format!("pod: {it}")).into_iter())
+        (state.map(|it| pod_evidence(&it)).into_iter())
             .chain(events(current))
             .chain(lines.map(|it| log_evidence(other, it)))
             .collect()

@@ -8,7 +8,7 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId, Severity},
         command::Command,
-        halt::{Halt, HaltReason, log_evidence},
+        halt::{Halt, HaltReason, log_evidence, without_label},
         halt_cause::HaltCause,
         log_cause::LogCause,
         next_step::NextStep,
@@ -147,8 +147,7 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
         }
     }
     lines.retain(|it| {
-        let text = it.split_once(": ").map_or(it.as_str(), |it| it.1);
-        !halt.message.contains(text)
+        !halt.message.contains(without_label(it))
             && !halt
                 .evidence
                 .iter()

@@ -11,6 +11,7 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId, Severity},
         blocker::Blocker,
+        halt::pod_state_in,
         names::PodName,
         next_step::NextStep,
         observation::Observation,
@@ -42,7 +43,7 @@ pub(crate) fn is_cause(problem: &Problem) -> bool {
     match problem.id {
         Withheld => false,
         Empty | NoLeader | Sealed | Unavailable => {
-            problem.evidence.iter().any(|it| !it.starts_with("pod: "))
+            problem.evidence.iter().any(|it| pod_state_in(it).is_none())
         }
         _ => problem.severity != Severity::Warning,
     }
