@@ -50,6 +50,11 @@ impl PortError {
         Self::Other("this adapter does not support the request".to_owned())
     }
 
+    /// Whether `text` is a [`Self::Forbidden`] error. `Fact::Unknown` keeps only an error's text.
+    pub(crate) fn is_forbidden_text(text: &str) -> bool {
+        text.starts_with(&Self::Forbidden(String::new()).to_string())
+    }
+
     /// Returns true if a retry may succeed: the server was busy or unreachable, the object changed
     /// concurrently, or the error is unclassified.
     #[must_use]

@@ -119,9 +119,8 @@ fn is_about_health(check: &str) -> bool {
 /// Whether the login check ended with a `Forbidden` error. This covers the case in which baoctl
 /// itself refused to send a token, which is not recorded as a login failure.
 fn is_login_forbidden(survey: &Survey) -> bool {
-    let prefix = PortError::Forbidden(String::new()).to_string();
     let why = survey.login.unknown();
-    why.is_some_and(|why| why.starts_with(&prefix))
+    why.is_some_and(PortError::is_forbidden_text)
 }
 
 /// Whether retrying cannot make the servers reachable. A closed port counts only if the port is
