@@ -54,6 +54,10 @@ impl ConnectionFailure {
         !matches!(self, Self::PortClosed | Self::CaUnreadable)
     }
 
+    pub(crate) const fn is_about_certificate(self) -> bool {
+        !matches!(self, Self::PortClosed | Self::NoTls | Self::TlsRequired)
+    }
+
     const fn text(self) -> &'static str {
         match self {
             Self::PortClosed => "connection refused on the pod's port",

@@ -18,6 +18,7 @@ use crate::{
     model::{
         assessment::{Problem, ProblemId},
         command::Command,
+        connection_failure::ConnectionFailure,
         evidence::{Evidence, TestRead},
         fact::Fact,
         halt::{log_evidence, pod_state_in},
@@ -260,9 +261,10 @@ impl<'a> Context<'a> {
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
+                let failure = ConnectionFailure::in_error(&why);
                 let seal = (self.is_starting(name)
                     && !leadership::is_claimed(self.observed)
-                    && !why.contains("certificate"))
+                    && !failure.is_some_and(ConnectionFailure::is_about_certificate))
                 .then(|| {
                     NextStep::note(
                         "If this lasts, check the seal's key service. A server does not listen \
