@@ -128,7 +128,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             }
         };
         if is_shared {
-            verdict::of_shared(symptom, server, self.pod.design(), self.assignment)
+            verdict::judge_shared_failure(symptom, server, self.pod.design(), self.assignment)
         } else {
             Outcome::Failed(symptom)
         }

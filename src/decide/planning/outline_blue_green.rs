@@ -55,7 +55,7 @@ pub(crate) fn outline(
         steps: Vec::new(),
         point_of_no_return: None,
     };
-    draft.own();
+    draft.lock_and_record();
     if let Some(file) = run.pending_snapshot() {
         draft.add_step(format!("save a Raft snapshot to {file} and verify it"));
     }
@@ -100,7 +100,7 @@ struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    fn own(&mut self) {
+    fn lock_and_record(&mut self) {
         if is_locked(self.run, self.observed) && is_recorded(self.run, self.observed) {
             return;
         }

@@ -184,7 +184,7 @@ fn a_control_counts_only_if_it_fails_for_the_same_reason() {
 fn without_a_spare_server_a_shared_failure_needs_evidence_from_the_running_one() {
     let is_refused = |server, has_spare| {
         matches!(
-            verdict::of_shared(
+            verdict::judge_shared_failure(
                 symptom("denied"),
                 server,
                 &Design::default(),
@@ -402,7 +402,8 @@ fn without_a_change_only_a_known_difference_excuses_a_failure() {
         ("Code: 403", true),
         ("x509: certificate signed by unknown authority", false),
     ] {
-        let outcome = verdict::of_shared(symptom(error), Witness::Unknown, &design, &assignment);
+        let outcome =
+            verdict::judge_shared_failure(symptom(error), Witness::Unknown, &design, &assignment);
         assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
     }
 }
@@ -453,7 +454,8 @@ fn a_spare_server_does_not_excuse_a_seal_that_rejects_every_new_pod() {
         ("Error configuring seal \"transit\": Code: 403", true),
         ("something else", false),
     ] {
-        let outcome = verdict::of_shared(symptom(error), Witness::Unknown, &design, &assignment);
+        let outcome =
+            verdict::judge_shared_failure(symptom(error), Witness::Unknown, &design, &assignment);
         assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
     }
 }

@@ -129,7 +129,7 @@ pub(crate) fn is_same(trial: &Symptom, control: &Symptom, kind: Control) -> bool
 }
 
 /// Judges a failure that the running image and configuration have too.
-pub(crate) fn of_shared(
+pub(crate) fn judge_shared_failure(
     mut symptom: Symptom,
     server: Witness,
     design: &Design,
