@@ -126,6 +126,8 @@ pub(crate) struct CliSupplement {
 /// A parsed command line. The public `Command` includes neither the recovery commands nor the guide.
 #[derive(Debug, Clone)]
 pub(crate) enum Parsed {
+    /// A command of the public `Cli`. Its fields are frozen as they were released, so the supplement
+    /// holds the newer flags.
     Released(Cli, CliSupplement),
     Recovery(RecoveryCli),
     Guide(GuideCli),

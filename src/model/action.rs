@@ -107,6 +107,8 @@ pub enum Action {
         /// The pod of the server that reports being the leader.
         node: PodRef,
     },
+    // "Release" means to evict or delete the pod, or to lower the partition to it. It is unrelated
+    // to a Helm release or a version of baoctl.
     /// Start the replacement of one pod.
     Release {
         /// The StatefulSet that the pod belongs to.
