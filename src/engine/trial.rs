@@ -238,6 +238,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             return Err(Early::Judged(Outcome::Failed(Symptom {
                 stage: Stage::Pod,
                 what: format!("its image contains OpenBao {found}, not {wanted}"),
+                is_about_seal: false,
                 evidence: Vec::new(),
             })));
         }
@@ -377,6 +378,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                         (None, error) => Early::Failed(Symptom {
                             stage: Stage::Lead,
                             what: "it cannot be initialized with its seal".to_owned(),
+                            is_about_seal: true,
                             evidence: vec![error.to_string()],
                         }),
                     },

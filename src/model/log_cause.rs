@@ -18,7 +18,9 @@ pub(crate) enum LogCause {
     FullVolume,
     /// The server exits because of its seal.
     SealSetup,
-    /// The server exits because of a plugin.
+    /// The server exits because of the plugin that provides its seal.
+    SealPlugin,
+    /// The server exits because of another plugin.
     PluginSetup,
     /// The server exits during startup for another known reason.
     Startup,
@@ -29,6 +31,8 @@ pub(crate) enum LogCause {
     TooOldToLead,
     /// A leader cannot register a declared plugin.
     PluginRegistration,
+    /// A leader cannot set up an audit device.
+    AuditSetup,
     /// The setup after unsealing failed for another reason.
     SetupFailed,
     AuditWriteFailed,
@@ -40,14 +44,25 @@ impl LogCause {
     pub(crate) const fn is_setup_failure(self) -> bool {
         matches!(
             self,
-            Self::TooOldToLead | Self::PluginRegistration | Self::SetupFailed
+            Self::TooOldToLead | Self::PluginRegistration | Self::AuditSetup | Self::SetupFailed
         )
+    }
+
+    /// Whether the seal can be at fault. A setup that fails for an unknown reason counts too.
+    pub(crate) const fn may_involve_seal(self) -> bool {
+        matches!(self.origin(), Some(HaltCause::Seal))
+            || matches!(
+                self,
+                Self::SealPlugin | Self::SealKeyMissing | Self::SetupFailed
+            )
     }
 
     /// Whether the cause lies in the seal or in a plugin. The server's data is then not at fault.
     pub(crate) const fn origin(self) -> Option<HaltCause> {
         match self {
-            Self::PluginSetup | Self::PluginRegistration => Some(HaltCause::Plugin),
+            Self::SealPlugin | Self::PluginSetup | Self::PluginRegistration => {
+                Some(HaltCause::Plugin)
+            }
             Self::SealSetup | Self::UnsealFailed => Some(HaltCause::Seal),
             _ => None,
         }

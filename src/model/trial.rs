@@ -238,6 +238,7 @@ pub(crate) struct Symptom {
     pub(crate) stage: Stage,
     /// What went wrong, as a clause.
     pub(crate) what: String,
+    pub(crate) is_about_seal: bool,
     /// The messages of the server or of Kubernetes.
     pub(crate) evidence: Vec<String>,
 }

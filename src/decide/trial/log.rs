@@ -37,24 +37,31 @@ pub(crate) fn is_set_up(log: &[String]) -> bool {
 pub(crate) fn failure(stage: Stage, log: &[String]) -> Option<Symptom> {
     let cause = server_log::causes(log).next();
     let restore = log.iter().find(|it| it.contains(RESTORE_FAILED));
-    let (what, evidence) = match (cause, restore) {
+    let (what, is_about_seal, evidence) = match (cause, restore) {
         (Some(cause), _) if cause.cause.is_setup_failure() || restore.is_none() => {
-            (cause.what, server_log::quotable(log, cause))
+            let evidence = server_log::quotable(log, cause);
+            (cause.what, cause.cause.may_involve_seal(), evidence)
         }
         (_, restore) => {
             let line = restore?;
-            let what = if line.contains("setup") {
+            let is_setup = line.contains("setup");
+            let what = if is_setup {
                 "its setup with the cluster's mounts failed"
             } else {
                 "its seal cannot decrypt the stored keys"
             };
             let message = server_log::message_of(log, line);
-            (what, message.iter().map(String::as_str).collect())
+            (
+                what,
+                !is_setup,
+                message.iter().map(String::as_str).collect(),
+            )
         }
     };
     Some(Symptom {
         stage,
         what: what.to_owned(),
+        is_about_seal,
         evidence: distinct(&evidence),
     })
 }
@@ -72,6 +79,7 @@ pub(crate) fn exit(stage: Stage, code: i32, log: &[String]) -> Symptom {
     failure(stage, log).unwrap_or(Symptom {
         stage,
         what,
+        is_about_seal: false,
         evidence,
     })
 }

@@ -176,11 +176,10 @@ pub(crate) fn failure_text(symptom: &Symptom) -> String {
 }
 
 fn failure(symptom: &Symptom) -> Finding {
-    let is_about_seal = symptom.what.contains("seal");
     let keep =
         "Restart no unsealed server until the seal works: it may be the last way to read the data";
     Finding::fail(ID, failure_text(symptom))
-        .steps(is_about_seal.then(|| NextStep::note(keep)))
+        .steps(symptom.is_about_seal.then(|| NextStep::note(keep)))
         .remedy(
             "Fix the error, and run this command again. If a real server would not have it, pass \
              --no-trial",

@@ -32,6 +32,7 @@ fn symptom(error: &str) -> Symptom {
     Symptom {
         stage: Stage::Verify,
         what: "it exits".to_owned(),
+        is_about_seal: false,
         evidence: vec![error.to_owned()],
     }
 }

@@ -182,6 +182,7 @@ pub(crate) fn of_silence(
     Ok(Symptom {
         stage,
         what: format!("it made no progress for {seconds} s"),
+        is_about_seal: false,
         evidence: vec![evidence.to_owned()],
     })
 }
@@ -190,6 +191,7 @@ fn failed(what: impl Into<String>, evidence: String) -> Outcome {
     Outcome::Failed(Symptom {
         stage: Stage::Pod,
         what: what.into(),
+        is_about_seal: false,
         evidence: vec![evidence],
     })
 }
@@ -222,6 +224,7 @@ pub(crate) fn of_pod(
             None => Outcome::Failed(Symptom {
                 stage: Stage::Pod,
                 what,
+                is_about_seal: false,
                 evidence: Vec::new(),
             }),
         });

@@ -139,6 +139,7 @@ impl Vantage {
                     design.obstacle = Some(Outcome::Failed(Symptom {
                         stage: Stage::Design,
                         what: format!("{} cannot connect to {destination}", self.pod),
+                        is_about_seal: destination.purpose == Purpose::Seal,
                         evidence: Vec::from_iter(design.restriction.clone()),
                     }));
                 }

@@ -30,6 +30,7 @@ fn failed(what: String) -> Outcome {
     Outcome::Failed(Symptom {
         stage: Stage::Design,
         what,
+        is_about_seal: false,
         evidence: Vec::new(),
     })
 }

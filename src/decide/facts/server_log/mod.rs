@@ -215,7 +215,9 @@ fn has_ended(cause: LogCause, line: &str, later: &[String]) -> bool {
     let shows = |text| later.iter().any(|it| it.contains(text));
     match cause {
         LogCause::SealKeyMissing | LogCause::UnsealFailed => shows("vault is unsealed"),
-        LogCause::SetupFailed if line.contains("read-only post-unseal") => shows(COMPLETE),
+        LogCause::AuditSetup | LogCause::SetupFailed if line.contains("read-only post-unseal") => {
+            shows(COMPLETE)
+        }
         // After a failure as leader, the server completes its setup as a standby. So only the
         // setup that directly follows an election counts.
         _ if cause.is_setup_failure() => {

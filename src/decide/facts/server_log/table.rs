@@ -2,9 +2,9 @@
 
 use super::{NEWER_HAS_LED, REGISTRATION_ERROR, UNREACHABLE};
 use crate::model::log_cause::LogCause::{
-    self, AuditWriteFailed, Blocked, BrokenVolume, CorruptData, Locked, MissingDirectory,
-    PluginRegistration, PluginSetup, SealKeyMissing, SealSetup, SetupFailed, Startup,
-    StepDownQueued, TooOldToLead, UnsealFailed,
+    self, AuditSetup, AuditWriteFailed, Blocked, BrokenVolume, CorruptData, Locked,
+    MissingDirectory, PluginRegistration, PluginSetup, SealKeyMissing, SealPlugin, SealSetup,
+    SetupFailed, Startup, StepDownQueued, TooOldToLead, UnsealFailed,
 };
 
 /// The errors whose first line contains one of `markers`.
@@ -29,11 +29,11 @@ pub(super) const NOT_INITIALIZED: [&str; 2] = ["is the server initialized", "non
 pub(super) const FAMILIES: &[Family] = &[
     // Before 2.6, a server prints the second marker.
     Family { markers: &["Error configuring seal", "Error parsing Seal configuration"], is_fatal: true, rows: &[
-        (&["unknown wrapper"], PluginSetup,
+        (&["unknown wrapper"], SealPlugin,
             "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)"),
-        (&["checksums did not match", "no checksum provided", "invalid plugin sha256"], PluginSetup,
+        (&["checksums did not match", "no checksum provided", "invalid plugin sha256"], SealPlugin,
             "the sha256sum of its seal plugin is missing or does not match"),
-        (&["plugin directory", "plugin client", "command path"], PluginSetup, "its seal plugin cannot be started"),
+        (&["plugin directory", "plugin client", "command path"], SealPlugin, "its seal plugin cannot be started"),
         (&["no such file"], SealSetup, "a file that its seal requires does not exist"),
         (&UNREACHABLE, SealSetup, "its seal service is unreachable"),
         (&["NoCredentialProviders"], SealSetup, "its seal has no credentials"),
@@ -89,12 +89,12 @@ pub(super) const FAMILIES: &[Family] = &[
         (&[], StepDownQueued, "an earlier step-down is stuck in the queue"),
     ] },
     Family { markers: &["failed to setup audit table", "failed to create new audit device"], is_fatal: false, rows: &[
-        (&[], SetupFailed, "an audit device cannot be initialized"),
+        (&[], AuditSetup, "an audit device cannot be initialized"),
     ] },
     Family {
         markers: &["modifications to audit devices are not allowed", "was already created by API"],
         is_fatal: false,
-        rows: &[(&[], SetupFailed, "an audit stanza conflicts with the stored device")],
+        rows: &[(&[], AuditSetup, "an audit stanza conflicts with the stored device")],
     },
     Family { markers: &[REGISTRATION_ERROR], is_fatal: false, rows: &[
         (&[], PluginRegistration, "it cannot register a declared plugin"),
