@@ -15,10 +15,19 @@ from fixture.transit import key_service_down, transit_seal
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
+from .base import NAMESPACE, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart_case import FROM, Entry
 from .events import on
 from .everyday import Pipeline, check_applied, new_pipeline
+from .outage_case import (
+    BAD_AUDIT_DEVICE,
+    assessment,
+    await_symptom,
+    check_only_restarted,
+    check_refused,
+    drain,
+    restart,
+)
 from .rest import pod_uids
 
 
@@ -39,11 +48,10 @@ _MISTAKES = (
     Mistake({"image": image_of("2.6.99")}, "ImagePullBackOff"),
     Mistake({"image": image_of("2.7.2"), "log_format": "text"}, "CrashLoopBackOff", is_killed=True),
 )
-_AUDIT = 'audit "file" "log" { options { file_path = "/missing/audit.log" } }'
 _AGAINST_THE_DATA = (
     Mistake({"raft_path": "/openbao/data/new"}, "CrashLoopBackOff"),
     Mistake({"shamir": True}, "CrashLoopBackOff"),
-    Mistake({"extra_config": _AUDIT}, "cannot-lead"),
+    Mistake({"extra_config": BAD_AUDIT_DEVICE}, "cannot-lead"),
 )
 _OF_SHAMIR = (
     Mistake({"shamir": False}, "seal-migration"),
@@ -51,48 +59,22 @@ _OF_SHAMIR = (
 )
 
 
-def _restart(pipeline: Pipeline, pod: str) -> None:
-    pipeline.ctx.stack.kubectl("delete", "pod", "-n", NAMESPACE, pod)
-    until(lambda: pod in pod_uids(pipeline.cluster), 30, f"{pod} is created")
-
-
-def _status(pipeline: Pipeline) -> dict[str, Any]:
-    flags = (*ON, *pipeline.trust)
-    return dict(Baoctl(pipeline.ctx, "status", *flags, **pipeline.writer).finish((0, 10)).result["assessment"])
-
-
-def _await_symptom(pipeline: Pipeline, pod: str, symptom: str) -> None:
-    def is_shown() -> bool:
-        return symptom in str(pipeline.cluster.object("pods", pod)["status"]) or symptom in str(_status(pipeline))
-
-    until(is_shown, 180, f"{pod} shows {symptom}", every=2)
-
-
 def _printed_upgrade(pipeline: Pipeline) -> list[str]:
-    steps = (step for it in _status(pipeline)["problems"] for step in it["nextSteps"])
+    steps = (step for it in assessment(pipeline)["problems"] for step in it["nextSteps"])
     return next((it["command"]["args"] for it in steps if "rolling" in str(it.get("command"))), [])
-
-
-def _check_only_restarted(pipeline: Pipeline, before: dict[str, str], pod: str) -> None:
-    restarted = [name for name, uid in pod_uids(pipeline.cluster).items() if uid != before[name]]
-    check(restarted == [pod], f"{restarted} restarted")
-    check_applied(pipeline.cluster)
-    again = pipeline.upgrade().finish()
-    check(not again.events, f"the repeated command did something: {again.stdout}")
-    pipeline.cluster.wait()
 
 
 def _revert(pipeline: Pipeline, mistake: Mistake, pod: str) -> Baoctl:
     cluster, good = pipeline.cluster, pipeline.cluster.values
     cluster.helm_upgrade(**mistake.values)
-    _restart(pipeline, pod)
-    _await_symptom(pipeline, pod, mistake.symptom)
+    restart(pipeline, pod)
+    await_symptom(pipeline, pod, mistake.symptom)
     before = pod_uids(cluster)
     pipeline.review(good)
     cluster.helm_upgrade(**{name: getattr(good, name) for name in mistake.values})
     flags = ["--wait-for-unseal"] if good.shamir else []
     if mistake.is_killed:
-        pipeline.upgrade(kill_at=on("warning")).finish(-9)
+        pipeline.upgrade(kill_at=on("podReplaced")).finish(-9)
         run = pipeline.upgrade("--allow-downtime").finish()
     else:
         printed = until(partial(_printed_upgrade, pipeline), 30, "status prints the upgrade")
@@ -100,7 +82,7 @@ def _revert(pipeline: Pipeline, mistake: Mistake, pod: str) -> Baoctl:
         until(lambda: pod_uids(cluster).get(pod) != before[pod] or not run.running, 120, f"{pod} is deleted")
         with KeyHolder(cluster) if good.shamir else contextlib.nullcontext():
             run.finish()
-    _check_only_restarted(pipeline, before, pod)
+    check_only_restarted(pipeline, before, pod)
     pipeline.ctx.say(f"  {', '.join(mistake.values)}: cured in {run.seconds:.1f} s")
     return run
 
@@ -132,34 +114,36 @@ def tls_turned_on(ctx: Context) -> Entry:
 
 
 def corrected(ctx: Context) -> Entry:
-    """The volume shows whether 2.7 has led, which its template in the history does not."""
+    """The volume shows whether 2.7 has led, which neither its template in the history nor its pod's age does."""
     pipeline = new_pipeline(ctx, replicas=1)
     cluster = pipeline.cluster
     ctx.stack.ensure_images(image_of("2.7.2"))
     cluster.helm_upgrade(image_of("2.7.2"))
     pipeline.upgrade("--allow-downtime").finish(3)
     cluster.helm_upgrade(**_MISTAKES[2].values)
-    _restart(pipeline, "prod-0")
+    drain(pipeline, "prod-0")
     until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 90, "prod-0 crashes")
     before = pod_uids(cluster)
     pipeline.review(replace(cluster.values, image=image_of(FROM), log_format=""))
     cluster.helm_upgrade(log_format="")
+    for mode in ("--dry-run", "--unattended"):
+        check_refused(pipeline, "version.one-way-pair", "--accept-one-way=2.6", "--allow-downtime", mode)
     for flags, expected in (((), "--accept-one-way"), (("--accept-one-way",), "--allow-no-snapshot")):
         error = str(pipeline.upgrade(*flags).finish(3).result["error"])
         check(expected in error and pod_uids(cluster) == before, error)
     run = pipeline.upgrade("--accept-one-way", "--allow-no-snapshot").finish()
-    _check_only_restarted(pipeline, before, "prod-0")
+    check_only_restarted(pipeline, before, "prod-0")
 
     cluster.helm_upgrade(log_format="text")
-    _restart(pipeline, "prod-0")
-    _await_symptom(pipeline, "prod-0", "CrashLoopBackOff")
+    restart(pipeline, "prod-0")
+    await_symptom(pipeline, "prod-0", "CrashLoopBackOff")
     before = pod_uids(cluster)
     cluster.helm_upgrade(image_of(FROM), log_format="")
     error = str(pipeline.upgrade().finish(3).result["error"])
     check("version.no-downgrade" in error and pod_uids(cluster) == before, error)
     cluster.helm_upgrade(image_of("2.7.2"))
     pipeline.upgrade().finish()
-    _check_only_restarted(pipeline, before, "prod-0")
+    check_only_restarted(pipeline, before, "prod-0")
     return entry(FROM, "2.7.2", [run], replicas=1)
 
 
@@ -179,7 +163,7 @@ def may_recover(ctx: Context) -> Entry:
         check(pod_uids(cluster) == pods, "the pod was replaced")
 
         cluster.helm_upgrade(log_format="", readiness_path="/v1/sys/healthz")
-        _restart(pipeline, "prod-0")
+        restart(pipeline, "prod-0")
         until(cluster.leader, 60, "the server leads")
         pipeline.review(good)
         cluster.helm_upgrade(readiness_path=good.readiness_path)
@@ -193,7 +177,7 @@ def rejoined(ctx: Context) -> Entry:
     pipeline = new_pipeline(ctx, replicas=1, retry_join=(7,))
     cluster = pipeline.cluster
     cluster.helm_upgrade(replicas=2)
-    until(lambda: "has no data" in str(_status(pipeline)["problems"]), 90, "prod-1 is empty")
+    until(lambda: "has no data" in str(assessment(pipeline)["problems"]), 90, "prod-1 is empty")
     pipeline.review(replace(cluster.values, retry_join=(0,)))
     cluster.helm_upgrade(retry_join=(0,))
     run = pipeline.upgrade("--allow-downtime").finish()
@@ -215,7 +199,7 @@ def seal_key(ctx: Context) -> Entry:
         until(lambda: read().stdout == value, 120, "the pod has the key")
 
     mount(secrets.token_hex(32))
-    check("/seal/key has changed" in str(_status(pipeline).get("notes")), "status does not report the key")
+    check("/seal/key has changed" in str(assessment(pipeline).get("notes")), "status does not report the key")
     result = pipeline.upgrade().finish().result
     check("/seal/key has changed" in str(result["warnings"]), f"the step does not report the key: {result}")
     error = Baoctl(ctx, *result["nextSteps"][0]["command"]["args"], **pipeline.writer).finish(3).result["error"]
@@ -226,15 +210,15 @@ def seal_key(ctx: Context) -> Entry:
     pipeline.upgrade("--unattended").finish()
     mount(secrets.token_hex(32))
 
-    _restart(pipeline, "prod-0")
-    until(lambda: "unseal-failing" in str(_status(pipeline)["problems"]), 90, "prod-0 cannot unseal")
+    restart(pipeline, "prod-0")
+    until(lambda: "unseal-failing" in str(assessment(pipeline)["problems"]), 90, "prod-0 cannot unseal")
     before = pod_uids(cluster)
     pipeline.upgrade("--allow-downtime").finish(3)
     check(pod_uids(cluster) == before, "the pod was replaced although its key is the same")
     pipeline.review(cluster.values)
     cluster.patch("secrets", "prod-seal", {"stringData": {"key": key}})
     run = pipeline.upgrade().finish()
-    _check_only_restarted(pipeline, before, "prod-0")
+    check_only_restarted(pipeline, before, "prod-0")
     return entry(FROM, FROM, [run], replicas=1)
 
 
