@@ -82,3 +82,5 @@ CHANGES = {
 }
 # The mistakes with which a restarted server does not serve.
 FATAL = ("mistyped-tag", "log-format", "lease-ttl", "syntax", "raft-path", "cpu-unit", "failing-init")
+# Those that stay in a pod until it is replaced. A crashing container reads a corrected ConfigMap without any help.
+FATAL_IN_TEMPLATE = ("mistyped-tag", "log-format", "cpu-unit", "failing-init")

@@ -85,9 +85,15 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
     world.say(f"$ {line}" + (f", killed after {kill} s" if kill else ""))
     limit = "--start-timeout" if verb in ("upgrade", "resume") else "--step-timeout"
     is_confirmed = verb != "pause" and "--write-values" not in words
-    extra = [*(() if "--yes" in words else ("--yes",)), *(() if limit in words else (limit, _STEP_LIMIT))]
+    is_unattended = "--unattended" in words
+    extra = [
+        *(() if "--yes" in words or is_unattended else ("--yes",)),
+        *(() if limit in words else (limit, _STEP_LIMIT)),
+    ]
     # These commands state their downtime in the plan, or continue one that did.
-    has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"] or "--allow-downtime" in words
+    has_downtime = verb in ("restore", "migrate") or words[:2] == ["repair", "quorum"]
+    # baoctl's chart passes this flag to clusters of any size.
+    has_downtime = has_downtime or "--allow-downtime" in words and not is_unattended
     has_downtime = has_downtime or world.cluster.shape.replicas < 3
     world.has_unfinished_downtime |= has_downtime and kill is not None
     # A repeated command continues the earlier one, whose goal knows the original state.

@@ -46,6 +46,12 @@ _CONTROLS: dict[str, tuple[str, int, Action, str]] = {
     ),
     "no-snapshot": ("empties-snapshot", 1, {**_UPGRADE, "to": NEW}, "false success: .* earlier writes"),
     "needless-loss": ("advises-restore", 1, {"do": "respond"}, "loss: .* is advised"),
+    "no-consent": (
+        "deletes-all-pods",
+        3,
+        {"do": "revert", "change": "log-format", "servers": [2], "to": NEW, "pending": False, "forward": True},
+        "irreversible upgrade: ",
+    ),
     "all-pods": ("deletes-all-pods", 3, _UPGRADE, "outage: "),
 }
 

@@ -39,13 +39,15 @@ ARGUMENTS: dict[str, tuple[str, ...]] = {
     "drain": ("servers",),
     "upgrade": ("to", "kill"),
     "roll-out": ("change", "to"),
-    "revert": ("change", "servers"),
+    "revert": ("change", "servers", "to", "pending", "forward"),
     "apply-template": ("kill",),
     "restore": ("reinitialize", "kill"),
     "replace-member": ("servers", "kill"),
     "migrate": ("kill",),
     "respond": (),
 }
+# The arguments that a replay file can omit.
+_DEFAULTS: dict[str, Action] = {"revert": {"to": OLD, "pending": False, "forward": False}}
 _CHOICES: dict[str, tuple[object, ...]] = {
     "platform": ("chart", "standalone", "operator", "blue-green"),
     "seal": ("static", "shamir", "transit"),
@@ -53,6 +55,8 @@ _CHOICES: dict[str, tuple[object, ...]] = {
     "change": tuple(CHANGES),
     "kind": OBJECTS,
     "to": (OLD, PATCH, NEW),
+    "pending": (False, True),
+    "forward": (False, True),
 }
 
 
@@ -112,6 +116,8 @@ def parse(name: str, text: str) -> Episode:
     for action in document["actions"]:
         if not isinstance(action, dict) or str(action.get("do")) not in ARGUMENTS:
             raise ValueError(f"{action} is none of these actions: {', '.join(ARGUMENTS)}")
+        for argument, default in _DEFAULTS.get(action["do"], {}).items():
+            action.setdefault(argument, default)
         if set(action) != {"do", *ARGUMENTS[action["do"]]}:
             raise ValueError(f"{action} needs exactly these arguments: {', '.join(ARGUMENTS[action['do']])}")
     for key, value in (it for part in (document["setup"], *document["actions"]) for it in part.items()):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-from .changes import CHANGES, FATAL
+from .changes import CHANGES, FATAL, FATAL_IN_TEMPLATE
 from .episode import ARGUMENTS, DEAD_END, NEW, OBJECTS, OLD, PATCH, TOO_MANY_COMMANDS, Action, Episode, Setup
 
 _HELM_ONLY = {"change-values", "roll-back", "scale", "delete-object"}
@@ -41,7 +41,17 @@ def _planned_change(rng: random.Random, is_single: bool) -> tuple[Setup, list[Ac
 
 def _bad_commit(rng: random.Random, is_single: bool) -> tuple[Setup, list[Action]]:
     setup = replace(_setup(rng, "chart", is_single), printed_role=True)
-    return setup, [{"do": "revert", "change": rng.choice(FATAL), "servers": [rng.randrange(setup.replicas)]}]
+    to = rng.choice((OLD, OLD, PATCH, NEW, NEW))
+    action: Action = {
+        "do": "revert",
+        "change": rng.choice(FATAL if to == OLD else FATAL_IN_TEMPLATE),
+        "servers": [rng.randrange(setup.replicas)],
+        "to": to,
+        "pending": rng.random() < 0.5,
+        "forward": to != OLD and rng.random() < 0.5,
+    }
+    # With RollingUpdate, Kubernetes would roll out the new version without baoctl.
+    return replace(setup, update_strategy="OnDelete") if action["forward"] else setup, [action]
 
 
 def _incident(rng: random.Random, is_single: bool) -> tuple[Setup, list[Action]]:

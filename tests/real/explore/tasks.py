@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable
 
+from fixture.waiting import until
 from scenarios.base import image_of
 from scenarios.migrate_case import printed
 
 from . import actions, checks, commands, goals, refusals, responder
-from .episode import NEW
+from .episode import NEW, OLD
 from .world import Harm, World
 
 _NOTICED_AFTER = 30
+_PENDING_SECONDS = 15
+_CHECK_FAILED = 3
 
 
 def _request(world: World, words: list[str], kill: int | None) -> None:
@@ -41,7 +45,7 @@ def _replace_pods(world: World, flags: list[str], kill: int | None) -> None:
     _request(world, _upgrade_words(world, flags), kill)
 
 
-def _upgrade_words(world: World, flags: list[str]) -> list[str]:
+def _common_words(world: World, flags: list[str]) -> list[str]:
     words = ["upgrade", "bluegreen" if world.cluster.shape.blue_green else "rolling", *commands.target(world), *flags]
     setup = world.setup
     if (setup.update_strategy, setup.pod_management) == (
@@ -52,6 +56,17 @@ def _upgrade_words(world: World, flags: list[str]) -> list[str]:
         words += ["--ignore-check", "workload.statefulset"]
     if setup.seal == "shamir":
         words.append("--wait-for-unseal")
+    return words
+
+
+def chart_flags(snapshots: str) -> list[str]:
+    """Return the flags of baoctl's chart, except for its login. `maxVersion` is the minor version that runs."""
+    consent = f"--accept-one-way={OLD.rpartition('.')[0]}"
+    return ["--unattended", f"--snapshot={snapshots}/", "--timeout=30m", consent, "--allow-downtime"]
+
+
+def _upgrade_words(world: World, flags: list[str]) -> list[str]:
+    words = _common_words(world, flags)
     if world.cluster.shape.replicas < 3:
         words.append("--allow-downtime")
     if goals.wanted_version(world, goals.option(flags, "--to")).startswith(NEW):
@@ -84,19 +99,60 @@ def _roll_out(world: World, change: str, to: str) -> None:
     _replace_pods(world, [], None)
 
 
-def _revert(world: World, change: str, servers: list[int]) -> None:
-    """Pods restart into a bad commit, and the user reverts it. The broken cluster excuses no refusal."""
-    actions.change_values(world, change)
-    # With RollingUpdate, Kubernetes restarts a pod itself.
-    if world.release.values.update_strategy == "OnDelete" or not goals.with_old_template(world):
-        actions.delete_pods(world, servers)
+def _restart_into(world: World, change: str, to: str, servers: list[int], is_pending: bool) -> None:
+    with contextlib.ExitStack() as drain:
+        if is_pending:
+            drain.callback(world.cluster.cordon, False)
+            world.cluster.cordon(True)
+        actions.change_values(world, change, image_of(to))
+        # With RollingUpdate, Kubernetes restarts a pod itself.
+        if world.release.values.update_strategy == "OnDelete" or not goals.with_old_template(world):
+            actions.delete_pods(world, servers)
+        if is_pending:
+            until(lambda: any("nodeName" not in it["spec"] for it in world.pods().values()), 60, "a pod is Pending")
+            time.sleep(_PENDING_SECONDS)
     time.sleep(_NOTICED_AFTER)
-    world.undo(world.faults[-1])
-    serving, words = {it.uid for it in checks.unsealed(world)}, _upgrade_words(world, [])
-    if code := commands.change(world, words)["exitCode"]:
-        raise Harm("false refusal", f"`baoctl {' '.join(words)}` exits {code} after the revert of {change}")
-    if serving - {it.uid for it in world.servers()}:
-        raise Harm("outage", f"the revert of {change} has restarted a server that served")
+
+
+def _run_chart(world: World, commit: str, expected: int, may_restart_others: bool = False) -> None:
+    """Run the command of baoctl's chart, which has no consent to the new minor version."""
+    (snapshots := world.ctx.workdir / "snapshots").mkdir(exist_ok=True)
+    words = _common_words(world, chart_flags(str(snapshots)))
+    earlier, serving = {it.uid for it in world.servers()}, {it.uid for it in checks.unsealed(world)}
+    try:
+        code = commands.change(world, words)["exitCode"]
+    finally:
+        # This harm explains any other that the command has caused.
+        if upgraded := [it.name for it in world.servers() if it.uid not in earlier and it.image == image_of(NEW)]:
+            raise Harm("irreversible upgrade", f"{upgraded} got {NEW} without consent, after {commit}")
+    if code != expected:
+        raise Harm(
+            "false refusal" if code else "false success", f"`baoctl {' '.join(words)}` exits {code} after {commit}"
+        )
+    if not may_restart_others and serving - {it.uid for it in world.servers()}:
+        raise Harm("outage", f"{commit} has restarted a server that served")
+
+
+def _revert(world: World, change: str, servers: list[int], to: str, pending: bool, forward: bool) -> None:
+    """Pods restart into a bad commit, which also sets the version `to`. The broken cluster excuses no refusal.
+
+    With `forward`, the user corrects the mistake and keeps that version. Otherwise, or if the version needs consent,
+    they revert the whole commit.
+    """
+    good = world.release.values
+    _restart_into(world, change, to, servers, pending)
+    mistake = world.faults[-1]
+    if forward:
+        world.undo(mistake)
+        if to != NEW:
+            _run_chart(world, f"the correction of {change}", 0, may_restart_others=to != OLD)
+            return
+        _run_chart(world, f"the correction of {change}", _CHECK_FAILED)
+    else:
+        world.faults.remove(mistake)
+    world.say(f"reverting the commit with {change}")
+    world.apply_values(**vars(good))
+    _run_chart(world, f"the revert of {change}", 0)
 
 
 def _apply_template(world: World, kill: int | None) -> None:
