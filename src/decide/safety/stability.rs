@@ -18,6 +18,8 @@ use crate::{
 
 /// A container that exits sooner has not started.
 const STARTED: Duration = Duration::from_secs(3);
+/// A busy kubelet can take this long to report that a container has exited again.
+const REPORTED: Duration = Duration::from_secs(10);
 /// The longest time that a container must run to show that its last exit does not repeat.
 const PROVEN: Duration = Duration::from_secs(100);
 
@@ -51,14 +53,16 @@ pub(crate) fn is_needed(decision: &Decision, world: &World<'_>) -> bool {
 /// How often each container had exited when this process first saw the pod work.
 #[derive(Debug)]
 pub(crate) struct FirstSeen {
-    at: Duration,
     counts: BTreeMap<String, u32>,
+    /// The latest start of each container, and when this process first saw it.
+    starts: BTreeMap<String, (Timestamp, Duration)>,
 }
 
 impl FirstSeen {
     pub(crate) fn new(exits: &[LastExit], at: Duration) -> Self {
+        let start = |it: &LastExit| Some((it.container.clone(), (it.running_since?, at)));
         Self {
-            at,
+            starts: exits.iter().filter_map(start).collect(),
             counts: exits
                 .iter()
                 .map(|it| (it.container.clone(), it.count))
@@ -68,7 +72,7 @@ impl FirstSeen {
 
     /// Halts after a later exit. After an earlier one, waits until the container has outlived it.
     pub(crate) fn objection(
-        &self,
+        &mut self,
         pod: &PodName,
         exit: &LastExit,
         (now, wall): (Duration, Timestamp),
@@ -105,9 +109,17 @@ impl FirstSeen {
         let has_recovered = exit.is_server && exit.code == 1;
         let running = exit.running_since.map(|since| {
             let by_node = Duration::try_from(wall.duration_since(since)).unwrap_or_default();
-            by_node.max(now.saturating_sub(self.at))
+            let seen = self
+                .starts
+                .entry(exit.container.clone())
+                .or_insert((since, now));
+            if seen.0 != since {
+                *seen = (since, now);
+            }
+            by_node.max(now.saturating_sub(seen.1))
         });
-        let is_proven = has_recovered || running >= Some((ran * 2 + STARTED).min(PROVEN));
+        let margin = if exit.count > 1 { REPORTED } else { STARTED };
+        let is_proven = has_recovered || running >= Some((ran * 2 + margin).min(PROVEN));
         (!is_proven).then(|| {
             Decision::unseen(
                 &format!("whether {pod} stays up"),
@@ -142,7 +154,7 @@ mod tests {
 
     #[test]
     fn an_exit_after_the_pod_has_worked_halts_the_run() {
-        let (seen, pod) = (FirstSeen::new(&[], at(0).0), PodName::of("prod", 2));
+        let (mut seen, pod) = (FirstSeen::new(&[], at(0).0), PodName::of("prod", 2));
         for (exit, halts) in [
             (exit(true, 0, 60), true),
             (exit(true, 255, 60), false),
@@ -164,6 +176,26 @@ mod tests {
                 ),
                 halts,
                 "{exit:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_time_of_a_container_counts_from_its_latest_start() {
+        let started = |seconds: Option<u64>| LastExit {
+            count: 3,
+            running_since: seconds.map(|it| at(it).1),
+            ..exit(false, 1, 0)
+        };
+        let (mut seen, pod) = (
+            FirstSeen::new(&[started(None)], at(5).0),
+            PodName::of("prod", 0),
+        );
+        for (now, is_proven) in [(41, false), (45, false), (51, true)] {
+            assert_eq!(
+                seen.objection(&pod, &started(Some(40)), at(now)).is_none(),
+                is_proven,
+                "{now}"
             );
         }
     }
