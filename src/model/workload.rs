@@ -172,7 +172,7 @@ pub struct Pod {
     pub terminating: bool,
     /// Condition Ready is True.
     pub ready: bool,
-    /// When condition Ready last changed.
+    /// When condition Ready last changed. For a pod that has never been Ready, this is its creation.
     pub ready_since: Option<Timestamp>,
     /// The scheduler's message, if the PodScheduled condition is False.
     pub unschedulable: Option<String>,

@@ -1,10 +1,12 @@
 //! Parses a pod into the model.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{
-    Container, ContainerState as State, ContainerStatus, Pod, PodCondition, PodStatus,
+use k8s_openapi::{
+    api::core::v1::{
+        Container, ContainerState as State, ContainerStatus, Pod, PodCondition, PodStatus,
+    },
+    apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::ResourceExt;
 
 use crate::{
@@ -40,6 +42,20 @@ pub(crate) fn parse(
     parse_as(pod, ordinal)
 }
 
+/// The kubelet first sets the condition together with the start time, which can be long after the creation.
+/// If it has not changed since, the pod has never been Ready. Both times come from the node's clock.
+fn ready_since(pod: &Pod) -> Option<Timestamp> {
+    let status = pod.status.as_ref();
+    let ready = condition(status, "Ready")?;
+    let changed = ready.last_transition_time.as_ref()?.0;
+    let started = status.and_then(|it| it.start_time.as_ref());
+    let is_first = started.is_some_and(|it| changed.duration_since(it.0).as_secs() <= 1);
+    match pod.creation_timestamp() {
+        Some(created) if is_first && ready.status != "True" => Some(created.0),
+        _ => Some(changed),
+    }
+}
+
 /// Parses a pod regardless of its owner.
 pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
     let text = |text: &String| sanitized(text, LONGEST);
@@ -60,7 +76,7 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
         created: pod.creation_timestamp().map(|time| time.0),
         terminating: pod.metadata.deletion_timestamp.is_some(),
         ready: ready.is_some_and(|ready| ready.status == "True"),
-        ready_since: ready.and_then(|ready| ready.last_transition_time.as_ref().map(|t| t.0)),
+        ready_since: ready_since(pod),
         unschedulable: condition(status, "PodScheduled")
             .filter(|scheduled| scheduled.status == "False")
             .map(|scheduled| clean(scheduled.message.as_deref().unwrap_or("no reason given"))),
