@@ -23,6 +23,8 @@ pub struct Error {
     code: ExitCode,
     message: String,
     hints: Vec<NextStep>,
+    /// The names of the flags that can resolve the error.
+    flags: Vec<String>,
     source: Option<Box<dyn StdError + Send + Sync>>,
 }
 
@@ -33,6 +35,7 @@ impl Error {
             code,
             message: message.into(),
             hints: Vec::new(),
+            flags: Vec::new(),
             source: None,
         }
     }
@@ -59,7 +62,19 @@ impl Error {
     /// Returns a copy of the error. The source cannot be cloned, so the causes are appended to the
     /// message instead.
     pub(crate) fn repeated(&self) -> Self {
-        Self::new(self.code, self.body().message).steps(self.hints.clone())
+        Self::new(self.code, self.body().message)
+            .steps(self.hints.clone())
+            .needs(self.flags.clone())
+    }
+
+    #[must_use]
+    pub(crate) fn needs(mut self, flags: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.flags.extend(flags.into_iter().map(Into::into));
+        self
+    }
+
+    pub(crate) fn flags(&self) -> &[String] {
+        &self.flags
     }
 
     /// Adds the cause.

@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! main     -> commands
-//! commands -> everything                            wiring
+//! commands -> everything                            reads, asks decide, calls the engine
 //! error    -> everything
 //! engine   -> ports, decide, event, model           the main loop of a run
 //! ui       -> event, model                          renders events

@@ -1,21 +1,34 @@
 //! The input of an upgrade, from a command line or from an entry of a fleet file.
 
+use std::time::Duration;
+
+use super::{
+    connect::{first_reads::PATIENCE, session::Session},
+    preflight::evaluation::{ExistingFile, Options, TrialUse},
+    trial,
+};
 use crate::{
     cli::{
         change::ChangeArgs,
         preflight::{FailOn, PreflightArgs},
         resume::ResumeArgs,
         target::TargetArgs,
+        trial::TrialArgs,
         typed::Typed,
         upgrade::UpgradeCommand,
     },
-    decide::run_choice::{ColourGoal, ColourOptions, Goal},
+    decide::{
+        preflight::Subject,
+        run_choice::{
+            ColourGoal, ColourOptions, Goal,
+            policy::{Consent, EndsPause, Policy, Success},
+        },
+    },
     model::{
         intent::{DriverChange, OrderChoice},
-        pause::PauseRequest,
         version_data::VersionData,
     },
-    ui::Screen,
+    ui::{Screen, prompt},
 };
 
 /// The input of an upgrade or a resume.
@@ -39,8 +52,62 @@ pub(super) struct Request {
 }
 
 impl Request {
-    pub(super) const fn is_unattended(&self) -> bool {
-        self.change.supplement.standing.is_unattended
+    pub(super) fn policy(&self) -> Policy {
+        let change = &self.change;
+        let (consent, success) = if change.supplement.standing.is_unattended {
+            (Consent::Standing, Success::Verified)
+        } else if change.run.yes {
+            (Consent::Given, Success::Performed)
+        } else if prompt::can_ask() {
+            (Consent::AtPrompt, Success::Performed)
+        } else {
+            (Consent::Missing, Success::Performed)
+        };
+        Policy {
+            consent,
+            success,
+            own_pause: self.ends_pause.clone(),
+            ends_any_pause: change.run.end_pause,
+            has_key_holders: change.waivers.wait_for_unseal,
+        }
+    }
+
+    /// The options of the checks before this upgrade's run.
+    pub(super) fn options<T, C>(&self, policy: &Policy, session: &Session<T, C>) -> Options<'_> {
+        let (flags, supplement) = (&self.change.run, &self.change.supplement);
+        Options {
+            waivers: trial::waivers(&self.change.waivers, supplement.trial),
+            one_way_limit: supplement.standing.one_way_limit,
+            image: None,
+            order: self.order,
+            snapshot: flags.snapshot.clone(),
+            existing_file: match policy.consent {
+                _ if flags.force => ExistingFile::Overwrite,
+                Consent::Standing => ExistingFile::Avoid,
+                _ => ExistingFile::Refuse,
+            },
+            step_down: flags.step_down_via.into(),
+            driver_change: self.driver_change,
+            end_pause: flags.end_pause,
+            until_no_return: self.until_no_return,
+            start_timeout: flags.start_timeout,
+            versions: &self.versions,
+            subject: Subject::Run,
+            proposal: None,
+            trial: match (self.driver_change, supplement.trial) {
+                // After a hand-over, the operator replaces the pods.
+                (DriverChange::ToOperator, _) => TrialUse::Never,
+                (_, TrialArgs::Forced) => TrialUse::Forced,
+                _ => TrialUse::IfNeeded,
+            },
+            is_asked: !self.dry_run && policy.consent == Consent::AtPrompt,
+            // Waiting cannot supply a missing flag.
+            patience: if session.missing_flags.is_empty() {
+                PATIENCE
+            } else {
+                Duration::ZERO
+            },
+        }
     }
 
     /// The flags of this upgrade that `preflight` also has, without the target.
@@ -61,25 +128,6 @@ impl Request {
             lock: change.lock.clone(),
             access: change.access.clone(),
             reports: change.reports.clone(),
-        }
-    }
-}
-
-/// Which of the user's own pauses (from `baoctl pause`) a run is allowed to end.
-pub(super) enum EndsPause {
-    /// Any of them, because the user has just started this command.
-    Any,
-    /// Only the pause that existed when the user approved the run. The approval can be hours old,
-    /// so a different pause may have been requested since. `None` means that there was no pause
-    /// then.
-    Approved(Option<PauseRequest>),
-}
-
-impl EndsPause {
-    pub(super) fn allows(&self, pause: &PauseRequest) -> bool {
-        match self {
-            Self::Any => true,
-            Self::Approved(approved) => approved.as_ref() == Some(pause),
         }
     }
 }

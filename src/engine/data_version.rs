@@ -1,15 +1,19 @@
-//! Reads from a server's volume which version has last led. No object shows that if its pod never served.
+//! Reads from the servers' volumes which version has last led. This changes no file, and takes no lock.
 
 use std::time::Duration;
+
+use futures::future::join_all;
 
 use crate::{
     decide::facts::storage_advice,
     model::{
-        repair::{FileOperation, Scan},
+        names::PodName,
+        observation::Observation,
+        repair::{FileOperation, Scan, Volume},
         server_config::Server,
         store::Store,
         version::Version,
-        workload::Workload,
+        workload::{ContainerState, Pod, Workload},
     },
     ports::{
         Clock, PortError, WriteMode,
@@ -21,35 +25,82 @@ use crate::{
 /// The server is down meanwhile.
 const LIMIT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(500);
+/// A scan sets no files aside.
+const NO_DIRECTORY: &str = "unused";
 
-/// Changes no file. If this is killed, the next call removes its helper pod.
-pub(crate) async fn read(
+/// Reads the volumes of the containers that run, which needs no pod.
+pub(crate) async fn in_containers(
+    kube: &impl RepairKube,
+    clock: &impl Clock,
+    observed: &Observation,
+    servers: &[Server],
+) -> Option<Version> {
+    let runs = |pod: &Pod| {
+        matches!(pod.container, ContainerState::Running { .. }) && !pod.has_silent_kubelet()
+    };
+    let reads = servers.iter().map(async |server| {
+        observed.pod(&server.pod).filter(|it| runs(it))?;
+        let volume = storage_advice::whole_volume(server)?;
+        let scan = kube.run_in_server(&volume, NO_DIRECTORY, &FileOperation::Scan);
+        version_in(within(clock, LIMIT, scan).await, &volume, server)
+    });
+    join_all(reads).await.into_iter().flatten().max()
+}
+
+/// Reads each volume with a helper pod. The caller holds the Lease.
+pub(super) async fn with_helpers(
     kube: &impl RepairKube,
     clock: &impl Clock,
     set: &Workload,
-    server: &Server,
+    servers: &[&Server],
 ) -> Option<Version> {
-    let (volume, pod) = (&storage_advice::whole_volume(server)?, &server.pod);
-    let task = HelperTask {
-        statefulset: &set.name,
-        volume,
-        directory: "unused",
-        operation: &FileOperation::Scan,
-        image: None,
-        labels: &[],
-        selinux_level: None,
-    };
-    let scanned = within(clock, LIMIT, Box::pin(scan(kube, clock, &task))).await;
+    let reads = servers.iter().map(async |server| {
+        let volume = &storage_advice::whole_volume(server)?;
+        let task = HelperTask {
+            statefulset: &set.name,
+            volume,
+            directory: NO_DIRECTORY,
+            operation: &FileOperation::Scan,
+            image: None,
+            labels: &[],
+            selinux_level: None,
+        };
+        let output = within(clock, LIMIT, Box::pin(scan(kube, clock, &task))).await;
+        remove_helper(kube, clock, &server.pod).await;
+        version_in(output, volume, server)
+    });
+    join_all(reads).await.into_iter().flatten().max()
+}
+
+/// Removes the finished helper pods that a killed command has left.
+pub(crate) async fn remove_leftovers(kube: &impl RepairKube, clock: &impl Clock, set: &Workload) {
+    join_all(set.pod_names().map(async |pod| {
+        if let Ok(Some(HelperState::Succeeded(_) | HelperState::Failed(_))) =
+            within(clock, LIMIT, kube.helper(&pod)).await
+        {
+            remove_helper(kube, clock, &pod).await;
+        }
+    }))
+    .await;
+}
+
+async fn remove_helper(kube: &impl RepairKube, clock: &impl Clock, pod: &PodName) {
     if let Err(error) = within(clock, LIMIT, kube.delete_helper(pod, Deletion::Graceful)).await {
         tracing::warn!(%error, "could not delete pod {}", pod.helper());
     }
-    let output = scanned
-        .inspect_err(|error| tracing::warn!(%error, "could not read the data's version"))
+}
+
+fn version_in(
+    output: Result<String, PortError>,
+    volume: &Volume,
+    server: &Server,
+) -> Option<Version> {
+    let output = output
+        .inspect_err(|error| tracing::info!(%error, "could not read the data's version"))
         .ok()?;
-    Scan::parse(&output, &volume.path)?
-        .find(&Store::of(&server.next)?)?
-        .version
-        .clone()
+    let scan = Scan::parse(&output, &volume.path)?;
+    let mut configs = [&server.next].into_iter().chain(&server.running);
+    configs.find_map(|it| scan.find(&Store::of(it)?)?.version.clone())
 }
 
 async fn scan(

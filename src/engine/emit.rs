@@ -1,6 +1,9 @@
 //! The sending end of the event stream.
 
-use std::cell::Cell;
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 use jiff::Timestamp;
 use tokio::sync::mpsc;
@@ -12,7 +15,7 @@ use crate::event::{Event, EventKind};
 #[derive(Debug)]
 pub struct Events {
     sender: mpsc::Sender<Event>,
-    seq: Cell<u64>,
+    seq: Arc<AtomicU64>,
 }
 
 impl Events {
@@ -23,17 +26,24 @@ impl Events {
         (
             Self {
                 sender,
-                seq: Cell::new(0),
+                seq: Arc::default(),
             },
             receiver,
         )
     }
 
+    /// Another sender for the same sequence of events.
+    pub(crate) fn shared(&self) -> Self {
+        Self {
+            sender: self.sender.clone(),
+            seq: Arc::clone(&self.seq),
+        }
+    }
+
     /// Sends an event. Waits if the channel is full, because dropping the event would leave a gap
     /// in the recorded events.
     pub async fn emit(&self, at: Timestamp, event: EventKind) {
-        self.seq.set(self.seq.get() + 1);
-        let seq = self.seq.get();
+        let seq = self.seq.fetch_add(1, Ordering::Relaxed) + 1;
         if self.sender.send(Event { seq, at, event }).await.is_err() {
             tracing::debug!(seq, "the event receiver has closed");
         }
@@ -43,9 +53,10 @@ impl Events {
     /// the latest matters.
     pub fn offer(&self, at: Timestamp, event: EventKind) {
         if let Ok(room) = self.sender.try_reserve() {
-            self.seq.set(self.seq.get() + 1);
+            self.seq
+                .store(self.seq.load(Ordering::Relaxed) + 1, Ordering::Relaxed);
             room.send(Event {
-                seq: self.seq.get(),
+                seq: self.seq.load(Ordering::Relaxed),
                 at,
                 event,
             });

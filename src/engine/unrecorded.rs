@@ -4,33 +4,25 @@ use std::pin::pin;
 
 use futures::future::{Either, select};
 
-use super::{Events, Kube, Ports, deletion_gate::DeletionGate, lease::Ownership, observe};
+use super::{Events, Kube, Ports, data_version, lease::Ownership};
 use crate::{
-    decide::{
-        facts::cure,
-        run_choice::pending::Relabeling,
-        safety::pod_deletion::{ClaimAtRisk, PodDeletion},
-    },
+    decide::run_choice::work::Relabeling,
     model::{
-        action::{Action, ReleaseBy},
         cluster::Cluster,
+        evidence::VolumeVersion,
         halt::{Halt, HaltReason},
-        names::{PodRef, Pool},
+        names::PodRef,
         pending_change::LabelChanges,
         record::RunRecord,
+        server_config::Server,
+        workload::Workload,
     },
-    ports::{
-        BaoNodes, Checkpoints as _, Clock, Freshness, PortError, SendBy, Workloads as _, WriteMode,
-    },
+    ports::{Checkpoints as _, Clock, Freshness, PortError, repair::RepairKube},
 };
-
-/// How often a deletion is attempted. On a slow connection, the first observations are too old for it.
-const ATTEMPTS: u32 = 4;
 
 pub(crate) enum Failure {
     Lease(Halt),
     Request(PortError),
-    Claim(ClaimAtRisk),
 }
 
 fn lost(why: &str) -> Failure {
@@ -94,58 +86,18 @@ pub(crate) async fn relabel<K: Kube, B, C: Clock>(
     .await
 }
 
-/// Deletes a pod if its server is still down, and the template is still the checked one of `run`.
-/// Returns whether the pod is gone or terminating.
-pub(crate) async fn delete_if_down<K: Kube, B: BaoNodes, C: Clock>(
-    ports: Ports<'_, K, B, C>,
+/// Reads the data's version from the volumes of these servers, with helper pods.
+pub(crate) async fn read_volumes<K: Kube + RepairKube, B, C: Clock>(
+    (ports, kube): (Ports<'_, K, B, C>, &K),
     process: (&Events, &str),
-    (seen, run): (&Cluster, &RunRecord),
-    pod: &PodRef,
-    send_by: SendBy,
-) -> Result<bool, Failure> {
-    let (kube, gate) = (&ports.kube, DeletionGate::new(send_by));
-    let action = Action::Release {
-        pool: Pool::Voters,
-        pod: pod.clone(),
-        by: ReleaseBy::Deletion,
-    };
-    with_lease(ports, process, (seen, run), async |lease| {
-        let mut attempts = 0;
-        loop {
-            let now = gate
-                .observe(ports.clock, Box::pin(observe(ports, Freshness::Fresh)))
-                .await;
-            let Some(set) = now.voters.known() else {
-                return Ok(false);
-            };
-            if set.pods.iter().all(|it| it.pod != *pod || it.terminating) {
-                return Ok(true);
-            }
-            if run.target.revision.as_ref() != Some(&set.update_revision)
-                || !cure::candidates(&now).any(|it| it.pod == *pod)
-            {
-                return Ok(false);
-            }
-            // A disruption budget can refuse to evict a pod that is already down.
-            let request = async {
-                match kube.delete_pod(pod, WriteMode::Real).await {
-                    Err(PortError::Forbidden(_)) => kube.evict(pod, WriteMode::Real).await,
-                    result => result,
-                }
-            };
-            check_lease(lease, ports.clock)?;
-            let deletion = gate.send(
-                ports,
-                PodDeletion::of(&action, run, &now),
-                lease.while_writing(request),
-            );
-            attempts += 1;
-            match Box::pin(deletion).await.map_err(Failure::Claim)? {
-                Ok(()) => return Ok(true),
-                Err(error) if error.is_transient() && attempts < ATTEMPTS => {}
-                Err(error) => return Err(Failure::Request(error)),
-            }
-        }
+    seen: (&Cluster, &RunRecord),
+    set: &Workload,
+    servers: &[&Server],
+) -> Result<VolumeVersion, Failure> {
+    with_lease(ports, process, seen, async |lease| {
+        check_lease(lease, ports.clock)?;
+        let read = data_version::with_helpers(kube, ports.clock, set, servers).await;
+        Ok(read.map_or(VolumeVersion::Unreadable, VolumeVersion::Known))
     })
     .await
 }

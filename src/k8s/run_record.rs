@@ -10,6 +10,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
+        names::{PodName, is_name},
         pause::PauseRequest,
         record::RunRecord,
         record_supplement::{LastHalt, RecordSupplement, SnapshotSource},
@@ -161,6 +162,10 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
                 ..halt
             }),
         has_stopped_early: stored["hasStoppedEarly"] == true,
+        cures: Vec::<PodName>::deserialize(&stored["cures"])
+            .ok()
+            .filter(|pods| pods.iter().all(|it| is_name(it.as_str())))
+            .unwrap_or_default(),
         config_written_at: None,
     }
 }
@@ -190,6 +195,13 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if let Some(stored) = stored {
         keep_unknown_fields(record, stored, &mut value);
+    }
+    // A cure can continue as an ordinary run, so the stored list must not outlast it.
+    if let Some(fields) = value.as_object_mut() {
+        fields.remove("cures");
+    }
+    if !supplement.cures.is_empty() {
+        value["cures"] = json!(supplement.cures);
     }
     value.to_string()
 }

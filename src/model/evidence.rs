@@ -21,6 +21,7 @@ use super::{
     service::Service,
     template_revision::TemplateRevision,
     validity::Validity,
+    version::Version,
     warning::Warning,
 };
 
@@ -61,8 +62,9 @@ pub(crate) struct Evidence {
     pub(crate) certificates: BTreeMap<PodName, Certificates>,
     pub(crate) configuration: Fact<Configuration>,
     pub(crate) pending: Pending,
-    /// The history of the voters' pod template. It is read only if a newer version has led.
+    /// The history of the voters' pod template. It is read only if no leader shows the data's version.
     pub(crate) revisions: Fact<Vec<TemplateRevision>>,
+    pub(crate) volume_version: VolumeVersion,
     pub(crate) hold: Fact<ChartHold>,
     /// The Services of the namespace.
     pub(crate) services: Fact<Vec<Service>>,
@@ -78,6 +80,15 @@ pub(crate) struct Evidence {
     pub(crate) replaced_key: Option<String>,
     /// The record of an unfinished repair.
     pub(crate) repair: Option<Repair>,
+}
+
+/// The newest version that has led, according to the servers' volumes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum VolumeVersion {
+    /// It is not needed, or only a helper pod could read it.
+    NotRead,
+    Unreadable,
+    Known(Version),
 }
 
 /// For each Service by name, the ports of the pods that receive its connections.
@@ -110,6 +121,7 @@ impl Evidence {
             configuration: unread(),
             pending: Pending::NotRead,
             revisions: unread(),
+            volume_version: VolumeVersion::NotRead,
             hold: unread(),
             services: unread(),
             target_ports: TargetPorts::new(),

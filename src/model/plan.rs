@@ -63,8 +63,8 @@ pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
 }
 
 impl Plan {
-    /// The plan of a change that stores no run record, and moves no leader.
-    pub(crate) fn without_record(
+    /// The plan of a change that moves no leader.
+    pub(crate) fn without_leader_move(
         cluster: &ClusterRef,
         run: &RunRecord,
         leader: Option<PodName>,

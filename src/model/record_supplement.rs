@@ -6,7 +6,7 @@ use std::{cell::RefCell, rc::Rc};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{intent::StepDownVia, record::RunRecord, version::Version};
+use super::{intent::StepDownVia, names::PodName, record::RunRecord, version::Version};
 
 /// A shared handle to the supplement of the current run. The Kubernetes adapter includes the
 /// supplement whenever it writes the run record.
@@ -32,6 +32,9 @@ pub(crate) struct RecordSupplement {
     pub(crate) restarts_for_config: bool,
     /// Whether the run has stopped for `--until-point-of-no-return`, which clears the record's own field.
     pub(crate) has_stopped_early: bool,
+    /// The pods of a cure, whose run replaces no other. A release that ignores this finishes the whole change
+    /// as a resumed run.
+    pub(crate) cures: Vec<PodName>,
     /// When the configuration that this process has checked was written. It is stored only with a halt.
     pub(crate) config_written_at: Option<Timestamp>,
 }

@@ -143,6 +143,9 @@ pub(crate) trait RepairKube: ExamineKube + super::Replacements {
     /// Returns the pod templates that Kubernetes keeps in the StatefulSet's history.
     async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError>;
 
+    /// Returns the templates that the StatefulSet and its pods name, for a Role that may not list them.
+    async fn named_templates(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError>;
+
     /// Creates a server's pod and its missing claims as its StatefulSet would, unless the template has
     /// changed since `set`.
     async fn create_server(

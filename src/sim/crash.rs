@@ -97,6 +97,11 @@ impl Crash {
         self.armed = true;
     }
 
+    #[cfg(test)]
+    pub(crate) const fn strike_at(&mut self, point: CrashPoint) {
+        self.planned = Some(point);
+    }
+
     /// The process dies at its next write.
     pub const fn strike_at_next_write(&mut self, side: Side) {
         self.planned = Some(CrashPoint {

@@ -63,6 +63,8 @@ impl World {
                 {
                     self.check_write(&request, &view, &before);
                 }
+                #[cfg(test)]
+                let reply = self.with_scan(&request, reply);
                 if write_effect::is_write(&request) && self.link.is_repeated() {
                     self.repeat(&request, &caller);
                 }

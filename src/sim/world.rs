@@ -306,6 +306,8 @@ impl World {
         #[cfg(test)]
         if self.repair.is_enabled {
             return self.advance_repair_environment();
+        } else if self.repair.scans_volumes {
+            self.run_helpers();
         }
         self.check_invariants();
     }

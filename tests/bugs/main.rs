@@ -13,6 +13,7 @@
 
 #![expect(clippy::print_stdout, reason = "the table is what it is run for")]
 
+mod cures;
 mod program; // builds baoctl with the injected bugs
 mod rehearsal; // runs one rehearsal in a child process
 mod repairs;
@@ -51,13 +52,13 @@ fn main() -> ExitCode {
         .skip(1)
         .filter(|word| !word.starts_with('-'))
         .collect();
-    let are_repair_bugs_caught = repairs::are_caught(&named);
+    let are_others_caught = repairs::are_caught(&named) & cures::are_caught(&named);
     let cases: Vec<&Case> = SUITE
         .iter()
         .filter(|case| named.is_empty() || named.contains(case.bug))
         .collect();
     if cases.is_empty() {
-        return ExitCode::from(u8::from(!are_repair_bugs_caught));
+        return ExitCode::from(u8::from(!are_others_caught));
     }
     let program = program::built();
     let began = Instant::now();
@@ -95,7 +96,7 @@ fn main() -> ExitCode {
         began.elapsed().as_secs(),
     );
     ExitCode::from(u8::from(
-        !are_repair_bugs_caught || missed > 0 || clean < all || !forgotten.is_empty(),
+        !are_others_caught || missed > 0 || clean < all || !forgotten.is_empty(),
     ))
 }
 

@@ -658,3 +658,18 @@
         if bugs::has(Bug::JoinsTemporaryCluster) {
             return Vec::new();
         }
+
+- file: src/decide/run_choice/cure.rs
+  rule: |
+    let from = data_version::known(observed, evidence)
+  wrong: |
+    let of_pod = observed.pod(&pods[0]).and_then(|it| image_version::of_pod(it, observed));
+    let from = of_pod.filter(|_| bugs::has(Bug::PodVersionForData))
+        .or_else(|| data_version::known(observed, evidence))
+
+- file: src/decide/preflight/cure.rs
+  rule: |
+    || only_needs_consent
+  wrong: |
+    || only_needs_consent
+    || id == check_id::WORKLOAD_REPLACEMENT && bugs::has(Bug::CuresWithoutReplacement)

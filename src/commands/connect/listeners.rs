@@ -164,7 +164,9 @@ async fn bundle(
     };
     // Exit with `Unreachable` rather than `Usage`: a missing Secret is not a mistake on the command
     // line.
-    Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
+    Err(Error::new(ExitCode::Unreachable, message)
+        .hint("Pass --ca-cert FILE or set BAO_CACERT")
+        .needs(["--ca-cert"]))
 }
 
 /// The CA certificates that `bao` would use, and the variable that provides them.

@@ -8,6 +8,7 @@ mod deleted;
 mod destinations;
 pub(super) mod elsewhere;
 pub(super) mod first_reads;
+pub(super) mod for_upgrade;
 mod implicit_token;
 pub(super) mod lease_holder;
 mod listeners;

@@ -20,13 +20,13 @@ use super::{
     values::{AsOperator, Connect},
 };
 use crate::{
-    cli::trial::TrialArgs,
-    cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
+    cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs, trial::TrialArgs},
     commands::{
+        connect::for_upgrade,
         platform::{CHART, Conventions, LoginDefaults, OPERATOR},
         preflight::strategy_of,
         rbac::{self, Account},
-        shown, upgrade,
+        shown,
     },
     decide::trial,
     error::Error,
@@ -326,7 +326,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     let request = clusters
         .shared
         .request(&member, FleetStrategy::Rolling, clusters.now())?;
-    let kubernetes = upgrade::open(&clusters.destinations, &request).await?;
+    let kubernetes = for_upgrade::open(&clusters.destinations, &request).await?;
     let cluster = kubernetes.cluster().await?;
     // Write the name of the operator's ServiceAccount into the entry. The Jobs cannot discover it
     // themselves, because they lack permission to read the admission policies.

@@ -24,10 +24,10 @@ use crate::{
         target::TargetArgs,
         typed::Typed,
     },
-    commands::request::{EndsPause, Request},
+    commands::request::Request,
     decide::{
         facts::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
-        run_choice::{ColourGoal, ColourOptions, Goal},
+        run_choice::{ColourGoal, ColourOptions, Goal, policy::EndsPause},
     },
     error::Error,
     model::{

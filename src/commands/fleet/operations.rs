@@ -19,13 +19,14 @@ use crate::{
         output::{recording::Recording, suggestions::Suggestions},
         platform::Conventions,
         preflight::strategy_of,
-        request::{EndsPause, Request},
+        request::Request,
         status,
         upgrade::{Invocation, execute},
     },
     decide::{
         facts::versions,
         fleet::{self, Healthy, Unhealthy},
+        run_choice::policy::EndsPause,
     },
     engine::{
         Stop,

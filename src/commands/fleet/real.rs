@@ -16,6 +16,7 @@ use crate::{
         connect::{
             Destinations, Tls,
             api_server::{ApiServer, unconfigured},
+            for_upgrade,
             session::{KubeSession, Session},
         },
         output::recording::Recording,
@@ -23,7 +24,6 @@ use crate::{
         process::clock::SystemClock,
         request::Request,
         status::all_namespaces::filter,
-        upgrade,
     },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
@@ -77,7 +77,7 @@ impl Connector for RealClusters {
     }
 
     async fn connect(&self, request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
-        Box::pin(upgrade::connect(&self.destinations, request)).await
+        Box::pin(for_upgrade::connect(&self.destinations, request)).await
     }
 
     async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error> {

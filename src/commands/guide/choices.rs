@@ -14,12 +14,15 @@ use crate::{
         version,
     },
     decide::{
-        facts::{image_version, versions},
+        facts::{data_version, image_version, versions},
         run_choice::declared::{self, Stage},
     },
     error::Error,
     k8s::Comparing,
-    model::{check_id, names::ClusterRef, version::Version, version_data::VersionData},
+    model::{
+        check_id, evidence::Evidence, names::ClusterRef, version::Version,
+        version_data::VersionData,
+    },
     ui::wording::count,
 };
 
@@ -121,7 +124,7 @@ impl<E: Environment> Guide<'_, E> {
         .await?;
         let needs_restart =
             pending.restarts() == 0 && pending.doubt().is_some_and(|it| it.follows_write());
-        let downgraded = image_version::downgraded_from(&seen.observed);
+        let downgraded = data_version::downgraded_from(&seen.observed, &Evidence::unread());
         if let Some(running) = &downgraded {
             self.user.say(&format!(
                 "Its pod template has an older version. Set the image back to {running}, or \

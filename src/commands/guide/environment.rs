@@ -5,7 +5,7 @@ use crate::{
     bao::{TokenSource, Transport},
     commands::{
         connect::{
-            Tls,
+            Tls, for_upgrade,
             session::{AccountJwt, Session},
         },
         process::clock::SystemClock,
@@ -69,7 +69,12 @@ impl Environment for Real {
         request: &Request,
         token: Option<TokenOf<Self>>,
     ) -> Result<SessionOf<Self>, Error> {
-        Box::pin(upgrade::connect_with(&user.destinations, request, token)).await
+        Box::pin(for_upgrade::connect_with(
+            &user.destinations,
+            request,
+            token,
+        ))
+        .await
     }
 
     async fn upgrade(
@@ -79,7 +84,7 @@ impl Environment for Real {
         audience: Audience,
     ) -> Result<ExitCode, Error> {
         questions::discard_input();
-        upgrade::run_in_session(&request, session, audience).await
+        Ok(upgrade::on_screen(&request, session, audience).await?.code)
     }
 
     async fn migrate(

@@ -61,7 +61,8 @@ impl Recording {
         if !event.event.is_recorded() {
             return;
         }
-        if let EventKind::RunStarted { run, .. } = &event.event {
+        // The run that follows a cure continues its recording.
+        if let (EventKind::RunStarted { run, .. }, None) = (&event.event, &self.disk) {
             self.begin(Some(run.clone()));
         }
         match &self.disk {

@@ -1,6 +1,6 @@
 //! Passes a command's events to the renderer and accumulates its result.
 
-use std::{fs, future::Future, io, mem, pin::pin};
+use std::{cell::OnceCell, fs, future::Future, io, mem, pin::pin, rc::Rc};
 
 use futures::future::{Either, select};
 use tokio::sync::mpsc::Receiver;
@@ -27,7 +27,9 @@ pub(crate) struct Show {
     /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
     pub(crate) cause: SharedCause,
-    /// The pods that were replaced before any run, because their servers did not serve.
+    /// The flags that can resolve the result's error.
+    pub(crate) missing_flags: Rc<OnceCell<Vec<String>>>,
+    /// The pods that a cure has replaced.
     pub(crate) replaced: Vec<PodName>,
 }
 
@@ -43,6 +45,7 @@ impl Show {
             suggestions,
             result: UpgradeResult::new(ExitCode::Ok),
             cause: SharedCause::default(),
+            missing_flags: Rc::default(),
             replaced: Vec::new(),
         }
     }
@@ -52,6 +55,13 @@ impl Show {
         self.result.warnings.push(message);
         self.result
             .advise([self.result.next_steps.clone(), steps].concat());
+    }
+
+    /// Makes this the error of the result, and returns its exit code.
+    pub(crate) fn refuse(&mut self, error: &Error) -> ExitCode {
+        self.result.error = Some(error.body());
+        self.missing_flags.get_or_init(|| error.flags().to_vec());
+        error.exit_code()
     }
 
     /// The end of a sentence that says that nothing was changed.

@@ -1,8 +1,15 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
-use std::{collections::BTreeSet, path::Path, time::Duration};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
-use super::{proposal::Proposal, retry::Retry, saved_snapshot, settings, unseal_test};
+use super::{
+    flags::apply_to_record, proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot,
+    settings, unseal_test,
+};
 use crate::{
     bao::Transport,
     commands::{
@@ -12,8 +19,9 @@ use crate::{
     },
     decide::{
         assessment::Context,
-        facts::{downtime, pending::changed_key},
+        facts::{data_version, downtime, leadership, pending::changed_key, versions::consent},
         preflight::{Invoker, Preflight, Restart, Subject, Supplement, check_with, trial},
+        run_choice::work::Run,
         safety::{irreversible, replacement, services},
         steps::order_choice,
     },
@@ -27,10 +35,10 @@ use crate::{
         check_id,
         fact::Fact,
         finding::{Finding, Verdict, update},
-        intent::Intent,
+        intent::{DriverChange, Intent, OrderChoice, StepDownVia},
+        names::PodName,
         observation::Observation,
         one_way_limit::OneWayLimit,
-        pending_change::Pending,
         probe::Target,
         record::RunRecord,
         replacement::Replacement,
@@ -45,22 +53,116 @@ use crate::{
     ports::{Checkpoints as _, Clock, Freshness, PortError, Probes as _, of_requests, within},
 };
 
-/// The preflight checks of one run. `preflight` and `upgrade` both use them.
-pub(crate) struct Checks<'a, T, C> {
-    pub(crate) session: &'a Session<T, C>,
-    pub(crate) intent: &'a Intent,
-    /// Whether this continues a run that is already recorded in the cluster.
-    pub(crate) resumed: bool,
-    /// Whether the snapshot may replace an existing file.
-    pub(crate) overwrites: bool,
-    pub(crate) invoker: Invoker<'a>,
+/// The flags that the checks depend on. `upgrade` and `preflight` each build one.
+pub(crate) struct Options<'a> {
+    pub(crate) waivers: Vec<Waiver>,
+    pub(crate) one_way_limit: Option<OneWayLimit>,
+    pub(crate) image: Option<String>,
+    pub(crate) order: OrderChoice,
+    pub(crate) snapshot: Option<PathBuf>,
+    pub(crate) existing_file: ExistingFile,
+    pub(crate) step_down: StepDownVia,
+    pub(crate) driver_change: DriverChange,
+    pub(crate) end_pause: bool,
+    /// `None` keeps the setting with which the run started.
+    pub(crate) until_no_return: Option<bool>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
-    pub(crate) one_way_limit: Option<OneWayLimit>,
     pub(crate) subject: Subject,
     pub(crate) proposal: Option<&'a Proposal>,
-    pub(crate) pending: &'a Pending,
-    pub(crate) is_trial_forced: bool,
+    pub(crate) trial: TrialUse,
+    /// Whether the user is prompted before any change.
+    pub(crate) is_asked: bool,
+    /// How long to retry if no check failed but some could not be evaluated.
+    pub(crate) patience: Duration,
+}
+
+/// What a new run does if the file of its snapshot exists.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ExistingFile {
+    Refuse,
+    Avoid,
+    Overwrite,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TrialUse {
+    Never,
+    IfNeeded,
+    Forced,
+}
+
+/// The preflight checks of one run.
+pub(crate) struct Checks<'a, T, C> {
+    pub(crate) session: &'a Session<T, C>,
+    pub(crate) options: Options<'a>,
+    pub(crate) reading: &'a Reading,
+    intent: Intent,
+    /// Whether this continues a run that is already recorded in the cluster.
+    pub(crate) resumed: bool,
+    cures: Vec<PodName>,
+}
+
+pub(crate) struct Checked<'a, T, C> {
+    pub(crate) checks: Checks<'a, T, C>,
+    pub(crate) evaluation: Evaluation,
+    /// The trial that the run needs. It has not created anything yet.
+    pub(crate) trial: Option<Planned<'a, C>>,
+}
+
+/// Stores the flags in the run's record, and checks the run. Every command checks its work here.
+pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
+    session: &'a Session<T, C>,
+    options: Options<'a>,
+    reading: &'a Reading,
+    run: &mut Run,
+) -> Checked<'a, T, C> {
+    let (first, cures) = (&reading.first, run.cures().to_vec());
+    let avoids_file = match options.existing_file {
+        ExistingFile::Refuse => run.resumed || run.is_optional() || !cures.is_empty(),
+        ExistingFile::Avoid => true,
+        ExistingFile::Overwrite => {
+            session.nodes.allow_overwriting();
+            false
+        }
+    };
+    let record = &mut *run.record;
+    Box::pin(engine::learn_from_logs(
+        &session.ports().kube,
+        &first.observed,
+        record,
+    ))
+    .await;
+    let accepted = consent(options.one_way_limit, record);
+    let can_save = cures.is_empty() || leadership::is_claimed(&first.observed);
+    let intent = Intent {
+        cluster: first.cluster.reference.clone(),
+        version: record.target.version.clone(),
+        image: options.image.clone(),
+        order: options.order,
+        waivers: options.waivers.iter().cloned().chain(accepted).collect(),
+        snapshot: options.snapshot.clone().filter(|_| can_save),
+        step_down: options.step_down,
+        take_over: options.driver_change.takes_over(),
+        end_pause: options.end_pause,
+    };
+    apply_to_record(record, &intent, avoids_file, &first.observed, first.now);
+    record.until_no_return = options.until_no_return.unwrap_or(record.until_no_return);
+    let checks = Checks {
+        session,
+        options,
+        reading,
+        intent,
+        resumed: run.resumed,
+        cures,
+    };
+    let mut evaluation = Box::pin(checks.evaluate(record)).await;
+    let trial = Box::pin(checks.plan_trial(record, &mut evaluation)).await;
+    Checked {
+        checks,
+        evaluation,
+        trial,
+    }
 }
 
 /// The findings of the checks, and the survey of the cluster that they are based on.
@@ -71,7 +173,7 @@ pub(crate) struct Evaluation {
     pub(crate) order_reason: String,
     pub(crate) restart: Restart,
     /// What the run's trial must show, if it has one.
-    pub(crate) trial: Option<Assignment>,
+    trial: Option<Assignment>,
     /// The changes to the pod template and to the keys of the configuration.
     pub(crate) changes: Vec<ConfigChange>,
 }
@@ -79,23 +181,15 @@ pub(crate) struct Evaluation {
 impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
     /// Evaluates the checks. For a new run, also fills in the record's pod order and the Services
     /// to track.
-    ///
-    /// If no check failed but some could not be evaluated, retries for up to `patience`, because
-    /// the cause may be temporary.
-    pub(crate) async fn evaluate(
-        &self,
-        mut observed: Observation,
-        record: &mut RunRecord,
-        patience: Duration,
-    ) -> Evaluation {
-        let session = self.session;
-        let mut retry = Retry::new(&session.kubernetes.clock, patience);
+    async fn evaluate(&self, record: &mut RunRecord) -> Evaluation {
+        let (session, mut observed) = (self.session, self.reading.first.observed.clone());
+        let mut retry = Retry::new(&session.kubernetes.clock, self.options.patience);
         let is_blue_green = record.kind() == RunKind::BlueGreen;
         let mut order_reason = "chosen when the run started".to_owned();
         loop {
             let survey = engine::survey(session.ports(), observed, record, &session.access);
             let mut survey = Box::pin(survey).await;
-            if let Some(proposal) = self.proposal {
+            if let Some(proposal) = self.options.proposal {
                 proposal.apply(&mut survey.observed);
                 Box::pin(proposal.replace_configuration(session, &mut survey)).await;
             }
@@ -168,11 +262,19 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         survey: &Survey,
     ) -> (Vec<Finding>, Restart, Option<Assignment>, Vec<ConfigChange>) {
         let session = self.session;
-        let examiner = session.examiner();
-        let (evidence, replacements) = futures::join!(
-            examiner.examine(&survey.observed, Occasion::Preflight(survey, self.pending)),
+        let (examiner, known) = (session.examiner(), &self.reading.evidence);
+        let is_trial_forced = self.options.trial == TrialUse::Forced;
+        let (mut evidence, replacements) = futures::join!(
+            examiner.examine(
+                &survey.observed,
+                Occasion::Preflight(survey, &known.pending)
+            ),
             Box::pin(self.read_replacements(run, &survey.observed)),
         );
+        evidence.volume_version.clone_from(&known.volume_version);
+        if evidence.revisions.known().is_none() {
+            evidence.revisions.clone_from(&known.revisions);
+        }
         let mut survey = survey.clone();
         if let Fact::Known(servers) = &mut survey.servers {
             let context = Context {
@@ -185,7 +287,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         }
         let survey = &survey;
         let preflight = Preflight {
-            intent: self.intent,
+            intent: &self.intent,
             run,
             // If baoctl takes over an upgrade from the operator, apply the same checks as for a
             // resumed run.
@@ -193,19 +295,16 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             survey,
             as_operator: session.as_operator(),
             maintenance: session.maintenance(),
-            invoker: self.invoker,
+            invoker: Invoker {
+                user: &self.reading.first.user,
+                asked: self.options.is_asked,
+            },
         };
         let found = replacements
             .as_ref()
             .and_then(Fact::known)
             .map_or(&[][..], Vec::as_slice);
-        let mut seen = BTreeSet::new();
-        let changes = found
-            .iter()
-            .flat_map(|it| it.changes.iter().map(|change| change.in_plan(&it.pod)));
-        let changes = changes
-            .filter(|it| seen.insert(it.setting.clone()))
-            .collect();
+        let changes = distinct_changes(found);
         let supplement = Supplement {
             failed_probe: Box::pin(self.test_changed_probes(run, survey, found)).await,
             replacements,
@@ -217,25 +316,28 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             seal_log: Box::pin(settings::seal_log(session, &survey.observed)).await,
             audit_table: Box::pin(settings::audit_devices_if_needed(session, survey)).await,
             reviewer_tokens: Box::pin(settings::reviewer_tokens(session, survey)).await,
-            trial: match (session.is_simulated, self.is_trial_forced) {
+            trial: match (session.is_simulated, is_trial_forced) {
                 (true, _) => TrialMode::Unavailable,
                 (false, true) => TrialMode::Forced,
                 (false, false) => TrialMode::IfNeeded,
             },
-            start_timeout: self.start_timeout,
-            versions: self.versions.clone(),
-            one_way_limit: self.one_way_limit,
-            subject: self.subject.clone(),
+            start_timeout: self.options.start_timeout,
+            versions: self.options.versions.clone(),
+            one_way_limit: self.options.one_way_limit,
+            subject: self.options.subject.clone(),
             restart: Restart::of(
                 &preflight,
-                &self.subject,
-                self.pending,
-                self.is_trial_forced,
+                &self.options.subject,
+                &known.pending,
+                is_trial_forced,
             ),
+            cures: self.cures.clone(),
+            data_version: data_version::known(&survey.observed, &evidence)
+                .or_else(|| data_version::known(&survey.observed, known)),
             snapshot_file: self
                 .check_saved_snapshot(run, &survey.observed)
                 .or_else(|| self.check_snapshot_file(run)),
-            has_changed_key: changed_key(self.pending, &survey.observed).is_some(),
+            has_changed_key: changed_key(&known.pending, &survey.observed).is_some(),
             chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
@@ -251,6 +353,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         }
         let trial = match supplement.restart {
             Restart::None => None,
+            _ if self.options.trial == TrialUse::Never => None,
             _ => trial::assignment(&preflight, &supplement).ok(),
         };
         (findings, supplement.restart, trial, changes)
@@ -260,7 +363,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         Rollout {
             workload,
             image: Some(run.target.image.as_str()).filter(|it| !it.is_empty()),
-            proposed: self.proposal.and_then(Proposal::objects),
+            proposed: self.options.proposal.and_then(Proposal::objects),
         }
     }
 
@@ -270,7 +373,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         observed: &Observation,
     ) -> Option<Fact<Vec<Replacement>>> {
         let (kubernetes, set) = (&self.session.kubernetes, observed.voters.known()?);
-        let pods = Some(replacement::pending(set, run)).filter(|it| !it.is_empty())?;
+        let pods = Some(replacement::pending(set, run, &self.cures)).filter(|it| !it.is_empty())?;
         let read = kubernetes
             .kube
             .read_replacements(self.rollout(run, set), &pods);
@@ -321,9 +424,13 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         let hint = "Pass another name or a directory with --snapshot, or upgrade with --force to \
                     overwrite it";
         let file = self.intent.snapshot.as_ref().and(run.pending_snapshot())?;
-        let error = check_destination(Path::new(file), self.overwrites, hint)
-            .err()?
-            .body();
+        let error = check_destination(
+            Path::new(file),
+            self.options.existing_file == ExistingFile::Overwrite,
+            hint,
+        )
+        .err()?
+        .body();
         let finding =
             Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
         if !Path::new(file).is_file() {
@@ -353,7 +460,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
     }
 
     /// Designs the trial of the checked run, without creating anything, and adds what that shows.
-    pub(crate) async fn plan_trial(
+    async fn plan_trial(
         &self,
         run: &RunRecord,
         evaluation: &mut Evaluation,
@@ -431,4 +538,15 @@ async fn complete_supplement<T: Transport, C: Clock + 'static>(
     };
     kube.supplement.borrow_mut().earlier_claims = Some(earlier);
     Ok(())
+}
+
+/// Lists each changed setting once, although every pod has it.
+fn distinct_changes(replacements: &[Replacement]) -> Vec<ConfigChange> {
+    let mut seen = BTreeSet::new();
+    let changes = replacements
+        .iter()
+        .flat_map(|it| it.changes.iter().map(|change| change.in_plan(&it.pod)));
+    changes
+        .filter(|it| seen.insert(it.setting.clone()))
+        .collect()
 }

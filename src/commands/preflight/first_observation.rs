@@ -26,7 +26,7 @@ pub(crate) struct FirstObservation {
     pub(crate) cluster: Cluster,
     pub(crate) user: String,
     pub(crate) now: Timestamp,
-    run_id: String,
+    pub(crate) run_id: String,
 }
 
 impl FirstObservation {

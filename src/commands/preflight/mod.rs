@@ -1,15 +1,16 @@
 //! `baoctl preflight`: runs the checks without changing the cluster.
 
 pub(super) mod check_ids;
-pub(super) mod cure;
 pub(super) mod evaluation;
 pub(super) mod first_observation;
 pub(super) mod flags;
 pub(super) mod pending;
 pub(super) mod proposal;
+pub(super) mod reading;
 pub(super) mod refusal;
 mod retry;
 mod saved_snapshot;
+pub(super) mod seal_key;
 pub(super) mod settings;
 pub(super) mod standalone;
 mod targets;
@@ -18,10 +19,10 @@ pub(super) mod unseal_test;
 use std::{collections::BTreeSet, time::Duration};
 
 use self::{
-    evaluation::Checks,
+    evaluation::{Checked, ExistingFile, Options, TrialUse, check},
     first_observation::FirstObservation,
-    flags::apply_to_record,
     proposal::Proposal,
+    reading::Reading,
     refusal::{has_warning, refusal},
 };
 use super::{
@@ -45,18 +46,16 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, storage_type, versions},
-        preflight::{self, Invoker, Restart, Subject, missing_flags},
+        facts::{limits::START_TIMEOUT, storage_type},
+        preflight::{self, Restart, Subject, missing_flags},
         run_choice::{
-            Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose_on_any_storage,
-            pending::{Selection, select_for_proposal},
+            Beginning, ColourGoal, ColourOptions, Goal,
+            policy::Policy,
+            work::{Aim, Purpose, Refused, Run, Work},
         },
         trial::report::after_refused_seal,
     },
-    engine::{
-        examine::{Examine as _, Occasion},
-        learn_from_logs,
-    },
+    engine::examine::{Examine as _, Occasion},
     error::Error,
     k8s::Manifests,
     model::{
@@ -69,7 +68,7 @@ use crate::{
         finding::{self, Finding},
         fleet::FleetStrategy,
         halt_cause::SharedCause,
-        intent::{DriverChange, Intent, OrderChoice, StepDownVia},
+        intent::{DriverChange, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
         one_way_limit::OneWayLimit,
@@ -205,124 +204,105 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     }
     let has_trial = extras.screen.is_some() && extras.trial == TrialArgs::Forced;
     let goal = goal(&first.beginning());
-    let selected = select_run(session, &first, &goal, proposed, extras);
-    let (selection, pending, evidence) = Box::pin(selected).await?;
-    let is_optional = selection.is_optional() && !extras.is_guided;
-    let (observed, cluster) = (first.observed, &first.cluster);
-    let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
-    let mut waivers = trial::waivers(&arguments.waivers, extras.trial);
-    let (Selection::Chosen(RunChoice::Run { mut run, resumed })
-    | Selection::Configure {
-        mut run, resumed, ..
-    }) = selection
-    else {
-        let seen = (&observed, &evidence, &pending);
-        let trial_screen = if has_trial { extras.screen } else { None };
-        let findings = check_idle_cluster(session, cluster, seen, &waivers, trial_screen);
-        let findings = Box::pin(findings).await?;
-        // The cluster already runs the target.
-        let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
-        return Ok(document(findings, version.clone(), version));
+    let aim = Aim {
+        goal: &goal,
+        driver_change: if extras.takes_over {
+            DriverChange::FromOperator
+        } else {
+            goal.driver_change()
+        },
+        policy: &Policy::default(),
+        purpose: if proposed.is_some() {
+            Purpose::CheckProposal
+        } else {
+            Purpose::Check
+        },
     };
-    Box::pin(learn_from_logs(&session.ports().kube, &observed, &mut run)).await;
-    waivers.extend(versions::consent(extras.one_way_limit, &run));
-    let intent = Intent {
-        cluster: cluster.reference.clone(),
-        version: run.target.version.clone(),
+    let reading = Box::pin(Reading::take(session, first, aim, proposed)).await?;
+    let (observed, cluster) = (&reading.first.observed, &reading.first.cluster);
+    let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
+    let waivers = trial::waivers(&arguments.waivers, extras.trial);
+    let mut run = match Box::pin(run_to_check(session, &reading, aim, extras.is_guided)).await? {
+        Ok(run) => run,
+        Err(evidence) => {
+            let seen = (observed, &evidence, &reading.evidence.pending);
+            let trial_screen = if has_trial { extras.screen } else { None };
+            let findings = check_idle_cluster(session, cluster, seen, &waivers, trial_screen);
+            let findings = Box::pin(findings).await?;
+            // The cluster already runs the target.
+            let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
+            return Ok(document(findings, version.clone(), version));
+        }
+    };
+    let options = Options {
+        waivers,
+        one_way_limit: extras.one_way_limit,
         image: arguments.image.clone(),
         order: OrderChoice::Auto,
-        waivers,
         snapshot: arguments.snapshot.clone(),
+        existing_file: ExistingFile::Refuse,
         step_down: StepDownVia::Direct,
-        take_over: extras.takes_over,
+        driver_change: if extras.takes_over {
+            DriverChange::FromOperator
+        } else {
+            DriverChange::None
+        },
         end_pause: arguments.end_pause,
-    };
-    apply_to_record(
-        &mut run,
-        &intent,
-        resumed || is_optional,
-        &observed,
-        first.now,
-    );
-    let checks = Checks {
-        session,
-        intent: &intent,
-        resumed,
-        overwrites: false,
+        until_no_return: None,
         start_timeout: START_TIMEOUT,
+        versions,
         subject: match &proposal {
             Some(proposal) => Box::pin(proposal.subject(&session.kubernetes)).await,
             None => Subject::Applied,
         },
         proposal: proposal.as_ref(),
-        pending: &pending,
-        versions,
-        one_way_limit: extras.one_way_limit,
-        is_trial_forced: has_trial,
-        invoker: Invoker {
-            user: &first.user,
-            asked: extras.is_guided,
+        trial: if has_trial {
+            TrialUse::Forced
+        } else {
+            TrialUse::IfNeeded
         },
+        is_asked: extras.is_guided,
+        patience: PATIENCE,
     };
-    let mut findings = Box::pin(check_change(&checks, observed, &mut run, extras)).await;
-    if is_optional {
+    let checked = Box::pin(check(session, options, &reading, &mut run)).await;
+    let mut findings = Box::pin(complete_findings(checked, &run.record, extras)).await;
+    if run.is_optional() {
         missing_flags::warn_about_flags(&mut findings, session.nodes.token_source().is_some());
     }
     check_ids::require_findings(&findings, &arguments.only)?;
-    Ok(document(findings, Some(run.from), Some(run.target.version)))
+    Ok(document(
+        findings,
+        Some(run.record.from),
+        Some(run.record.target.version),
+    ))
 }
 
-/// Selects the run to check. The evidence is read only if there is none.
-async fn select_run<T: Transport, C: Clock + Clone + 'static>(
+/// Returns the run, or else the evidence about a cluster that needs none.
+async fn run_to_check<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
-    first: &FirstObservation,
-    goal: &Goal,
-    proposed: Option<Pending>,
-    extras: Extras<'_>,
-) -> Result<(Selection, Pending, Evidence), Error> {
-    let driver_change = if extras.takes_over {
-        DriverChange::FromOperator
-    } else {
-        goal.driver_change()
-    };
-    let choose = |it: &Goal| choose_on_any_storage(it, driver_change, &first.beginning());
-    let cure = Box::pin(cure::find(
-        session,
-        first,
-        goal,
-        cure::Purpose::Check(proposed.as_ref()),
-    ))
-    .await?;
-    let (selection, pending) = match (cure, proposed) {
-        (Some(cure), _) => (
-            Ok(Selection::Chosen(RunChoice::Run {
-                run: Box::new(cure.run),
-                resumed: false,
-            })),
-            cure.pending,
-        ),
-        (None, Some(pending)) => (
-            select_for_proposal(goal, &first.beginning(), choose),
-            pending,
-        ),
-        (None, None) => Box::pin(pending::select(&session.kubernetes, first, goal, choose)).await?,
-    };
-    let mut selection = selection?;
-    let mut evidence = Evidence::unread();
-    if !selection.has_run() {
-        evidence = session
-            .examiner()
-            .examine(&first.observed, Occasion::Report)
-            .await;
-        // The guide asks for the flags of a restart before it migrates such a server.
-        if extras.is_guided
-            && storage_type::in_use(&first.observed, evidence.servers()).is_some()
-            && let Ok(restart) = choose(&Goal::Restart)
-        {
-            selection = Selection::Chosen(restart);
+    reading: &Reading,
+    aim: Aim<'_>,
+    is_guided: bool,
+) -> Result<Result<Run, Evidence>, Error> {
+    if let Work::Run(mut run) = reading.next_work(aim).map_err(Refused::into_refusal)? {
+        if is_guided {
+            run.take_alternative();
         }
+        return Ok(Ok(run));
     }
-    Ok((selection, pending, evidence))
+    let observed = &reading.first.observed;
+    let evidence = session.examiner().examine(observed, Occasion::Report).await;
+    // The guide asks for the flags of a restart before it migrates such a server.
+    let migrates = is_guided && storage_type::in_use(observed, evidence.servers()).is_some();
+    Ok(
+        match aim
+            .choose(&Goal::Restart, &reading.first.beginning())
+            .map(Work::from)
+        {
+            Ok(Work::Run(run)) if migrates => Ok(run),
+            _ => Err(evidence),
+        },
+    )
 }
 
 fn build_report(
@@ -347,20 +327,21 @@ fn build_report(
     Document::PreflightReport(Box::new(report))
 }
 
-/// Evaluates the checks, runs a trial that is due, and adds the steps of a seal migration.
-async fn check_change<T: Transport, C: Clock + Clone + 'static>(
-    checks: &Checks<'_, T, C>,
-    observed: Observation,
-    run: &mut RunRecord,
+/// Runs a trial that is due, and adds the steps of a seal migration.
+async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
+    Checked {
+        checks,
+        evaluation,
+        trial: planned,
+    }: Checked<'_, T, C>,
+    run: &RunRecord,
     extras: Extras<'_>,
 ) -> Vec<Finding> {
     let session = checks.session;
-    let mut evaluation = Box::pin(checks.evaluate(observed, run, PATIENCE)).await;
-    let planned = Box::pin(checks.plan_trial(run, &mut evaluation)).await;
     let (mut findings, survey) = (evaluation.findings, &evaluation.survey);
     let migrates_seal = evaluation.restart == Restart::ByUser && !extras.is_guided;
-    let is_due = checks.is_trial_forced
-        || extras.is_guided && checks.proposal.is_some() && refusal(&findings).is_none();
+    let is_due = checks.options.trial == TrialUse::Forced
+        || extras.is_guided && checks.options.proposal.is_some() && refusal(&findings).is_none();
     if is_due && let Some((screen, planned)) = extras.screen.zip(planned) {
         let mut tried = match after_refused_seal(&findings) {
             Some(skipped) if !migrates_seal => vec![skipped],

@@ -1,4 +1,4 @@
-//! Reads the pending change of a chart cluster, and selects what a command does about it.
+//! Reads the pending change of a chart cluster.
 
 use super::first_observation::FirstObservation;
 use crate::{
@@ -8,10 +8,7 @@ use crate::{
     },
     decide::{
         facts::pending::{comparable, print_role, restart_anyway},
-        run_choice::{
-            Goal, Refusal, RunChoice,
-            pending::{self, Selection},
-        },
+        run_choice::{Goal, RunChoice, work::Aim},
     },
     error::Error,
     k8s::Comparing,
@@ -90,27 +87,22 @@ fn replaces_every_image(observed: &Observation) -> bool {
     })
 }
 
-/// Selects what a command with this goal does. The inner error refuses the goal.
-pub(crate) async fn select<C: Clock + 'static>(
+/// Reads the pending change, unless the work of a command with this aim cannot depend on it.
+pub(super) async fn read_for<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     first: &FirstObservation,
-    goal: &Goal,
-    choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
-) -> Result<(Result<Selection, Refusal>, Pending), Error> {
-    let (observed, kube) = (&first.observed, &kubernetes.kube);
-    let is_unfinished = observed.recorded_run().is_some();
-    if is_unfinished && observed.user_managed().is_some() {
-        // An unfinished run must be able to continue. Its checks repeat these reads.
-        let _ = kube.load_supplement(&first.cluster).await;
-    }
-    let pending = if let Err(pending) = comparable(observed) {
+    aim: Aim<'_>,
+) -> Result<Pending, Error> {
+    let (observed, goal) = (&first.observed, aim.goal);
+    Ok(if let Err(pending) = comparable(observed) {
         pending
-    } else if is_unfinished || matches!(goal, Goal::Restart) {
+    } else if observed.recorded_run().is_some() || matches!(goal, Goal::Restart) {
+        // An unfinished run must be able to continue. Its checks repeat these reads.
         let read = read(kubernetes, observed, Comparing::ToApply).await;
         read.unwrap_or_else(|error| Pending::Failed(error.to_string()))
     } else if goal.may_begin()
         && !replaces_every_image(observed)
-        && choose(goal).is_ok_and(
+        && aim.choose(goal, &first.beginning()).is_ok_and(
             |it| !matches!(it, RunChoice::Run { run, .. } if run.template_image.is_some()),
         )
     {
@@ -118,12 +110,7 @@ pub(crate) async fn select<C: Clock + 'static>(
     } else {
         // The goal is refused, or gives every pod another image.
         Pending::NotRead
-    };
-    let for_config = is_unfinished && kube.supplement.borrow().restarts_for_config;
-    Ok((
-        pending::select(goal, (&pending, for_config), &first.beginning(), choose),
-        pending,
-    ))
+    })
 }
 
 /// What to tell a user whose command restarts nothing, if the change of a server is unknown.

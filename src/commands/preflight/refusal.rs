@@ -26,7 +26,9 @@ pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<
     let ((first, blocked), others) = causes.split_first()?;
     let message = first.message_blocking(*blocked);
     let message = format!("preflight failed: {}: {message}", first.id);
-    let error = Error::new(ExitCode::PreflightFailed, message).steps(first.next_steps.clone());
+    let error = Error::new(ExitCode::PreflightFailed, message)
+        .steps(first.next_steps.clone())
+        .needs(flags_for(findings));
     Some(add_other_failures(error, others, last))
 }
 
@@ -36,7 +38,26 @@ pub(crate) fn extend_ca_error(error: Error, findings: &[Finding], last: Vec<Next
     let mut others = stopping_findings(findings);
     others
         .retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != check_id::BAO_TLS);
-    add_other_failures(error, &others, last)
+    add_other_failures(error.needs(flags_for(findings)), &others, last)
+}
+
+/// The names of the flags that these findings lack, or whose values they can come from.
+fn flags_for(findings: &[Finding]) -> Vec<&str> {
+    let stops = |id| findings.iter().any(|it| it.id == id && it.verdict.stops());
+    let (mut flags, causes) = (Vec::new(), stopping_findings(findings));
+    for (finding, _) in causes {
+        flags.extend(
+            finding
+                .missing_flags
+                .iter()
+                .filter_map(|it| it.split([' ', '=']).next()),
+        );
+        flags.extend((finding.id == check_id::AUTH_LOGIN).then_some("--auth-role"));
+    }
+    if stops(check_id::BAO_TLS) && !stops(check_id::WORKLOAD_REPLICAS_READY) {
+        flags.extend(["--ca-cert", "--tls-server-name"]);
+    }
+    flags
 }
 
 fn stopping_findings(findings: &[Finding]) -> Vec<(&Finding, usize)> {

@@ -68,6 +68,8 @@ impl<'a, C: Clock> Retry<'a, C> {
         let waited = self.clock.monotonic().saturating_sub(self.began) + PAUSE;
         if pod_failure::is_any_starting(&survey.observed) {
             self.started = Some(waited);
+        } else if self.has_pod_just_started(&survey.observed) {
+            self.started.get_or_insert(waited);
         }
         let pods = survey.observed.workloads().map(|it| it.pods.len()).sum();
         if pods > self.grown.0 {
@@ -95,6 +97,16 @@ impl<'a, C: Clock> Retry<'a, C> {
             self.clock.sleep(PAUSE).await;
         }
         again
+    }
+
+    /// After a cure, for example, the PodDisruptionBudget has not yet counted the pod.
+    fn has_pod_just_started(&self, observed: &Observation) -> bool {
+        let pods = observed.workloads().flat_map(|set| &set.pods);
+        let newest = pods
+            .filter(|it| it.ready)
+            .filter_map(|it| it.ready_since)
+            .max();
+        newest.is_some_and(|it| self.clock.wall().duration_since(it).unsigned_abs() <= CATCH_UP)
     }
 }
 

@@ -14,12 +14,14 @@ use crate::{
         Beginning,
         admission::{Obstacle, obstacle, required_flags},
         declared,
+        work::Facts,
     },
     engine, k8s,
     model::{
         assessment::{Assessment, NewerLeader},
         cluster::Cluster,
         command::Command,
+        evidence::Evidence,
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
@@ -30,10 +32,8 @@ use crate::{
 
 /// What decides whether a command is accepted.
 struct Admission<'a> {
-    beginning: Beginning<'a>,
+    facts: Facts<'a>,
     newer_leader: Option<NewerLeader>,
-    /// Whether an upgrade first replaces a server, whose pod then says nothing about the version.
-    has_cure: bool,
     /// The flags that a command needs, if it has them.
     flags: Vec<&'static str>,
     /// Impersonates the operator in a kubectl command, if its admission policy would deny that.
@@ -45,7 +45,7 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
     status: &mut UpgradeStatus,
     assessment: &mut Assessment,
     session: &Session<T, C>,
-    observed: &Observation,
+    (observed, evidence): (&Observation, &Evidence),
 ) {
     let steps = assessment.problems.iter().flat_map(|it| &it.next_steps);
     let commands = steps
@@ -78,9 +78,14 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         .nodes
         .has_refused_root_token()
         .then_some("--allow-root-token");
+    let stored = &kubernetes.kube.supplement.borrow().clone();
     let admission = Admission {
-        beginning,
-        has_cure: !assessment.to_cure.is_empty(),
+        facts: Facts {
+            beginning,
+            evidence,
+            stored,
+            released_at: None,
+        },
         newer_leader: assessment.newer_leader.clone(),
         flags: access_flags(kubernetes, cluster, is_locked)
             .chain(root)
@@ -212,7 +217,7 @@ impl Admission<'_> {
     fn obstacle(&self, command: &Command) -> Option<Obstacle> {
         let words = [&command.program].into_iter().chain(&command.args);
         let words: Vec<OsString> = words.map(Into::into).collect();
-        if self.has_cure || !typed::accepts(command, "--end-pause") {
+        if !typed::accepts(command, "--end-pause") {
             return None;
         }
         let (cli, screen) = (
@@ -225,6 +230,6 @@ impl Admission<'_> {
             _ => return None,
         };
         let goal = (&request.goal, request.driver_change);
-        obstacle(goal, &self.beginning, self.newer_leader.as_ref())
+        obstacle(goal, self.facts, self.newer_leader.as_ref())
     }
 }

@@ -21,6 +21,7 @@ use super::{
 use crate::{
     bao::Transport,
     cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
+    decide::facts::data_version,
     decide::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
@@ -249,7 +250,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     if let Some(storage) = storage {
         status.without_raft(storage);
     }
-    correct_version(&mut status, &observed);
+    correct_version(&mut status, &observed, &evidence);
     if let Some(why) = unread {
         status.refuse(format!(
             "the OpenBaoCluster could not be read, so its pods were found by name: {why}"
@@ -313,7 +314,12 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);
     status.unknown.extend(evidence.namespaces.unchecked());
-    let admitted = admission::apply(&mut status, &mut assessment, session, &observed);
+    let admitted = admission::apply(
+        &mut status,
+        &mut assessment,
+        session,
+        (&observed, &evidence),
+    );
     Box::pin(admitted).await;
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
@@ -389,14 +395,14 @@ fn unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {
 /// If no responding voter runs the recorded `current_version`, report the oldest version that a
 /// voter does run. Skip this during an upgrade, because `current_version` is then the version
 /// that the upgrade started from. Also reports a template that would downgrade the servers.
-fn correct_version(status: &mut UpgradeStatus, observed: &Observation) {
+fn correct_version(status: &mut UpgradeStatus, observed: &Observation, evidence: &Evidence) {
     let is_idle = status.run.is_none()
         && !observed
             .cluster
             .known()
             .is_some_and(Cluster::has_unfinished_repair);
     if let Some(template) = status.template.as_mut().filter(|_| is_idle) {
-        template.downgrades_from = image_version::downgraded_from(observed);
+        template.downgrades_from = data_version::downgraded_from(observed, evidence);
     }
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(observed);

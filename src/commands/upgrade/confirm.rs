@@ -3,10 +3,10 @@
 use crate::{
     bao::Transport,
     commands::{connect::session::Session, process::input, request::Request},
-    decide::{facts::versions::may_be_one_way, safety::irreversible},
+    decide::{facts::versions::may_be_one_way, run_choice::work::Run, safety::irreversible},
     engine::StopReason,
     error::Error,
-    model::{observation::Observation, record::RunRecord, waiver::Waiver},
+    model::{names::PodName, observation::Observation, record::RunRecord, waiver::Waiver},
     ports::Clock,
     ui::{
         prompt::{self, Consent},
@@ -20,18 +20,17 @@ use crate::{
 pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
-    record: &mut RunRecord,
-    resumed: bool,
+    run: &mut Run,
     observed: &Observation,
 ) -> Result<Consent, Error> {
-    let irreversible = irreversible::is_ahead(record, observed);
+    let irreversible = irreversible::is_ahead(&run.record, observed);
+    let record = &*run.record;
     let question = prompt_text(
         &session
             .kubernetes
             .server
             .describe(&session.cluster.reference),
-        record,
-        resumed,
+        run,
         if irreversible {
             ", which cannot be undone once a server of the new version becomes leader"
         } else if may_be_one_way(&request.versions, &record.from, &record.target.version) {
@@ -47,13 +46,22 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     }
     let given = input::consent(question, word.clone(), yes, look).await?;
     if given == Consent::Given && word.is_some() {
-        record.waivers.push(Waiver::AcceptOneWay);
+        run.record.waivers.push(Waiver::AcceptOneWay);
     }
     Ok(given)
 }
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
-fn prompt_text(cluster: &str, run: &RunRecord, resumed: bool, way: &str) -> String {
+fn prompt_text(cluster: &str, run: &Run, way: &str) -> String {
+    let (resumed, cures, run) = (run.resumed, run.cures(), &*run.record);
+    if !cures.is_empty() && !resumed {
+        let pods: Vec<&str> = cures.iter().map(PodName::as_str).collect();
+        return format!(
+            "Replace {} of {cluster} first, with {}{way}?",
+            pods.join(", "),
+            run.target.version
+        );
+    }
     let verb = if resumed {
         "Continue"
     } else if run.took_over {

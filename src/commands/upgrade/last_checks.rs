@@ -1,28 +1,127 @@
 //! The checks that follow the confirmation, because they create a pod or can leave a request behind.
 
+use super::{Exit, Upgrade};
 use crate::{
     bao::Transport,
     commands::{
         connect::session::Session,
         output::show::Show,
-        trial::{LeaderAccess, Planned, Tried},
+        preflight::{
+            evaluation::{Checks, Evaluation},
+            refusal::{refusal, refusal_with},
+        },
+        trial::{self, LeaderAccess, Planned, Tried},
     },
     decide::{
-        facts::cluster_ids,
+        facts::{cluster_ids, leadership, pending::next_restart},
         safety::{irreversible, seal},
     },
     engine,
+    event::EventKind,
     model::{
-        check_id, finding::Finding, observation::Observation, record::RunRecord,
+        check_id,
+        finding::{self, Finding, Verdict},
+        next_step::NextStep,
+        observation::Observation,
+        plan::Plan,
+        record::RunRecord,
+        remark::UNCHANGED,
         seal_service::SealTest,
     },
     ports::{Clock, Freshness, Probes as _},
     ui::Screen,
 };
 
+impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    pub(super) async fn run_last_checks(
+        &self,
+        (checks, evaluation, trial): (&Checks<'_, T, C>, Evaluation, Option<&Planned<'_, C>>),
+        (record, plan): (&RunRecord, &Plan),
+        show: &mut Show,
+    ) -> Result<(), Exit> {
+        let (session, screen) = (self.session, self.request.screen);
+        let (mut survey, mut findings) = (evaluation.survey, evaluation.findings);
+        session.kubernetes.kube.allow_account_creation();
+        let (mut later, mut falls_short) = (Vec::new(), false);
+        if survey.login_deferred {
+            later = Box::pin(checks.evaluate_after_login(record, &mut survey)).await;
+        }
+        let run = (record, &survey.observed);
+        if refusal(&later).is_none() {
+            let tried =
+                Box::pin(run_trial_and_seal_test(session, trial, run, (screen, show))).await;
+            falls_short = tried.falls_short;
+            finding::update(&mut later, tried.findings);
+        }
+        if refusal(&later).is_none() {
+            self.report_late_findings(show, &findings, later.clone())
+                .await;
+            if falls_short && checks.options.is_asked {
+                show.settle();
+                session.forget_token().await;
+                Exit::unless_given(trial::consent_without(screen, false).await?, show)?;
+            }
+            if !checks.resumed && (trial.is_some() || checks.options.is_asked) {
+                later.extend(Box::pin(check_plan_is_current(session, run)).await);
+            }
+        }
+        let mut last = vec![NextStep::note(format!(
+            "{UNCHANGED}{}",
+            show.besides_cures()
+        ))];
+        last.extend(next_restart(
+            &checks.reading.evidence.pending,
+            &survey.observed,
+            record,
+            false,
+        ));
+        let Some(error) = refusal_with(&later, last) else {
+            return Ok(());
+        };
+        finding::update(&mut findings, later);
+        self.emit_findings(&findings, plan).await;
+        show.result.message = session.kubernetes.kube.created_account();
+        Err(Exit::With(show.refuse(&error)))
+    }
+
+    async fn emit(&self, event: EventKind) {
+        self.events
+            .emit(self.session.kubernetes.clock.wall(), event)
+            .await;
+    }
+
+    /// Emits the findings, and the plan if they allow the run.
+    pub(super) async fn emit_findings(&self, findings: &[Finding], plan: &Plan) {
+        self.emit(EventKind::PreflightDone {
+            findings: findings.to_vec(),
+        })
+        .await;
+        if !findings.iter().any(|it| it.verdict.stops()) {
+            self.emit(EventKind::Planned {
+                plan: Box::new(plan.clone()),
+            })
+            .await;
+        }
+    }
+
+    /// Reports the warnings of the checks that ran after the confirmation, and what a trial has shown.
+    async fn report_late_findings(&self, show: &mut Show, shown: &[Finding], later: Vec<Finding>) {
+        let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
+        for finding in later {
+            if warns(&finding) && !shown.iter().any(|it| it.id == finding.id && warns(it)) {
+                let message = format!("{}: {}", finding.id, finding.message);
+                self.emit(EventKind::Warning { message }).await;
+                show.result.findings.push(finding);
+            } else if finding.id == check_id::TRIAL_SERVER && finding.verdict == Verdict::Pass {
+                show.result.findings.push(finding);
+            }
+        }
+    }
+}
+
 /// Runs the trial, if there is one. If no server is spare and nothing has shown that the seal works,
 /// also asks the leader.
-pub(super) async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
+async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     trial: Option<&Planned<'_, C>>,
     (run, observed): (&RunRecord, &Observation),
@@ -31,7 +130,11 @@ pub(super) async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'st
     let mut tried = Tried::default();
     if let Some(trial) = trial {
         show.settle();
-        let access = LeaderAccess::SnapshotAndSealTest;
+        let access = if leadership::is_claimed(observed) {
+            LeaderAccess::SnapshotAndSealTest
+        } else {
+            LeaderAccess::None
+        };
         tried = Box::pin(trial.announced(screen, session, observed, access)).await;
     }
     let (nodes, findings) = (&session.nodes, &mut tried.findings);
@@ -53,7 +156,7 @@ pub(super) async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'st
 }
 
 /// The confirmation and the trial take time, in which a pod can restart with the new version.
-pub(super) async fn check_plan_is_current<T: Transport, C: Clock + Clone + 'static>(
+async fn check_plan_is_current<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     (run, planned): (&RunRecord, &Observation),
 ) -> Option<Finding> {

@@ -31,8 +31,8 @@ const CHART_VALUES: [(&str, &str); 6] = [
 
 /// Prints the error of the command, if it has ended with one, and then the last lines.
 pub(super) fn print(request: &Request, ended: Result<Ended, Error>) -> ExitCode {
-    let (code, document) = match ended {
-        Ok(Ended { code, document }) => (code, document),
+    let (code, document, flags) = match ended {
+        Ok(it) => (it.code, it.document, it.missing_flags),
         Err(error) => {
             let kind = if request.dry_run {
                 Kind::Plan
@@ -45,11 +45,15 @@ pub(super) fn print(request: &Request, ended: Result<Ended, Error>) -> ExitCode 
                 &error,
                 Some(&request.change.reports),
             );
-            (code, Some(kind.document(code).with_error(error.body())))
+            (
+                code,
+                Some(kind.document(code).with_error(error.body())),
+                error.flags().to_vec(),
+            )
         }
     };
     if let Some(document) = document.filter(|_| code != ExitCode::Ok) {
-        let values = chart_values(&document).filter(|_| request.typed.is_portable());
+        let values = chart_values(&flags).filter(|_| request.typed.is_portable());
         let steps: Vec<NextStep> = values
             .into_iter()
             .chain([next_step(request, &document)])
@@ -76,14 +80,11 @@ fn reason(document: &Document) -> String {
     sanitized(&reason, LONGEST_REASON)
 }
 
-/// Translates the flags that the error mentions, because a user of the chart passes none.
-fn chart_values(document: &Document) -> Option<NextStep> {
-    let error = document.error()?;
-    let steps = error.next_steps.iter().map(|it| &it.description);
-    let texts: Vec<&String> = steps.chain([&error.message]).collect();
+/// Translates the flags that can resolve the error, because a user of the chart passes none.
+fn chart_values(flags: &[String]) -> Option<NextStep> {
     let values: Vec<String> = CHART_VALUES
         .iter()
-        .filter(|(flag, _)| texts.iter().any(|it| it.contains(flag)))
+        .filter(|(flag, _)| flags.iter().any(|it| it == flag))
         .map(|(flag, value)| format!("the value {value} sets {flag}"))
         .collect();
     (!values.is_empty())

@@ -2,93 +2,87 @@
 
 mod after_stop;
 mod confirm;
-mod cure;
-mod in_place;
 mod last_checks;
 mod last_lines;
+mod perform;
+mod plan;
 mod prepare;
 mod refused;
-mod seal_key;
-mod unattended;
+mod success;
 
-use std::{pin::pin, sync::Arc};
+use std::{cell::Cell, pin::pin, sync::Arc};
 
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::{
-    prepare::{Prepared, Preparing, prepare},
-    unattended::{Tests, Unattended},
-};
+use self::success::Tests;
 use super::{
-    connect::{
-        Destinations, GivenToken, Tls, Use,
-        first_reads::FirstReads,
-        session::{KubeSession, Session},
-    },
+    connect::{Destinations, Tls, for_upgrade, session::Session},
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
-    pause::{end_lone_pause, end_pause},
-    platform::Conventions,
+    pause::end_lone_pause,
     process::{clock::SystemClock, run_id::nonce, signals},
     request::Request,
     shown, verify,
 };
 use crate::{
     bao::Transport,
-    decide::{
-        assessment::sealed_namespaces, diagnosis::restore_path::restorable, operator::rendering,
+    decide::run_choice::{
+        policy::{Consent, Policy},
+        work::Work,
     },
-    engine,
-    engine::{End, Engine, Events, Inspectors, Outcome, OutcomeSupplement, Stop, Verifier},
+    engine::{Events, Stop, StopReason, Verifier, data_version},
     error::Error,
-    model::{cluster::Cluster, exit_code::ExitCode, halt_cause::SharedCause},
-    ports::{Clock, Freshness},
-    ui::{Renderer, audience::Audience, background::Background, document::Document},
+    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    ports::Clock,
+    ui::{Renderer, audience::Audience, background::Background, document::Document, prompt},
 };
 
-/// Runs a request on a real cluster, with this process's screen and signals.
+/// How many cures one command makes. More mean that its servers keep failing and recovering.
+const CURES: u32 = 3;
+
+/// Runs a request on a real cluster. No one reads the log of a standing command, so its last lines repeat
+/// why it has failed.
 pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
-    let ended = Box::pin(connect_and_run(&mut request)).await;
-    if request.is_unattended() {
-        return Ok(last_lines::print(&request, ended));
+    let is_standing = request.policy().consent == Consent::Standing;
+    let ended = Box::pin(async {
+        let kubernetes = for_upgrade::open(&Destinations::default(), &request).await?;
+        // A person pastes the printed commands, and has neither the pod's files nor its account.
+        if is_standing && kubernetes.in_cluster {
+            request.typed = request.typed.clone().portable();
+        }
+        if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
+            return Ok(Ended::with(code));
+        }
+        let session = for_upgrade::open_session(&request, kubernetes, None).await?;
+        session.announce_credentials(request.screen);
+        on_screen(&request, &session, Audience::Anyone).await
+    });
+    match ended.await {
+        ended if is_standing => Ok(last_lines::print(&request, ended)),
+        ended => ended.map(|it| it.code),
     }
-    ended.map(|it| it.code)
 }
 
 /// How a command has ended.
-struct Ended {
-    code: ExitCode,
+pub(super) struct Ended {
+    pub(super) code: ExitCode,
     /// The result, if it was printed.
     document: Option<Document>,
+    missing_flags: Vec<String>,
 }
 
-async fn connect_and_run(request: &mut Request) -> Result<Ended, Error> {
-    let kubernetes = open(&Destinations::default(), request).await?;
-    // A person pastes the printed commands, and has neither the pod's files nor its account.
-    if request.is_unattended() && kubernetes.in_cluster {
-        request.typed = request.typed.clone().portable();
-    }
-    if let Some(code) = end_lone_pause(&kubernetes, request).await? {
-        return Ok(Ended {
+impl Ended {
+    const fn with(code: ExitCode) -> Self {
+        Self {
             code,
             document: None,
-        });
+            missing_flags: Vec::new(),
+        }
     }
-    let session = open_session(request, kubernetes, None).await?;
-    session.announce_credentials(request.screen);
-    present(request, &session, Audience::Anyone).await
 }
 
-/// Like [`run`], on an open session.
-pub(super) async fn run_in_session(
-    request: &Request,
-    session: &Session<Tls, SystemClock>,
-    audience: Audience,
-) -> Result<ExitCode, Error> {
-    present(request, session, audience).await.map(|it| it.code)
-}
-
-async fn present(
+/// Calls [`execute`] with this process's screen and signals.
+pub(super) async fn on_screen(
     request: &Request,
     session: &Session<Tls, SystemClock>,
     audience: Audience,
@@ -105,75 +99,20 @@ async fn present(
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
     let mut invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
     invocation.show.cause = cause;
+    let missing_flags = invocation.show.missing_flags.clone();
     let ended = Box::pin(execute(request, session, invocation)).await;
     let Some(written) = read_out(read, &stop, &session.kubernetes.clock).await else {
         // The output is blocked, so printing an error would block too. Return only its exit code.
-        let code = ended.map_or_else(|it| it.exit_code(), |it| it.exit_code());
-        return Ok(Ended {
-            code,
-            document: None,
-        });
+        return Ok(Ended::with(
+            ended.map_or_else(|it| it.exit_code(), |it| it.exit_code()),
+        ));
     };
     let document = ended?;
     Ok(Ended {
         code: shown(written, document.exit_code())?,
         document: Some(document),
+        missing_flags: missing_flags.get().cloned().unwrap_or_default(),
     })
-}
-
-/// Connects to the request's cluster. The caller handles output and signals itself.
-pub(super) async fn connect(
-    destinations: &Destinations,
-    request: &Request,
-) -> Result<Session<Tls, SystemClock>, Error> {
-    let session = connect_with(destinations, request, None).await?;
-    session.announce_credentials(request.screen);
-    Ok(session)
-}
-
-/// Connects without a message. `token` replaces the credential that the request would select.
-pub(super) async fn connect_with(
-    destinations: &Destinations,
-    request: &Request,
-    token: Option<GivenToken>,
-) -> Result<Session<Tls, SystemClock>, Error> {
-    open_session(request, open(destinations, request).await?, token).await
-}
-
-pub(super) async fn open(
-    destinations: &Destinations,
-    request: &Request,
-) -> Result<KubeSession<SystemClock>, Error> {
-    let timeout = request.target.request_timeout;
-    let first_reads = if request.dry_run {
-        FirstReads::once(timeout)
-    } else {
-        FirstReads::patient(timeout)
-    };
-    let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
-    let lock = Some(&request.change.lock);
-    KubeSession::open_in(
-        destinations,
-        &request.target,
-        request.cluster.as_deref(),
-        lock,
-        first_reads,
-    )
-    .await
-}
-
-async fn open_session(
-    request: &Request,
-    kubernetes: KubeSession<SystemClock>,
-    token: Option<GivenToken>,
-) -> Result<Session<Tls, SystemClock>, Error> {
-    let step_down = request.change.run.step_down_via.into();
-    let waivers = Use::Upgrade(&request.change.waivers);
-    let cluster = kubernetes.cluster().await?;
-    let access = (&request.change.access, waivers);
-    kubernetes
-        .open_session_with(cluster, access, step_down, token)
-        .await
 }
 
 /// The output, stop requests and identity of one `upgrade` or `resume` command, whether real or
@@ -224,178 +163,130 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<Document, Error> {
-    let work = Box::pin(run_upgrade(request, session, invocation));
-    session.leaving_no_token(work).await
-}
-
-async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
-    request: &Request,
-    session: &Session<T, C>,
-    invocation: Invocation,
-) -> Result<Document, Error> {
-    let (events, mut show) = (invocation.events, invocation.show);
-    let (nonce, stop) = (invocation.nonce, invocation.stop);
-    let unattended = Unattended::of(request, session, &nonce);
-    let mut preparing = Preparing {
+    let mut show = invocation.show;
+    let upgrade = Upgrade {
         request,
         session,
-        events: &events,
-        nonce: &nonce,
-        begun: &invocation.begun,
-        may_repeat: true,
+        policy: request.policy(),
+        events: invocation.events,
+        nonce: invocation.nonce,
+        stop: invocation.stop,
+        begun: invocation.begun,
+        verifier: Cell::new(invocation.verifier),
     };
-    let ready = loop {
-        let prepared =
-            match select(Box::pin(prepare(&preparing, &mut show)), pin!(stop.asked())).await {
-                Either::Left((prepared, _)) => prepared?,
-                Either::Right((why, _)) => Prepared::Stopped(why),
-            };
-        let (message, mut code) = match prepared {
-            Prepared::Run(ready) => break ready,
-            Prepared::Again => {
-                preparing.may_repeat = false;
-                continue;
-            }
-            Prepared::Planned(document) => return show.close_with(*document),
-            Prepared::Over(code) => return show.close(session, code),
-            Prepared::EndPause(pause) => {
-                end_pause(&session.kubernetes, &pause).await?;
-                (pause_ended(request, &session.cluster), ExitCode::Ok)
-            }
-            Prepared::InPlace(cluster, relabeling) => {
-                let work = in_place::run(session, (&events, &nonce), (&cluster, &relabeling));
-                (show.during(Box::pin(work)).await?, ExitCode::Ok)
-            }
-            Prepared::Stopped(why) => (
-                format!(
+    let work = Box::pin(async move {
+        let code = match Box::pin(upgrade.until_done(&mut show)).await {
+            Ok(()) => ExitCode::Ok,
+            Err(Exit::With(code)) => code,
+            Err(Exit::Plan(document)) => return show.close_with(*document),
+            Err(Exit::Error(error)) if show.result.run.is_none() => return Err(error),
+            // The result must still show the cure.
+            Err(Exit::Error(error)) => show.refuse(&error),
+            Err(Exit::Stopped(why)) => {
+                show.result.message = Some(format!(
                     "{}: nothing was changed{}",
                     why.text(),
                     show.besides_cures()
-                ),
-                why.exit_code(),
-            ),
+                ));
+                why.exit_code()
+            }
         };
-        show.result.message = Some(message);
-        if let (Some(unattended), ExitCode::Ok) = (&unattended, code) {
-            code = Box::pin(unattended.conclude_change(Tests::All, &mut show)).await;
+        show.close(session, code)
+    });
+    session.leaving_no_token(work).await
+}
+
+/// What the steps of one command share.
+struct Upgrade<'a, T, C> {
+    request: &'a Request,
+    session: &'a Session<T, C>,
+    policy: Policy,
+    events: Events,
+    nonce: String,
+    stop: Stop,
+    begun: Arc<Notify>,
+    verifier: Cell<Option<Verifier>>,
+}
+
+/// Ends a command before its work is done.
+enum Exit {
+    /// The result explains why.
+    With(ExitCode),
+    /// This is a dry run, and the document is its plan.
+    Plan(Box<Document>),
+    /// A signal arrived before a run could start.
+    Stopped(StopReason),
+    Error(Error),
+}
+
+impl From<Error> for Exit {
+    fn from(error: Error) -> Self {
+        Self::Error(error)
+    }
+}
+
+impl Exit {
+    fn unless_given(consent: prompt::Consent, show: &mut Show) -> Result<(), Self> {
+        if consent == prompt::Consent::Given {
+            return Ok(());
         }
-        return show.close(session, code);
-    };
-    invocation.begun.notify_one();
-    let engine = Engine {
-        ports: session.ports(),
-        events,
-        stop,
-        run: ready.run,
-        record_before: ready.record_before,
-        resumed: ready.resumed,
-        driver_change: request.driver_change,
-        start_timeout: request.change.run.start_timeout,
-        answers: ready.answers,
-        step_down: request.change.run.step_down_via.into(),
-        nonce: nonce.clone(),
-    };
-    let supplement = session.kubernetes.kube.supplement.clone();
-    supplement
-        .borrow_mut()
-        .use_step_down(request.change.run.step_down_via.into());
-    let step_down_timeout = request.change.run.step_down_timeout;
-    let (examiner, suggestions) = (session.examiner(), show.suggestions.clone());
-    let inspectors = Inspectors {
-        probes: Some(&session.nodes),
-        replacements: Some(session.kubernetes.kube.as_ref()),
-        phase: Some(session.kubernetes.kube.as_ref()),
-        examiner: &examiner,
-        complete: &|it| suggestions.command(it),
-    };
-    let run = engine.run_with(
-        invocation.verifier,
-        inspectors,
-        session.nodes.known_cleanup(),
-        step_down_timeout,
-        supplement,
-    );
-    let (outcome, mut supplement) = show.during(Box::pin(run)).await;
-    if let Some(cause) = supplement.cause {
-        show.cause.get_or_init(|| cause);
-    }
-    if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
-        Box::pin(warn_about_namespaces(session, &mut show)).await;
-    }
-    if let (Some(unattended), ExitCode::Ok) = (&unattended, supplement.exit_code) {
-        supplement.exit_code =
-            Box::pin(unattended.conclude_change(Tests::OnlyApplied, &mut show)).await;
-    }
-    report_outcome(show, session, outcome, &supplement, &ready.user)
-}
-
-async fn warn_about_namespaces<T: Transport, C: Clock + Clone + 'static>(
-    session: &Session<T, C>,
-    show: &mut Show,
-) {
-    let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;
-    let namespaces = Box::pin(session.examiner().namespace_seals(&observed)).await;
-    let sealed = sealed_namespaces(&namespaces.found);
-    show.result.warnings.extend(namespaces.unchecked());
-    show.result
-        .warnings
-        .extend(sealed.map(|problem| problem.message));
-}
-
-fn pause_ended(request: &Request, cluster: &Cluster) -> String {
-    let ended = Conventions::of(cluster).pause.ended;
-    if request.goal.may_begin() {
-        format!(
-            "{} already runs {}; {ended}",
-            cluster.reference, cluster.spec.version
-        )
-    } else {
-        ended.to_owned()
+        show.result.message = Some(format!(
+            "declined; nothing was changed{}",
+            show.besides_cures()
+        ));
+        Err(Self::With(ExitCode::Declined))
     }
 }
 
-/// Presents how a run ended.
-fn report_outcome<T: Transport, C: Clock + 'static>(
-    mut show: Show,
-    session: &Session<T, C>,
-    outcome: Outcome,
-    supplement: &OutcomeSupplement,
-    user: &str,
-) -> Result<Document, Error> {
-    let code = supplement.exit_code;
-    // The flag must not end a later pause. The report adds it again for one that is in effect.
-    if supplement.last.cluster.known().is_some() {
-        show.suggestions.typed = show.suggestions.typed.without("--end-pause");
-    }
-    after_stop::complete_result(
-        &mut show.result,
-        (&outcome, supplement),
-        &session.cluster,
-        user,
-    );
-    if code == ExitCode::Ok {
-        let chart = session.cluster.chart.as_ref();
-        let to_change = chart.and_then(|chart| chart.values_to_change(&outcome.run));
-        show.result.warnings.extend(to_change);
-        let policy = session.kubernetes.kube.image_failure_policy();
-        let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
-        show.result.warnings.extend(pending);
-        let unapplied = session.kubernetes.kube.spec_changed_in_pause();
-        show.result.warnings.extend(unapplied.warning());
-        let (run, stored) = (&outcome.run, session.kubernetes.kube.supplement.borrow());
-        if let Some(late) = &run.snapshot
-            && restorable(run, &stored).snapshot.is_none()
-        {
-            show.result.warnings.push(format!(
-                "{} was saved after {} had led, so {} cannot restore it",
-                late.file, run.target.version, run.from
-            ));
+impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    /// The main loop. Only a cure is followed by more work.
+    async fn until_done(&self, show: &mut Show) -> Result<(), Exit> {
+        for _ in 0..=CURES {
+            let (reading, work) =
+                match select(Box::pin(self.prepare(show)), pin!(self.stop.asked())).await {
+                    Either::Left((prepared, _)) => prepared?,
+                    Either::Right((why, _)) => return Err(Exit::Stopped(why)),
+                };
+            let set = reading
+                .first
+                .observed
+                .user_managed()
+                .and(reading.first.observed.voters.known())
+                .cloned();
+            match work {
+                Work::Nothing(why) => {
+                    show.result.message = show.result.run.is_none().then_some(why);
+                }
+                Work::EndPause(pause) => {
+                    show.result.message = Some(self.end_pause(&pause).await?);
+                    self.verify_change(Tests::All, show).await?;
+                }
+                Work::Relabel(relabeling) => {
+                    let update = Box::pin(self.relabel(&reading.first.cluster, &relabeling));
+                    show.result.message = Some(show.during(update).await?);
+                    self.verify_change(Tests::All, show).await?;
+                }
+                Work::Run(run) => {
+                    let is_cure = !run.cures().is_empty();
+                    Box::pin(self.run_engine(run, reading.first, show)).await?;
+                    if is_cure {
+                        continue;
+                    }
+                    self.verify_change(Tests::OnlyApplied, show).await?;
+                }
+            }
+            if let Some(set) = set.filter(|_| !self.request.dry_run) {
+                let kubernetes = &self.session.kubernetes;
+                Box::pin(data_version::remove_leftovers(
+                    kubernetes.kube.as_ref(),
+                    &kubernetes.clock,
+                    &set,
+                ))
+                .await;
+            }
+            return Ok(());
         }
+        let error = Error::new(ExitCode::Halted, "the servers keep failing and recovering");
+        Err(error.hint("Run this command again").into())
     }
-    // If this invocation took no snapshot, report the snapshot in the run record, which an earlier
-    // invocation took.
-    show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
-    show.result.leader_moves = outcome.leader_moves;
-    show.result.health = Some(outcome.health);
-    show.close(session, code)
 }

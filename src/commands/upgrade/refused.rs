@@ -1,65 +1,109 @@
 //! What an upgrade says if its checks refuse it.
 
+use std::path::PathBuf;
+
+use super::Upgrade;
 use crate::{
+    bao::Transport,
     cli::typed::Typed,
     commands::{
         connect::session::Session,
         output::show::Show,
         preflight::refusal::{extend_ca_error, refusal_with},
         request::Request,
+        snapshot,
     },
     decide::{
-        preflight::missing_flags::lacks_only_flags,
-        run_choice::{ColourGoal, Goal},
+        preflight::missing_flags::{lacks_only_consent, lacks_only_flags},
+        run_choice::{ColourGoal, Goal, policy::Consent},
+        safety::irreversible,
     },
     error::Error,
     model::{
         check_id,
         finding::{Finding, reported},
         next_step::NextStep,
+        observation::Observation,
         plan::Plan,
+        record::RunRecord,
         remark::UNCHANGED,
     },
+    ports::Clock,
     ui::prompt,
 };
 
-/// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
-/// because no flag can waive it. `warning` says what happens although the run is refused.
-pub(super) fn preflight_error<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
-    plan: &Plan,
-    findings: &[Finding],
-    warning: Option<NextStep>,
-    show: &Show,
-) -> Result<Option<Error>, Error> {
-    let complete = complete_command(request, session, plan, findings).into_iter();
-    let (mut last, note): (Vec<_>, Vec<_>) = complete.partition(|it| it.command.is_some());
-    last.push(NextStep::note(format!(
-        "{UNCHANGED}{}",
-        show.besides_cures()
-    )));
-    last.extend(warning.into_iter().chain(note));
-    match &session.no_trust {
-        Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
-        None => Ok(refusal_with(findings, last)),
+impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    /// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
+    /// because no flag can waive it. `warning` says what happens although the run is refused.
+    pub(super) fn preflight_error(
+        &self,
+        plan: &Plan,
+        findings: &[Finding],
+        warning: Option<NextStep>,
+        show: &Show,
+    ) -> Result<Option<Error>, Error> {
+        let mut last = Vec::from_iter(complete_command(self, plan, findings));
+        last.push(NextStep::note(format!(
+            "{UNCHANGED}{}",
+            show.besides_cures()
+        )));
+        last.extend(warning);
+        match &self.session.no_trust {
+            Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),
+            None => Ok(refusal_with(findings, last)),
+        }
+    }
+
+    /// Any restart can make an irreversible upgrade that was only not accepted. If no person sees that
+    /// refusal, this saves its snapshot.
+    pub(super) async fn save_before_restart(
+        &self,
+        run: &RunRecord,
+        observed: &Observation,
+        findings: &[Finding],
+    ) -> Option<NextStep> {
+        let (request, cluster) = (self.request, &self.session.cluster.reference);
+        if self.policy.consent != Consent::Standing
+            || !irreversible::is_ahead(run, observed)
+            || !lacks_only_consent(findings)
+        {
+            return None;
+        }
+        let mut file: PathBuf = request.change.run.snapshot.clone()?;
+        // Each later run finds this name again, until the StatefulSet changes.
+        if file.is_dir() {
+            let generation = observed.voters.known()?.generation;
+            file.push(format!(
+                "{}_{}_before-{}_{generation}.snap",
+                cluster.namespace, cluster.name, run.target.version
+            ));
+        }
+        Some(NextStep::note(if file.exists() {
+            format!("baoctl has kept the snapshot {}", file.display())
+        } else {
+            match Box::pin(snapshot::download(self.session, request.screen, &file)).await {
+                Ok(_) => format!(
+                    "baoctl has saved a snapshot of {} to {}",
+                    run.from,
+                    file.display()
+                ),
+                Err(error) => format!("Also fix this: {error}"),
+            }
+        }))
     }
 }
 
 /// The user's command with the flags that it lacks, if any. A pipeline repeats it for later commits, so
 /// only a person's command gets the plan's version.
 fn complete_command<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
+    upgrade: &Upgrade<'_, T, C>,
     plan: &Plan,
     findings: &[Finding],
 ) -> Option<NextStep> {
-    let (has_yes, has_terminal) = (
-        request.change.run.yes,
-        prompt::can_ask() && !request.is_unattended(),
-    );
-    let missing = missing_flags(session, findings);
-    let lacks_yes = !has_yes && !has_terminal && !request.dry_run;
+    let (request, consent) = (upgrade.request, upgrade.policy.consent);
+    let has_terminal = prompt::can_ask() && consent != Consent::Standing;
+    let missing = missing_flags(upgrade.session, findings);
+    let lacks_yes = consent == Consent::Missing && !request.dry_run;
     let mut names: Vec<&str> = missing
         .iter()
         .filter_map(|it| it.split([' ', '=']).next())
@@ -90,14 +134,14 @@ fn complete_command<T, C>(
     }
     names.extend(lacks_yes.then_some("--yes"));
     let command = missing.iter().fold(typed, Typed::with).again(&plan.cluster);
-    let consent = if request.is_unattended() {
-        "--unattended"
-    } else {
-        "--yes"
+    let consent = match consent {
+        Consent::Standing => Some("--unattended"),
+        Consent::Given if !has_terminal => Some("--yes"),
+        _ => lacks_yes.then_some("--yes"),
     };
     Some(NextStep::run(
         format!("The complete command, with {}", names.join(", ")),
-        command.args((lacks_yes || has_yes && !has_terminal).then_some(consent)),
+        command.args(consent),
     ))
 }
 
@@ -127,8 +171,7 @@ fn missing_flags<'a, T, C>(session: &Session<T, C>, findings: &'a [Finding]) -> 
 /// The warning and the steps for a configuration that this command cannot apply. Pipelines that were
 /// written for an earlier release must not fail for that.
 pub(super) fn unapplied_config_warning<T, C>(
-    request: &Request,
-    session: &Session<T, C>,
+    upgrade: &Upgrade<'_, T, C>,
     plan: &Plan,
     findings: &[Finding],
 ) -> (String, Vec<NextStep>) {
@@ -145,7 +188,7 @@ pub(super) fn unapplied_config_warning<T, C>(
     let remedies = causes
         .filter(|it| it.missing_flags.is_empty() || it.id == check_id::BAO_AUTO_UNSEAL)
         .flat_map(|it| it.next_steps.clone());
-    let steps = remedies.chain(complete_command(request, session, plan, findings));
+    let steps = remedies.chain(complete_command(upgrade, plan, findings));
     (
         format!("the new configuration was not applied: {why}"),
         steps.collect(),

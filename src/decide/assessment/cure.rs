@@ -3,9 +3,12 @@
 
 use super::{pending_change, servers::Context};
 use crate::{
-    decide::facts::{cure, server_log, storage_advice, storage_type},
+    decide::facts::{
+        cure, data_version, image_version, pod_failure, server_log, storage_advice, storage_type,
+    },
     model::{
         assessment::{Assessment, Problem, ProblemId},
+        chart_hold::ALL_PODS,
         command::Command,
         log_cause::LogCause,
         names::PodName,
@@ -36,11 +39,19 @@ impl Context<'_> {
     /// Whether another template or configuration can end the problem of a server that is down.
     fn is_curable(self, pod: &Pod, problem: &Problem) -> bool {
         let name = &pod.pod.name;
+        if !cure::is_down(pod, self.observed) {
+            return problem.id == ProblemId::Sealed && self.has_withdrawn_version(pod);
+        }
         match problem.id {
             ProblemId::SealKeyMissing | ProblemId::UnsealFailing => true,
+            ProblemId::Unavailable => cure::has_never_responded(pod, self.observed),
             ProblemId::SealMigration => self.returns_to_shamir(name),
-            // It does not only wait for its keys if its liveness probe keeps stopping it.
-            ProblemId::Sealed => self.last_kill(name).is_some(),
+            // It does not only wait for its keys if its liveness probe keeps stopping it. Without keys, a
+            // person may have sealed it, and a new pod would unseal itself.
+            ProblemId::Sealed => {
+                cure::awaits_keys(pod, self.observed)
+                    && (self.last_kill(name).is_some() || self.has_withdrawn_version(pod))
+            }
             // A run ends the outage of a version that is too old.
             ProblemId::CannotLead => self.newer_leader().is_none(),
             // The new server could initialize a cluster of its own.
@@ -62,6 +73,16 @@ impl Context<'_> {
             }
             _ => false,
         }
+    }
+
+    /// Whether unsealing would give the data a version that the template no longer has.
+    fn has_withdrawn_version(self, pod: &Pod) -> bool {
+        let own = image_version::of_pod(pod, self.observed);
+        let is_ahead = match data_version::known(self.observed, self.evidence) {
+            None => !pod_failure::was_ready(pod),
+            data => data < own,
+        };
+        is_ahead && image_version::of_template(self.observed).is_some_and(|it| Some(it) < own)
     }
 
     /// Whether a sealed server waits for a migration from Shamir, whose stanza the next pod no longer has.
@@ -135,12 +156,13 @@ impl Context<'_> {
             }
         };
         // A partition can withhold the template. Without one, Kubernetes would continue with the other
-        // outdated pods, unchecked.
+        // outdated pods, unchecked. So would it after the run has ended baoctl's hold.
         let is_left_to_kubernetes = set.partition().is_some_and(|lowest| {
             pod.ordinal < lowest && set.withholds_template()
                 || set
                     .outdated()
-                    .any(|it| it.ordinal >= lowest && !cure::is_down(it, self.observed))
+                    .filter(|it| it.ordinal >= lowest || lowest == ALL_PODS)
+                    .any(|it| it.pod != pod.pod && !cure::is_down(it, self.observed))
         });
         differs && !is_left_to_kubernetes
     }
@@ -175,7 +197,7 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
         _ => return,
     };
     let is_refused = has_any(&BAD_TEMPLATE);
-    let pods = cure::candidates(observed).filter(|pod| {
+    let pods = cure::suspects(observed).filter(|pod| {
         let problem = assessment.condition_of(&pod.pod.name);
         problem.is_some_and(|it| context.is_curable(pod, it) && context.would_differ(pod, it, set))
     });
@@ -188,7 +210,11 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
             } else {
                 "Its template, configuration or key has changed since"
             };
-            problem.next_steps.retain(|it| !it.may_stop_pods());
+            // The keys are for the new pod.
+            let is_sealed = problem.id == ProblemId::Sealed;
+            problem
+                .next_steps
+                .retain(|it| !it.may_stop_pods() && !is_sealed);
             problem.next_steps.insert(
                 0,
                 NextStep::run(
@@ -199,4 +225,33 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
         }
     }
     assessment.to_cure = pods;
+}
+
+/// Says so if entering the keys of a server makes an upgrade irreversible that no run has checked.
+pub(super) fn warn_before_unsealing(assessment: &mut Assessment, context: Context<'_>) {
+    let Context { observed, evidence } = context;
+    if !data_version::needs_volume(observed) {
+        return;
+    }
+    let effect = match data_version::known(observed, evidence) {
+        Some(_) => "makes",
+        None => "can make",
+    };
+    for problem in (assessment.problems.iter_mut()).filter(|it| it.id == ProblemId::Sealed) {
+        let pod = problem.pods.first().and_then(|it| observed.pod(it));
+        if let Some(pod) = pod.filter(|it| cure::awaits_keys(it, observed))
+            && let Some(from) = data_version::left_behind_by(pod, observed, evidence)
+            && let Some(to) = image_version::of_pod(pod, observed)
+        {
+            problem.message = format!(
+                "{}; unsealing it {effect} the irreversible upgrade from {from} to {to}, without \
+                 a snapshot",
+                problem.message
+            );
+            let revert = format!(
+                "To stay on {from}, enter no key yet. Revert the image, and run the upgrade"
+            );
+            problem.next_steps.insert(0, NextStep::note(revert));
+        }
+    }
 }

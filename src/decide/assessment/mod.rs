@@ -107,7 +107,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     // A template that cannot start upgrades nothing.
     let fault = template::problem(own, evidence.servers(), evidence.details());
     problems.extend(fault.or_else(|| template::irreversible(own)));
-    problems.extend(template::downgrade(own));
+    problems.extend(template::downgrade(own, evidence));
     problems.extend(context.expiring_certificate());
     problems.extend(seal::pending_change(context));
     restarts::add_problems(context, &health, &mut problems);
@@ -146,6 +146,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         clusters::take_no_side(&mut assessment, observed);
     }
     seal::add_stage(&mut assessment, context);
+    cure::warn_before_unsealing(&mut assessment, context);
     cure::add_steps(&mut assessment, context);
     assessment.withhold_restarts();
     assessment

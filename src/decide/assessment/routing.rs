@@ -14,7 +14,7 @@ use crate::{
         next_step::NextStep,
         node::NodeView,
         service::{ACTIVE_LABEL, Service},
-        workload::Pod,
+        workload::{ContainerState, Pod},
     },
 };
 
@@ -206,7 +206,11 @@ impl<'a> Routes<'a> {
 
     fn unready(&self, pod: &Pod) -> Option<Problem> {
         let (name, context) = (&pod.pod.name, self.context);
-        (!pod.ready && context.observed.at.duration_since(pod.ready_since?) > PROBED).then(|| {
+        let since = match pod.container {
+            ContainerState::Running { since } if pod.restarts == 0 => since.max(pod.ready_since),
+            _ => pod.ready_since,
+        };
+        (!pod.ready && context.observed.at.duration_since(since?) > PROBED).then(|| {
             Problem::new(
                 ProblemId::Unavailable,
                 format!("the server of {name} works, but its pod is not Ready"),

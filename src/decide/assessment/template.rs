@@ -2,13 +2,14 @@
 
 use crate::{
     decide::facts::{
-        image_version, leadership, plugin_advice, startup, storage_advice, storage_type,
-        versions::is_one_way,
+        data_version, image_version, leadership, plugin_advice, startup, storage_advice,
+        storage_type, versions::is_one_way,
     },
     model::{
         assessment::{Problem, ProblemId},
         chart_hold::ALL_PODS,
         command::Command,
+        evidence::Evidence,
         fact::Fact,
         next_step::NextStep,
         observation::Observation,
@@ -56,12 +57,12 @@ pub(super) fn problem(
 }
 
 /// A template with an older version than the servers run. A rollback and a restore intend that.
-pub(super) fn downgrade(observed: &Observation) -> Option<Problem> {
+pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<Problem> {
     observed
         .user_managed()
         .filter(|it| it.run == Fact::Known(None))?;
     let (running, set) = (
-        image_version::downgraded_from(observed)?,
+        data_version::downgraded_from(observed, evidence)?,
         observed.voters.known()?,
     );
     let effect = if set.partition() == Some(ALL_PODS) {

@@ -1,7 +1,9 @@
-//! What one observation shows about a server that does not serve, and about its replacement. Replacing
-//! such a server before any other is called a cure.
+//! What one observation shows about a server that does not serve. Replacing such a server before any other
+//! is called a cure.
 
-use std::time::Duration;
+use std::borrow::Cow;
+
+use jiff::SignedDuration;
 
 use super::{
     leadership,
@@ -10,21 +12,39 @@ use super::{
 };
 use crate::model::{
     fact::Fact,
-    names::{PodName, PodRef},
-    node::{Health, NodeView},
+    names::PodName,
+    node::Health,
     observation::Observation,
+    record_supplement::RecordSupplement,
     workload::{ContainerState, Pod, Workload},
 };
 
-/// How long a new server may need to unseal itself or to join.
-const UNSEALS: Duration = Duration::from_secs(60);
+/// How long a server may need to open its listener.
+const LISTENS: SignedDuration = SignedDuration::from_secs(60);
 
 fn health<'a>(pod: &Pod, observed: &'a Observation) -> Option<&'a Health> {
     observed.node(&pod.pod.name)?.health.known()
 }
 
-const fn awaits_keys(health: &Health) -> bool {
-    health.initialized && health.sealed && health.keys.is_some()
+pub(crate) fn awaits_keys(pod: &Pod, observed: &Observation) -> bool {
+    health(pod, observed).is_some_and(|it| it.initialized && it.sealed && it.keys.is_some())
+}
+
+/// Whether the only server runs, but has responded to neither baoctl nor its readiness probe, as with a
+/// listener that rejects every client.
+pub(crate) fn has_never_responded(pod: &Pod, observed: &Observation) -> bool {
+    matches!(pod.container, ContainerState::Running { since: Some(since) } if observed.at.duration_since(since) > LISTENS)
+        && is_alone(observed)
+        && health(pod, observed).is_none()
+        && !pod.container_ready
+        && !was_ready(pod)
+        && !pod.has_silent_kubelet()
+}
+
+/// Whether no other server needs this one's vote.
+fn is_alone(observed: &Observation) -> bool {
+    let set = observed.voters.known();
+    set.is_some_and(|it| it.replicas == 1 && it.pods.len() == 1)
 }
 
 /// Whether a server is known to take no part in Raft, and is neither starting nor only waiting for its unseal
@@ -33,23 +53,17 @@ pub(crate) fn is_down(pod: &Pod, observed: &Observation) -> bool {
     let is_running = matches!(pod.container, ContainerState::Running { .. });
     !pod.terminating
         && match health(pod, observed) {
-            // No other server needs this one's vote.
             Some(health) if health.initialized && !health.sealed => {
-                health.standby
-                    && !leadership::is_claimed(observed)
-                    && observed
-                        .voters
-                        .known()
-                        .is_some_and(|it| it.replicas == 1 && it.pods.len() == 1)
+                health.standby && !leadership::is_claimed(observed) && is_alone(observed)
             }
             // Something stops it before it is unsealed, and no key holder has begun.
-            Some(health) if awaits_keys(health) => {
+            Some(health) if awaits_keys(pod, observed) => {
                 pod.restarts > 1 && !was_ready(pod) && health.keys.is_some_and(|it| it.given == 0)
             }
             Some(_) => !unreached::is_starting(pod, observed),
+            None if is_running => has_never_responded(pod, observed),
             None => {
-                !is_running
-                    && !pod.has_silent_kubelet()
+                !pod.has_silent_kubelet()
                     && pod_failure::class(pod).is_some_and(|it| it != Class::NodeLost)
             }
         }
@@ -67,9 +81,26 @@ fn idle_pods(observed: &Observation) -> impl Iterator<Item = &Pod> {
     idle_set(observed).into_iter().flat_map(|it| &it.pods)
 }
 
-/// The pods whose servers are down, lowest ordinal first.
-pub(crate) fn candidates(observed: &Observation) -> impl Iterator<Item = &Pod> {
-    idle_pods(observed).filter(|it| is_down(it, observed))
+/// The pods whose servers are down or wait for their keys, lowest ordinal first.
+pub(crate) fn suspects(observed: &Observation) -> impl Iterator<Item = &Pod> {
+    idle_pods(observed)
+        .filter(|it| is_down(it, observed) || !it.terminating && awaits_keys(it, observed))
+}
+
+/// The cluster without the record of an unfinished cure. The next cure is chosen from the servers alone,
+/// because the last one may have changed none of them, or all.
+pub(crate) fn without_its_record<'a>(
+    observed: &'a Observation,
+    stored: &RecordSupplement,
+) -> Cow<'a, Observation> {
+    let mut observed = Cow::Borrowed(observed);
+    if !stored.cures.is_empty()
+        && observed.recorded_run().is_some()
+        && let Fact::Known(cluster) = &mut observed.to_mut().cluster
+    {
+        cluster.run = Fact::Known(None);
+    }
+    observed
 }
 
 /// Whether an observation in a few seconds can show that a server is down, or that a cure is under way.
@@ -82,13 +113,13 @@ pub(crate) fn is_undecided(observed: &Observation) -> bool {
     is_being_created
         || idle_pods(observed).any(|pod| {
             let is_stuck = health(pod, observed)
-                .is_some_and(|it| (it.sealed || !it.initialized) && !awaits_keys(it));
+                .is_some_and(|it| (it.sealed || !it.initialized) && !awaits_keys(pod, observed));
             (pod.restarts > 0 || is_stuck) && unreached::is_starting(pod, observed)
                 || pod.terminating && !was_ready(pod)
         })
 }
 
-/// Whether a server may have led in this pod, and so may have given the data its version.
+/// Whether a server may have served in this pod. That is no evidence of the data's version.
 pub(crate) fn may_have_served(pod: &Pod, observed: &Observation) -> bool {
     let has_started = pod.restarts > 0
         || !matches!(
@@ -98,46 +129,16 @@ pub(crate) fn may_have_served(pod: &Pod, observed: &Observation) -> bool {
     has_started && (was_ready(pod) || !is_down(pod, observed))
 }
 
-/// A pod that has served can recover, for example when its seal's service returns. It must not make way for
-/// a template that cannot start.
-pub(crate) fn needs_trial(name: &PodName, observed: &Observation) -> bool {
-    let mut outdated = idle_set(observed).into_iter().flat_map(Workload::outdated);
-    outdated.any(|it| it.pod.name == *name && may_have_served(it, observed))
+/// Like [`may_have_served`], but a new pod that only waits for its keys does not count.
+pub(crate) fn has_served(pod: &Pod, observed: &Observation) -> bool {
+    may_have_served(pod, observed) && (was_ready(pod) || !awaits_keys(pod, observed))
 }
 
-/// The state of a pod's replacement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Progress {
-    Starting,
-    /// It is down, and has this long to recover.
-    Failing(Duration),
-    AwaitsKeys,
-    /// Kubernetes creates it only once a lower pod is Ready.
-    Withheld,
-    Serves,
-}
-
-pub(crate) fn progress(old: &PodRef, observed: &Observation) -> Progress {
-    let Some(set) = observed.voters.known() else {
-        return Progress::Starting;
-    };
-    let is_unsealed = |name: &_| observed.node(name).is_some_and(NodeView::is_unsealed);
-    match observed.pod(&old.name) {
-        None if set.held_up_by(&old.name).is_some() => Progress::Withheld,
-        Some(pod) if pod.pod == *old => Progress::Starting,
-        Some(pod) if health(pod, observed).is_some_and(awaits_keys) => Progress::AwaitsKeys,
-        Some(pod) if is_down(pod, observed) => {
-            Progress::Failing(pod_failure::class(pod).map_or(UNSEALS, Class::timeout))
-        }
-        // The election may need another server that is down.
-        Some(pod)
-            if pod.ready
-                && is_unsealed(&old.name)
-                && (leadership::leader(observed).is_ok()
-                    || !set.pod_names().all(|it| is_unsealed(&it))) =>
-        {
-            Progress::Serves
-        }
-        _ => Progress::Starting,
-    }
+pub(crate) fn has_served_on_other_template(name: &PodName, observed: &Observation) -> bool {
+    let mut outdated = observed
+        .voters
+        .known()
+        .into_iter()
+        .flat_map(Workload::outdated);
+    outdated.any(|it| it.pod.name == *name && has_served(it, observed))
 }

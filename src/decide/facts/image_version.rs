@@ -1,6 +1,5 @@
 //! Which OpenBao version an image contains. The tag is only a hint.
 
-use super::cure;
 use crate::model::{
     image::{repository, tag},
     node::NodeView,
@@ -74,18 +73,9 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
     reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
-/// Detects a pending downgrade in a Helm chart cluster. Returns the newest version among the voters
-/// if the pod template has an older one, so that recreating a pod would downgrade it.
-pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
-    observed.user_managed()?;
-    let voters = observed.voters.known()?;
-    let template = by_tag(voters.image.as_deref()?, observed)?;
-    let started = voters
-        .pods
-        .iter()
-        .filter(|pod| cure::may_have_served(pod, observed));
-    let versions = started.filter_map(|pod| of_pod(pod, observed));
-    versions.max().filter(|newest| *newest > template)
+/// The version that the tag of the voters' template states.
+pub(crate) fn of_template(observed: &Observation) -> Option<Version> {
+    by_tag(observed.voters.known()?.image.as_deref()?, observed)
 }
 
 /// The version that every voter reports, if they all respond and agree.

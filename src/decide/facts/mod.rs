@@ -4,6 +4,7 @@ pub mod absence;
 pub(crate) mod absent_servers;
 pub(crate) mod cluster_ids;
 pub(crate) mod cure;
+pub(crate) mod data_version;
 pub(crate) mod downtime;
 pub(crate) mod held_back;
 pub(crate) mod image_version;

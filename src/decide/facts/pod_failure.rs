@@ -185,12 +185,8 @@ pub(crate) fn failing_sidecar<'a>(
 }
 
 /// Whether the pod may ever have been Ready.
-pub(super) fn was_ready(pod: &Pod) -> bool {
-    /// The kubelet first reports a pod as not Ready within this time, and no server is Ready that soon.
-    const FIRST_STATUS: SignedDuration = SignedDuration::from_secs(5);
-    pod.ready
-        || (pod.ready_since.zip(pod.created))
-            .is_none_or(|(changed, created)| changed.duration_since(created) > FIRST_STATUS)
+pub(crate) fn was_ready(pod: &Pod) -> bool {
+    pod.ready || pod.created.is_none() || pod.ready_since != pod.created
 }
 
 /// Whether a server works, but has never passed its readiness probe.

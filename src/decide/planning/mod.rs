@@ -4,3 +4,4 @@ pub(crate) mod outline;
 pub(super) mod outline_blue_green;
 pub(crate) mod permissions;
 pub mod planned_writes;
+pub(crate) mod without_leader_move;

@@ -4,10 +4,7 @@ use std::path::Path;
 
 use super::{Preflight, Supplement, evaluate_fact, if_applicable, is_before_point_of_no_return};
 use crate::{
-    decide::{
-        facts::{cure, leadership},
-        safety::irreversible,
-    },
+    decide::{facts::leadership, safety::irreversible},
     model::{
         check_id,
         cluster::{Backup, Cluster},
@@ -36,7 +33,7 @@ pub(super) fn check(
     findings.push(match (&supplement.snapshot_file, &preflight.run.snapshot) {
         (Some(fault), _) if !space.verdict.stops() => fault.clone(),
         (_, Some(taken)) => further_snapshot(preflight, taken, &supplement.record),
-        (_, None) => snapshot(preflight),
+        (_, None) => snapshot(preflight, !supplement.cures.is_empty()),
     });
     findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
         recent(preflight)
@@ -112,7 +109,7 @@ fn further_snapshot(
     }
 }
 
-fn snapshot(preflight: &Preflight<'_>) -> Finding {
+fn snapshot(preflight: &Preflight<'_>, is_cure: bool) -> Finding {
     const ID: &str = SNAPSHOT;
     // `preUpgradeSnapshot` applies only to upgrades, so a rollback ignores it.
     let demanded = preflight.run.abandoned.is_none()
@@ -139,10 +136,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
     } else {
         "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
-    let has_no_server = cure::candidates(&preflight.survey.observed)
-        .next()
-        .is_some()
-        && !leadership::is_claimed(&preflight.survey.observed);
+    let has_no_server = is_cure && !leadership::is_claimed(&preflight.survey.observed);
     match &preflight.intent.snapshot {
         _ if has_no_server && !waived && is_before_point_of_no_return(preflight) => {
             Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(format!(

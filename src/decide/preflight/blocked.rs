@@ -104,9 +104,7 @@ pub(super) fn link(preflight: &Preflight<'_>, problems: &Problems, findings: &mu
         // Without Raft, that check is skipped.
         let cause = super::without_raft::storage(preflight)
             .map_or(check_id::RAFT_ONE_LEADER, |_| check_id::BAO_UNSEALED);
-        block(cause, &|id: &str| {
-            NEED_LEADER.contains(&id) || needs_login(id)
-        });
+        block(cause, &needs_leader);
     }
     if survey.login.unknown().is_some() {
         block(check_id::AUTH_LOGIN, &needs_login);
@@ -155,6 +153,15 @@ fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Optio
     } else {
         check_id::BAO_TLS
     })
+}
+
+pub(super) fn needs_every_server(id: &str) -> bool {
+    NEED_SERVERS.contains(&id)
+        || [check_id::BAO_STANDBY_FORWARDS, check_id::RAFT_IN_SYNC].contains(&id)
+}
+
+pub(super) fn needs_leader(id: &str) -> bool {
+    NEED_LEADER.contains(&id) || needs_login(id)
 }
 
 fn needs_login(id: &str) -> bool {

@@ -114,33 +114,6 @@ const CATALOG: &[(&str, Scope, When, &str)] = &[
     (check_id::TRIAL_SERVER, All, Restart, "a throwaway server starts, leads and loads the mounts with the new template"),
 ];
 
-/// The checks that can stop the replacement of a server that does not serve.
-pub(super) const BEFORE_CURE: &[&str] = &[
-    check_id::CLUSTER_EXISTS,
-    check_id::CLUSTER_LEASE,
-    check_id::CLUSTER_PAUSED_BY,
-    check_id::VERSION_IMAGE_TAG,
-    check_id::VERSION_NO_DOWNGRADE,
-    check_id::VERSION_KNOWN_BAD_PAIR,
-    check_id::VERSION_ONE_WAY_PAIR,
-    check_id::VERSION_REMOVED_SEAL,
-    check_id::VERSION_REMOVED_STORAGE,
-    check_id::WORKLOAD_STORAGE,
-    check_id::CONFIG_CHANGES,
-    check_id::CONFIG_SEAL,
-    check_id::CONFIG_PLUGINS,
-    check_id::RAFT_NODE_ID,
-    check_id::BACKUP_SNAPSHOT,
-];
-
-/// The other checks whose failure cannot come from such a server, so that it would stop the rest of the upgrade.
-pub(super) const OF_THE_CHANGE: &[&str] = &[
-    check_id::VERSION_REMOVED_PLUGINS,
-    check_id::VERSION_REMOVED_AUDIT,
-    check_id::WORKLOAD_REPLACEMENT,
-    check_id::CONFIG_AUDIT,
-];
-
 /// Whether a check reports the state of the cluster, which must not keep a bad commit from being reverted.
 pub(super) fn is_about_health(id: &str) -> bool {
     when(id) == Unhealthy

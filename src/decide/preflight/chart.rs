@@ -68,6 +68,12 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
     let Some(partition) = set.partition() else {
         return Finding::pass(ID, "OnDelete");
     };
+    if !supplement.cures.is_empty() && !supplement.subject.is_proposed() {
+        return Finding::skipped(
+            ID,
+            "a server that does not serve is replaced without a hold",
+        );
+    }
     if let Some((why, remedy)) = hold.obstacle() {
         return Finding::fail(ID, why).steps([remedy]);
     }

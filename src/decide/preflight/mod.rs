@@ -11,6 +11,7 @@ mod catalog;
 pub mod chart;
 mod cluster;
 pub(super) mod config;
+mod cure;
 mod disruption_budget;
 pub(crate) mod missing_flags;
 mod no_token;
@@ -71,6 +72,7 @@ use crate::model::{
     finding::{self, Finding, Verdict},
     intent::Intent,
     login_failure::LoginFailure,
+    names::PodName,
     next_step::NextStep,
     one_way_limit::OneWayLimit,
     pending_spec::PendingSpec,
@@ -82,6 +84,7 @@ use crate::model::{
     survey::Survey,
     trial::TrialMode,
     upgrade_line::{Opening, UpgradeLine},
+    version::Version,
     version_data::VersionData,
     waiver::Waiver,
 };
@@ -142,6 +145,10 @@ pub(crate) struct Supplement {
     pub(crate) one_way_limit: Option<OneWayLimit>,
     pub(crate) subject: Subject,
     pub(crate) restart: Restart,
+    /// The pods of a cure. Empty for any other run.
+    pub(crate) cures: Vec<PodName>,
+    /// The version of the data, if the leader, a volume or a log shows it.
+    pub(crate) data_version: Option<Version>,
     /// What is wrong with the file of the run's snapshot on this machine.
     pub(crate) snapshot_file: Option<Finding>,
     /// Whether a running server has an earlier seal key than its replacement would.
@@ -179,7 +186,7 @@ fn check_assessed(
     evidence: &Evidence,
     assessment: &Assessment,
 ) -> Vec<Finding> {
-    let problems = Problems::new(preflight, &supplement.subject, assessment.clone());
+    let problems = Problems::new(preflight, supplement, assessment.clone());
     let trial = trial::assignment(preflight, supplement);
     let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
     let mut findings = Vec::new();
@@ -225,7 +232,6 @@ fn check_assessed(
         &evidence.pending,
         Scaling::of(preflight, supplement, evidence, assessment),
     );
-    let has_cure = matches!(supplement.subject, Subject::Cure) || !assessment.to_cure.is_empty();
     let conclude = |finding| {
         let finding = occasion::conclude(
             preflight,
@@ -235,18 +241,14 @@ fn check_assessed(
         );
         match scaling.as_ref().and_then(|it| it.exemption(&finding.id)) {
             Some(why) if finding.verdict.stops() => Finding::skipped(&finding.id, why),
-            _ if has_cure => occasion::before_cure(&supplement.subject, finding),
+            _ if !supplement.cures.is_empty() => {
+                cure::conclude(preflight, &supplement.subject, finding)
+            }
             _ => finding,
         }
     };
     let mut findings: Vec<Finding> = findings.into_iter().map(conclude).collect();
-    let last = proposal::check(
-        preflight,
-        supplement,
-        (pending, &assessment.to_cure),
-        scaling.as_ref(),
-        &findings,
-    );
+    let last = proposal::check(preflight, supplement, pending, scaling.as_ref(), &findings);
     finding::update(&mut findings, last);
     findings
 }

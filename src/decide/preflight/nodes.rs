@@ -254,7 +254,9 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
             .iter()
             .all(|version| is(version, &preflight.run.from))
             || preflight.resuming
-            || preflight.intent.take_over =>
+            || preflight.intent.take_over
+            // Without an operator there is no status. A sealed server can be newer than its data.
+            || preflight.survey.observed.user_managed().is_some() =>
         {
             Finding::pass(ID, list)
         }

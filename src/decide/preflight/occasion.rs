@@ -19,8 +19,6 @@ pub(crate) enum Subject {
     /// A run that this command is about to start or continue.
     #[default]
     Run,
-    /// The replacement of a server that does not serve, which this command is about to make.
-    Cure,
     /// A change that the cluster already has.
     Applied,
     /// An image that is not in the pod template yet.
@@ -60,7 +58,7 @@ impl Restart {
         is_trial_forced: bool,
     ) -> Self {
         match subject {
-            Subject::Run | Subject::Cure => Self::ByRun,
+            Subject::Run => Self::ByRun,
             Subject::Manifests(set) if set.refusal(preflight).is_some() => Self::ByRun,
             Subject::Manifests(set) if set.scales(preflight) => Self::ByScaling,
             _ if seal::refuses_to_leave_shamir(preflight) => Self::ByUser,
@@ -72,23 +70,6 @@ impl Restart {
             _ => Self::ByRun,
         }
     }
-}
-
-/// The verdict of a check while servers that do not serve are yet to be replaced. The upgrade runs the
-/// other checks after that.
-pub(super) fn before_cure(subject: &Subject, mut finding: Finding) -> Finding {
-    let id = finding.id.as_str();
-    let faults_change = finding.verdict == Verdict::Fail
-        && (catalog::OF_THE_CHANGE.contains(&id)
-            || id == check_id::CHART_STRATEGY && subject.is_proposed());
-    match subject {
-        _ if !finding.verdict.stops() || catalog::BEFORE_CURE.contains(&id) => {}
-        Subject::Run => {}
-        Subject::Cure => return Finding::skipped(id, "this check runs after the replacement"),
-        _ if faults_change => {}
-        _ => finding.verdict = Verdict::Warn,
-    }
-    finding
 }
 
 /// Whether manifests revert a change, or can be what a pod needs to become Ready. Their commit can also

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Preflight, Subject};
+use super::{Preflight, Subject, Supplement, cure};
 use crate::{
     decide::{
         assessment::{Gate, gate},
@@ -12,6 +12,7 @@ use crate::{
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
         finding::{Finding, Verdict},
+        names::PodName,
         next_step::NextStep,
         observation::Observation,
         waiver::Waiver,
@@ -73,21 +74,20 @@ pub(super) struct Problems<'a> {
     all: Vec<Problem>,
     is_unfinished: bool,
     subject: &'a Subject,
+    /// The pods of a cure, whose symptoms no check reports.
+    pub(super) cures: &'a [PodName],
 }
 
 impl<'a> Problems<'a> {
     pub(super) fn new(
         preflight: &Preflight<'_>,
-        subject: &'a Subject,
+        Supplement { subject, cures, .. }: &'a Supplement,
         mut assessment: Assessment,
     ) -> Self {
         let observed = &preflight.survey.observed;
         // The remedy for a failing pod assumes that its correction is applied.
         for problem in &mut assessment.problems {
-            let is_cured = problem
-                .pods
-                .iter()
-                .any(|it| assessment.to_cure.contains(it));
+            let is_cured = problem.pods.iter().any(|it| cures.contains(it));
             if subject.has_manifests() && (is_cured || needs_new_values(problem, observed)) {
                 problem.evidence.clear();
                 problem.next_steps = vec![NextStep::run(
@@ -96,6 +96,9 @@ impl<'a> Problems<'a> {
                 )];
             }
         }
+        assessment
+            .problems
+            .retain(|it| !cure::is_symptom(it, cures, preflight));
         if let Some(pod) = cured_pod(preflight) {
             assessment
                 .problems
@@ -105,6 +108,7 @@ impl<'a> Problems<'a> {
             all: assessment.problems,
             is_unfinished: preflight.resuming || preflight.intent.take_over,
             subject,
+            cures,
         }
     }
 

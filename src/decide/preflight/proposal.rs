@@ -117,7 +117,7 @@ fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
 pub(super) fn check(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
-    (pending, to_cure): (&Pending, &[PodName]),
+    pending: &Pending,
     scaling: Option<&Scaling<'_>>,
     others: &[Finding],
 ) -> Vec<Finding> {
@@ -137,7 +137,7 @@ pub(super) fn check(
             findings.push(without_restart(pending));
         }
     } else if supplement.restart == Restart::None || without_raft::storage(preflight).is_none() {
-        findings.push(answer(preflight, pending, to_cure, others));
+        findings.push(answer(preflight, pending, &supplement.cures, others));
     }
     findings
 }

@@ -243,6 +243,7 @@ fn compare(
     };
     let (spare, missing): (Vec<PodName>, Vec<PodName>) = workload
         .pod_names()
+        .filter(|name| !problems.cures.contains(name))
         .filter(|name| !membership.peer(name).is_some_and(|peer| peer.voter))
         .partition(is_spare);
     if missing.is_empty() {

@@ -1,8 +1,12 @@
 //! Whether a run has a trial, and what that trial must show.
 
-use super::{Preflight, Subject, Supplement, audit, seal};
+use super::{Preflight, Supplement, audit, seal};
 use crate::{
-    decide::{facts::downtime, safety::mounts, trial},
+    decide::{
+        facts::{cure, downtime},
+        safety::mounts,
+        trial,
+    },
     model::{
         change::Aspect,
         check_id,
@@ -22,8 +26,19 @@ pub(crate) fn assignment(
     let run = preflight.run;
     let devices = audit::compare(preflight, supplement).unwrap_or_default();
     let (observed, versions) = (&preflight.survey.observed, &supplement.versions);
+    // A pod that has served can recover, so it must not make way for a template that cannot start.
+    let may_recover = supplement
+        .cures
+        .iter()
+        .any(|it| cure::has_served_on_other_template(it, observed));
+    let mode = match supplement.trial {
+        TrialMode::IfNeeded if may_recover && !run.waivers.contains(&trial::waiver()) => {
+            TrialMode::Forced
+        }
+        mode => mode,
+    };
     let reason = trial::reason(
-        supplement.trial,
+        mode,
         run,
         observed,
         versions,
@@ -41,7 +56,7 @@ pub(crate) fn assignment(
         required_devices.clear();
     }
     Ok(Assignment {
-        reason: if matches!(supplement.subject, Subject::Cure) {
+        reason: if may_recover && reason == Reason::Requested {
             Reason::MayRecover
         } else {
             reason

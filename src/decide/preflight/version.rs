@@ -8,7 +8,7 @@ use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
         facts::{
-            downtime, image_version,
+            data_version, downtime, image_version,
             versions::{
                 NAMED_ADVISORIES, is_one_way, may_be_one_way, missing_fixes, stops_before_the_door,
             },
@@ -87,7 +87,11 @@ pub(super) fn check(
     };
     let based_on_data = [
         bad_pair,
-        one_way(preflight, data, supplement.one_way_limit),
+        on_a_guess(
+            preflight,
+            supplement,
+            one_way(preflight, data, supplement.one_way_limit),
+        ),
         seal,
         storage(preflight, data),
         plugins,
@@ -174,10 +178,41 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
     Finding::warn(ID, message).remedy(remedy).steps(list)
 }
 
+/// Whether the version from which the run starts comes only from a tag.
+fn is_guess(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let is_down =
+        !supplement.cures.is_empty() || data_version::needs_volume(&preflight.survey.observed);
+    is_down && !preflight.resuming && supplement.data_version.as_ref() != Some(&preflight.run.from)
+}
+
+/// Without the data's version, baoctl prints no command that takes the irreversible step.
+fn on_a_guess(preflight: &Preflight<'_>, supplement: &Supplement, finding: Finding) -> Finding {
+    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    if finding.missing_flags.is_empty() || !is_guess(preflight, supplement) {
+        return finding;
+    }
+    let message = format!(
+        "the data's version was not read, and if it is still {from}, the upgrade to {to} is \
+         irreversible"
+    );
+    Finding::fail(&finding.id, message).remedy(format!(
+        "Return to the template that last served. If that has {to}, pass --accept-one-way={} \
+         --allow-no-snapshot",
+        OneWayLimit::of(to)
+    ))
+}
+
 fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
+    if is_guess(preflight, supplement) {
+        let message = format!(
+            "the template has {to}, but the data may belong to {from}, and no server shows its \
+             version"
+        );
+        return Finding::fail(ID, message).remedy("Return to the template that last served");
+    }
     if run.kind().is_on_chart()
         && from.line() == to.line()
         && !supplement.versions.is_irreversible(to, from)
@@ -202,6 +237,13 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
     );
+    if !supplement.cures.is_empty() && is_one_way(to, from) {
+        let message =
+            format!("a {from} server has been the leader, so a {to} server can no longer lead");
+        return Finding::fail(ID, message)
+            .remedy(format!("Keep {from}, and correct only the other values"))
+            .steps(by_snapshot(preflight, &supplement.record, to));
+    }
     Finding::fail(ID, message).remedy(format!(
         "Set the image back to {from} now, for example by rolling the Helm release back to that \
          revision. Returning to {to} requires a snapshot from before the upgrade"

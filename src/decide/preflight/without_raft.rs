@@ -1,7 +1,7 @@
 //! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
 //! of its own run do not apply.
 
-use super::{Preflight, Subject, Supplement, catalog, config::servers};
+use super::{Preflight, Subject, Supplement, config::servers};
 use crate::{
     decide::facts::{
         storage_advice, storage_type,
@@ -92,9 +92,9 @@ pub(super) fn adapt(
     let forbids_restart = |it: &Finding| match it.id.as_str() {
         // That check assumes Raft, so only what it could not read counts.
         check_id::WORKLOAD_STORAGE => it.verdict == Verdict::Unknown,
-        id => {
+        _ => {
             it.verdict.stops()
-                && (assessment.to_cure.is_empty() || catalog::BEFORE_CURE.contains(&id))
+                && (supplement.cures.is_empty() || !super::cure::excuses(preflight, it))
         }
     };
     let may_restart = !subject.is_proposed()

@@ -384,7 +384,11 @@ fn volumes(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
                     Some(found) if found.owned_by_pod => {
                         "is owned by the pod (metadata.ownerReferences) and is deleted with it"
                     }
-                    Some(found) if found.phase != "Bound" => "is not Bound",
+                    Some(found)
+                        if found.phase != "Bound" && !problems.cures.contains(&claim.pod) =>
+                    {
+                        "is not Bound"
+                    }
                     Some(_) => return None,
                 };
                 Some(format!(

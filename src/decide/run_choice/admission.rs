@@ -1,6 +1,13 @@
 //! Whether a command that `status` is about to print would be refused, and what to print instead.
 
-use super::{Beginning, Goal, RunChoice, choose_with, declared::Stage, upgrade_subcommand};
+use super::{
+    Beginning, Goal,
+    declared::Stage,
+    next::next_work,
+    policy::Policy,
+    upgrade_subcommand,
+    work::{Aim, Facts, Purpose, Refused, Work},
+};
 use crate::{
     decide::{facts::versions::is_one_way, safety::irreversible},
     model::{
@@ -39,12 +46,20 @@ pub(crate) fn required_flags(
 /// Applies the rules that choose a run to a command that has not been run.
 pub(crate) fn obstacle(
     (goal, driver_change): (&Goal, DriverChange),
-    beginning: &Beginning<'_>,
+    facts: Facts<'_>,
     newer_leader: Option<&NewerLeader>,
 ) -> Option<Obstacle> {
-    match choose_with(goal, driver_change, beginning) {
-        Ok(RunChoice::Run { run, .. }) => {
-            let newest = must_stay_on(&run, beginning, newer_leader)?;
+    let (beginning, policy) = (&facts.beginning, &Policy::default());
+    let aim = Aim {
+        goal,
+        driver_change,
+        policy,
+        purpose: Purpose::Perform,
+    };
+    match next_work(aim, facts).map_err(Refused::into_refusal) {
+        // Only the command itself can read the data's version.
+        Ok(Work::Run(run)) if run.cures().is_empty() => {
+            let newest = must_stay_on(&run.record, beginning, newer_leader)?;
             Some(Obstacle::Direction(vec![step_to_return_to(
                 newest, beginning,
             )]))

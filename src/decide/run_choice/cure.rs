@@ -1,95 +1,169 @@
-//! Builds the run whose checks decide whether a server that is down may be replaced. It is never stored.
+//! Chooses the run that replaces the servers that do not serve, before the rest of a change.
 
-use super::{Beginning, Refusal, template};
+use super::{
+    Beginning, Goal, Refusal, template,
+    work::{Aim, Facts, Purpose, Run, Scope},
+};
 use crate::{
-    decide::facts::{cure, image_version, versions::is_one_way},
+    decide::{
+        assessment::assess,
+        facts::{cure, data_version, image_version, leadership, versions::is_one_way},
+        safety::gates,
+    },
     model::{
-        command::Command, observation::Observation, record::RunRecord,
-        template_revision::TemplateRevision, version::Version, workload::Pod,
+        command::Command,
+        evidence::{Evidence, VolumeVersion},
+        intent::DriverChange,
+        names::PodName,
+        pending_change::PendingChange,
+        record::RunRecord,
+        version::Version,
+        workload::{Pod, Workload},
     },
 };
 
-/// The newest version that has led, according to a server's volume.
-pub(crate) enum DataVersion {
-    /// It is not needed, or the command only checks.
-    NotRead,
-    Unreadable,
-    Known(Version),
+/// Returns `None` if no server is to be cured, and no cure is to be finished.
+pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refusal> {
+    let observed = &*cure::without_its_record(facts.beginning.observed, facts.stored);
+    let earlier =
+        (facts.beginning.observed.recorded_run()).filter(|_| !facts.stored.cures.is_empty());
+    let asked = match aim.goal {
+        _ if aim.driver_change != DriverChange::None => return Ok(None),
+        Goal::To {
+            version,
+            image: None,
+        } => version.as_ref(),
+        Goal::Resume { .. } if earlier.is_some() => None,
+        _ => return Ok(None),
+    };
+    let mut pods = match cure::suspects(observed).next() {
+        Some(_) => assess(observed, facts.evidence).to_cure,
+        None => Vec::new(),
+    };
+    if pods.is_empty() {
+        let run = earlier.filter(|it| asked.is_none_or(|asked| *asked == it.target.version));
+        return Ok(run.and_then(|it| awaiting_gates(it, facts)));
+    }
+    let beginning = Beginning {
+        observed,
+        ..facts.beginning
+    };
+    let mut record = new_record(aim, (asked, earlier), &pods, facts.evidence, &beginning)?;
+    refuse_newer_candidate(&record, &pods, &beginning)?;
+    if let Some(earlier) = earlier {
+        record.id.clone_from(&earlier.id);
+        // The user has accepted the risks of that version only.
+        if earlier.target.version == record.target.version {
+            record.waivers.clone_from(&earlier.waivers);
+            record.snapshot.clone_from(&earlier.snapshot);
+        }
+        pods.extend(facts.stored.cures.iter().cloned());
+        pods.sort_by_key(|it| (it.as_str().len(), it.clone()));
+        pods.dedup();
+    }
+    Ok(Some(Run {
+        record: Box::new(record),
+        resumed: false,
+        scope: Scope::Cure(pods),
+    }))
 }
 
-/// `asked` is the value of `--to`, and `history` has the StatefulSet's revisions that could be read.
-pub(crate) fn new_record(
-    asked: Option<&Version>,
-    history: &[TemplateRevision],
-    data: &DataVersion,
+/// The recorded cure, if its pods only have to pass their gates. After another commit, it continues as any
+/// unfinished run does.
+fn awaiting_gates(run: &RunRecord, facts: Facts<'_>) -> Option<Run> {
+    let (set, pods) = (
+        facts.beginning.observed.voters.known()?,
+        &facts.stored.cures,
+    );
+    let is_replaced = |pod: &Pod| {
+        let change = facts.evidence.pending.of_pod(&pod.pod.name);
+        pod.terminating
+            || gates::is_new(pod, set, run)
+                && !matches!(change, Some((_, PendingChange::Settings(_))))
+    };
+    let mut own = set.pods.iter().filter(|it| pods.contains(&it.pod.name));
+    let is_current = run.target.revision.as_ref() == Some(&set.update_revision)
+        && run.target.replicas == set.replicas
+        && run.target.cluster_uid == facts.beginning.cluster.uid;
+    (is_current && own.all(is_replaced)).then(|| Run {
+        record: Box::new(run.clone()),
+        resumed: true,
+        scope: Scope::Cure(pods.clone()),
+    })
+}
+
+/// The run starts from the version of the data, which the broken pods may never have reached.
+fn new_record(
+    aim: Aim<'_>,
+    (asked, earlier): (Option<&Version>, Option<&RunRecord>),
+    pods: &[PodName],
+    evidence: &Evidence,
     beginning: &Beginning<'_>,
 ) -> Result<RunRecord, Refusal> {
     let (set, observed) = (
         template::observed_statefulset(beginning)?,
         beginning.observed,
     );
-    let to = template::template_version((asked, None), set, beginning)?;
-    let served = set
-        .pods
-        .iter()
-        .filter(|it| cure::may_have_served(it, observed));
-    let from = match (
-        template::starting_version(served, &to, beginning)?,
-        data,
-        set.outdated().next(),
-    ) {
-        (Some(from), ..) => from,
-        (None, DataVersion::Known(version), _) => (version.clone(), None),
-        (None, _, Some(pod)) => {
-            let guess = by_history(pod, history, &to, data, observed);
-            (guess.ok_or_else(|| unknown_version(pod, beginning))?, None)
-        }
-        (None, _, None) => (to.clone(), set.image.clone()),
-    };
+    let to = template::template_version((asked, earlier), set, beginning)?;
+    // The upgrade reads the volume next, and then chooses again.
+    let is_open =
+        aim.purpose == Purpose::Perform && evidence.volume_version == VolumeVersion::NotRead;
+    let from = data_version::known(observed, evidence)
+        .or_else(|| data_version::guess(pods, &to, observed, evidence))
+        .or_else(|| is_open.then(|| to.clone()))
+        .ok_or_else(|| unknown_version(&pods[0], beginning))?;
+    let from_image = images(set, evidence)
+        .find(|it| image_version::by_tag(it, observed).as_ref() == Some(&from))
+        .map(str::to_owned);
     let target = template::pin_target(to, set.image.clone().unwrap_or_default(), set, beginning);
-    let mut run = template::new_record(from, target, beginning);
+    let mut run = template::new_record((from, from_image), target, beginning);
     let current = set
         .pods
         .iter()
-        .filter(|it| it.revision == set.update_revision);
+        .filter(|it| pods.contains(&it.pod.name) && it.revision == set.update_revision);
     run.restarts = current.map(|it| it.pod.uid.clone()).collect();
     Ok(run)
 }
 
-/// Guesses the data's version from the templates before that of a pod that never served. Any of them may
-/// never have run. Returns `None` if the history lacks the pod's own.
-fn by_history(
-    pod: &Pod,
-    history: &[TemplateRevision],
-    to: &Version,
-    data: &DataVersion,
-    observed: &Observation,
-) -> Option<Version> {
-    let own = history.iter().find(|it| it.name == pod.revision)?;
-    // A template that is applied again keeps its time, and gets a new number.
-    let mut earlier: Vec<_> = history
-        .iter()
-        .filter(|it| it.number < own.number || it.created < own.created)
-        .collect();
-    earlier.sort_by_key(|it| -it.number);
-    let mut versions = earlier
-        .iter()
-        .filter_map(|it| image_version::by_tag(it.image.as_deref()?, observed));
-    // A check may assume a revert, because the upgrade reads the volume. If that fails, it needs consent.
-    Some(
-        match (data, versions.clone().find(|it| is_one_way(it, to))) {
-            (DataVersion::Unreadable, Some(older)) => older,
-            _ if versions.clone().any(|it| it == *to) => to.clone(),
-            _ => versions.next().unwrap_or_else(|| to.clone()),
-        },
-    )
+fn images<'a>(set: &'a Workload, evidence: &'a Evidence) -> impl Iterator<Item = &'a str> {
+    let history = evidence.revisions.known().into_iter().flatten();
+    let pods = set.pods.iter().map(|it| &it.image);
+    let all = [&set.image].into_iter().chain(pods);
+    all.chain(history.map(|it| &it.image))
+        .filter_map(Option::as_deref)
 }
 
-fn unknown_version(pod: &Pod, beginning: &Beginning<'_>) -> Refusal {
+/// A cure can restore the quorum, with which a server of a version that was reverted could be elected.
+fn refuse_newer_candidate(
+    run: &RunRecord,
+    pods: &[PodName],
+    beginning: &Beginning<'_>,
+) -> Result<(), Refusal> {
+    let (observed, to) = (beginning.observed, &run.target.version);
+    let mut others = observed.nodes.iter().filter(|it| !pods.contains(it.0));
+    let newer = others.find_map(|(pod, node)| {
+        let version = node.version().filter(|it| is_one_way(to, it))?;
+        Some((pod, version))
+    });
+    match newer {
+        Some((pod, version)) if !leadership::is_claimed(observed) && run.from <= *to => {
+            let why = format!(
+                "{pod} runs {version}, and could make that upgrade irreversible once {} has \
+                 restored the quorum",
+                pods[0]
+            );
+            let delete = Command::kubectl(&beginning.cluster.reference.namespace, "delete pod");
+            let step = format!("To return it to {to} before you repeat this command");
+            Err(Refusal::new(why).run(step, delete.arg(pod)))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn unknown_version(pod: &PodName, beginning: &Beginning<'_>) -> Refusal {
     let why = format!(
-        "{} does not serve, and the version that last ran is unknown, because the history of its \
-         template cannot be read",
-        pod.pod.name
+        "{pod} does not serve, and the version that last ran is unknown, because the history of \
+         its template cannot be read"
     );
     Refusal::new(why).run(
         "To print a Role that may read it",

@@ -4,12 +4,14 @@ pub(crate) mod admission;
 mod blue_green;
 mod chart;
 mod choice;
-pub(crate) mod cure;
+mod cure;
 pub(crate) mod declared;
 mod goal;
 mod new_run;
+pub(crate) mod next;
 mod pause;
 pub(crate) mod pending;
+pub(crate) mod policy;
 mod refusal;
 mod restart;
 mod roll_forward;
@@ -21,6 +23,7 @@ mod target_image;
 mod template;
 pub(crate) mod unattended;
 mod unfinished;
+pub(crate) mod work;
 
 pub use self::{
     choice::RunChoice,
@@ -49,22 +52,12 @@ use crate::model::{
 /// # Errors
 /// If the request is not allowed. The refusal gives the reason and the commands to run instead.
 pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
-    choose_with(goal, goal.driver_change(), beginning)
-}
-
-/// Like `choose`, but with an explicit `driver_change`, so that commands other than `resume` can
-/// take over the operator's upgrade.
-pub(crate) fn choose_with(
-    goal: &Goal,
-    driver_change: DriverChange,
-    beginning: &Beginning<'_>,
-) -> Result<RunChoice, Refusal> {
     require_raft(beginning)?;
-    choose_on_any_storage(goal, driver_change, beginning)
+    choose_on_any_storage(goal, goal.driver_change(), beginning)
 }
 
 /// Refuses servers with other storage, which no run can restart.
-pub(crate) fn require_raft(beginning: &Beginning<'_>) -> Result<(), Refusal> {
+fn require_raft(beginning: &Beginning<'_>) -> Result<(), Refusal> {
     let cluster = &beginning.cluster.reference;
     let Some(storage) = storage_type::other_than_raft(beginning.observed) else {
         return Ok(());

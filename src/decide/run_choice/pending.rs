@@ -1,70 +1,25 @@
 //! Lets the pending change of a chart cluster decide whether a command restarts a server.
 
-use super::{Beginning, Goal, Refusal, RunChoice, chart, template};
+use super::{
+    Beginning, Goal, Refusal, RunChoice, chart, template,
+    work::{Facts, Relabeling, Run, Scope, Work},
+};
 use crate::{
     decide::facts::{leadership, pod_failure},
     model::{
-        names::{PodName, PodRef},
-        pending_change::{Doubt, LabelChanges, Pending, PendingChange},
+        pending_change::{Doubt, Pending, PendingChange},
         record::RunRecord,
         version::Version,
         workload::Workload,
     },
 };
 
-/// What a command does. The public [`RunChoice`] cannot gain variants.
-#[derive(Debug)]
-pub(crate) enum Selection {
-    Chosen(RunChoice),
-    /// A run whose `restarts` name the servers with an older configuration.
-    Configure {
-        run: Box<RunRecord>,
-        resumed: bool,
-        /// If nothing else differs: what a command does that lacks the flags for a restart.
-        otherwise: Option<RunChoice>,
-    },
-    /// Only labels differ, so the running pods get them.
-    Relabel(Relabeling),
-}
-
-impl Selection {
-    pub(crate) fn has_run(&self) -> bool {
-        self.run().is_some()
-    }
-
-    pub(crate) fn run(&self) -> Option<&RunRecord> {
-        match self {
-            Self::Chosen(RunChoice::Run { run, .. }) | Self::Configure { run, .. } => Some(run),
-            _ => None,
-        }
-    }
-
-    /// Whether a command that lacks the flags for this run succeeds without it.
-    pub(crate) const fn is_optional(&self) -> bool {
-        matches!(
-            self,
-            Self::Configure {
-                otherwise: Some(_),
-                ..
-            }
-        )
-    }
-}
-
-#[derive(Debug)]
-pub(crate) struct Relabeling {
-    pub(crate) pods: Vec<(PodRef, LabelChanges)>,
-    pub(crate) leader: Option<PodName>,
-    /// The run that this replaces, which has the revision. It is never stored.
-    pub(crate) run: Box<RunRecord>,
-}
-
 /// The run whose checks judge a proposal. It covers every pod, even if the upgrade would restart none.
-pub(crate) fn select_for_proposal(
+pub(super) fn select_for_proposal(
     goal: &Goal,
     beginning: &Beginning<'_>,
     choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
-) -> Result<Selection, Refusal> {
+) -> Result<Work, Refusal> {
     let mut choice = choose(goal)?;
     let is_current = !matches!(choice, RunChoice::Run { .. });
     if is_current {
@@ -84,18 +39,19 @@ pub(crate) fn select_for_proposal(
             run.target.image = set.image.clone().unwrap_or_default();
         }
     }
-    Ok(Selection::Chosen(choice))
+    Ok(Work::from(choice))
 }
 
-/// `choose` knows only the revisions. `restarts_for_config` belongs to the unfinished run.
-pub(crate) fn select(
+/// `choose` knows only the revisions.
+pub(super) fn select(
     goal: &Goal,
-    (pending, restarts_for_config): (&Pending, bool),
-    beginning: &Beginning<'_>,
+    facts: Facts<'_>,
     choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
-) -> Result<Selection, Refusal> {
+) -> Result<Work, Refusal> {
+    let (beginning, pending) = (&facts.beginning, &facts.evidence.pending);
+    let restarts_for_config = facts.stored.restarts_for_config;
     let Some(set) = beginning.observed.voters.known() else {
-        return choose(goal).map(Selection::Chosen);
+        return choose(goal).map(Work::from);
     };
     let stored = beginning.observed.recorded_run();
     let has_only_labels = stored.is_none() && pending.has_only_new_labels(set);
@@ -111,7 +67,7 @@ pub(crate) fn select(
             if let RunChoice::Run { run, .. } = &mut choice {
                 run.restarts = set.pods.iter().map(|it| it.pod.uid.clone()).collect();
             }
-            return Ok(Selection::Chosen(choice));
+            return Ok(Work::from(choice));
         }
         // The command that has started the run must also continue it.
         Goal::SetImage { version, image }
@@ -134,20 +90,22 @@ pub(crate) fn select(
         RunChoice::Run { run, resumed } => (run, resumed),
         nothing if goal.may_begin() && !uids(false).is_empty() => {
             let RunChoice::Run { mut run, resumed } = chart::new_restart(beginning)? else {
-                return Ok(Selection::Chosen(nothing));
+                return Ok(Work::from(nothing));
             };
             run.restarts = uids(false);
-            return Ok(Selection::Configure {
-                run,
+            return Ok(Work::Run(Run {
+                record: run,
                 resumed,
-                otherwise: Some(nothing),
-            });
+                scope: Scope::Configuration {
+                    otherwise: Some(Box::new(nothing.into())),
+                },
+            }));
         }
-        nothing => return Ok(Selection::Chosen(nothing)),
+        nothing => return Ok(Work::from(nothing)),
     };
     // The run replaces every pod after it has set its image.
     if !run.target.is_image(set.image.as_deref()) {
-        return Ok(Selection::Chosen(RunChoice::Run { run, resumed }));
+        return Ok(Work::from(RunChoice::Run { run, resumed }));
     }
     // A run would replace such a pod, although its server may only just have been unsealed.
     let awaits_probe = pod_failure::curable_voter(beginning.observed)
@@ -176,15 +134,16 @@ pub(crate) fn select(
             run.restarts.push(uid);
         }
     }
-    Ok(if run.is_restart() && !is_requested {
-        Selection::Configure {
-            run,
-            resumed,
-            otherwise: None,
-        }
+    let scope = if run.is_restart() && !is_requested {
+        Scope::Configuration { otherwise: None }
     } else {
-        Selection::Chosen(RunChoice::Run { run, resumed })
-    })
+        Scope::Target
+    };
+    Ok(Work::Run(Run {
+        record: run,
+        resumed,
+        scope,
+    }))
 }
 
 fn select_for_labels(
@@ -192,21 +151,19 @@ fn select_for_labels(
     pending: &Pending,
     set: &Workload,
     beginning: &Beginning<'_>,
-) -> Selection {
+) -> Work {
     match pending.doubt() {
-        Some(doubt) if !matches!(doubt, Doubt::Hidden(_)) => {
-            Selection::Chosen(RunChoice::Nothing(format!(
-                "{} already runs {}, and its pods keep their old labels{}",
-                beginning.cluster.reference,
-                run.from,
-                if set.withholds_template() {
-                    ", so the rollout stays held"
-                } else {
-                    ""
-                }
-            )))
-        }
-        _ => Selection::Relabel(Relabeling {
+        Some(doubt) if !matches!(doubt, Doubt::Hidden(_)) => Work::Nothing(format!(
+            "{} already runs {}, and its pods keep their old labels{}",
+            beginning.cluster.reference,
+            run.from,
+            if set.withholds_template() {
+                ", so the rollout stays held"
+            } else {
+                ""
+            }
+        )),
+        _ => Work::Relabel(Relabeling {
             pods: pending.labels(),
             leader: leadership::followed(beginning.observed),
             run,

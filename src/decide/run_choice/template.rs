@@ -7,7 +7,7 @@ use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
         diagnosis::another_target,
-        facts::{image_version, pod_failure, start_steps_done::has_set_its_image},
+        facts::{image_version, leadership, pod_failure, start_steps_done::has_set_its_image},
         safety::irreversible,
     },
     model::{
@@ -192,8 +192,8 @@ fn recorded_version<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a V
 }
 
 /// The oldest version among the pods to be replaced, with its image; `None` if there are no such
-/// pods. If a pod is newer than `to`, returns the newest version instead, so that the run is
-/// recognized as a downgrade.
+/// pods. If a pod that may have led is newer than `to`, returns the newest version instead, so
+/// that the run is recognized as a downgrade.
 ///
 /// # Errors
 /// If neither a pod's server nor its image shows its version.
@@ -221,7 +221,16 @@ pub(super) fn starting_version<'a>(
     let mut all = beginning.observed.workloads().flat_map(|set| &set.pods);
     let none_ran = all.all(pod_failure::never_ran);
     let pods = pods.filter(|pod| none_ran || !pod_failure::never_ran(pod));
-    let versions = pods.map(runs).collect::<Result<BTreeSet<_>, _>>()?;
+    let mut versions = pods.map(runs).collect::<Result<BTreeSet<_>, _>>()?;
+    // The data has the leader's version, so a standby that has restarted into a newer one can return.
+    let leader = leadership::leader(beginning.observed).ok();
+    if let Some(Ok(leading)) = leader.map(|it| runs(it.pod))
+        && leading.0 <= *to
+        && versions.iter().any(|it| it.0 > *to)
+    {
+        versions.retain(|it| it.0 <= *to);
+        versions.insert(leading);
+    }
     let newest = versions.last().filter(|(newest, _)| newest > to);
     Ok(newest.or_else(|| versions.first()).cloned())
 }

@@ -2,7 +2,11 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Beginning, Refusal, RunChoice, pending::Selection};
+use super::{
+    Beginning, Refusal,
+    policy::Policy,
+    work::{Facts, Refused, Run},
+};
 use crate::{
     decide::{
         diagnosis::another_target,
@@ -20,9 +24,10 @@ use crate::{
         finding::Finding,
         halt::HaltReason,
         next_step::NextStep,
+        node::NodeView,
         observation::Observation,
         pending_change::{Doubt, Pending},
-        record_supplement::{LastHalt, RecordSupplement},
+        record_supplement::LastHalt,
         sanitize::sanitized,
         server_config::Server,
         server_details::{ServerDetails, config_written_at},
@@ -40,13 +45,7 @@ pub(crate) fn is_settling(observed: &Observation) -> bool {
     let (Some(set), None) = (observed.voters.known(), observed.recorded_run()) else {
         return false;
     };
-    let needs_help = |pod: &Pod| {
-        let health = observed
-            .node(&pod.pod.name)
-            .and_then(|it| it.health.known());
-        cure::is_down(pod, observed)
-            || health.is_some_and(|it| it.initialized && it.sealed && it.keys.is_some())
-    };
+    let needs_help = |pod: &Pod| cure::is_down(pod, observed) || cure::awaits_keys(pod, observed);
     let is_joining = |pod: &Pod| {
         let since = match pod.container {
             ContainerState::Running { since } => since,
@@ -66,13 +65,36 @@ pub(crate) fn is_settling(observed: &Observation) -> bool {
             || set.pods.iter().any(|it| it.terminating || is_joining(it)))
 }
 
+/// Refuses a cluster that needs a person. `has_new_attempt` is set if a cure would replace a pod with a
+/// different one, which a restored key is enough for.
+pub(super) fn admit(
+    policy: &Policy,
+    facts: Facts<'_>,
+    has_new_attempt: bool,
+) -> Result<(), Refused> {
+    let (beginning, details) = (&facts.beginning, facts.evidence.details());
+    if let Some(refusal) = work_of_a_person(policy, facts) {
+        return Err(Refused::LeftAlone(refusal));
+    }
+    if let Some(refusal) = half_of_a_release(facts.evidence.servers(), details) {
+        return Err(refusal.into());
+    }
+    match kept_halt(
+        beginning,
+        facts.stored.last_halt.as_ref(),
+        facts.released_at,
+        details,
+    ) {
+        Some(refusal) if !has_new_attempt => Err(Refused::StillHalted(refusal)),
+        _ => Ok(()),
+    }
+}
+
 /// The work of a person, which only that person continues.
-pub(crate) fn work_of_a_person(
-    beginning: &Beginning<'_>,
-    stored: &RecordSupplement,
-    ends_pause: bool,
-    waits_for_unseal: bool,
-) -> Option<Refusal> {
+pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refusal> {
+    let Facts {
+        beginning, stored, ..
+    } = facts;
     let (cluster, set) = (beginning.cluster, beginning.observed.voters.known());
     let leave = |why: String| {
         Refusal::new(format!(
@@ -84,7 +106,7 @@ pub(crate) fn work_of_a_person(
     let is_for_pipelines =
         !cluster.platform().has_user_template() || set.is_some_and(|it| it.partition().is_some());
     if let Some(pause) = &cluster.pause_requested
-        && !ends_pause
+        && !policy.ends_any_pause
         && !(is_for_pipelines && pause.by == beginning.user)
     {
         let resume = Command::baoctl("resume", &cluster.reference).arg("--end-pause");
@@ -103,7 +125,7 @@ pub(crate) fn work_of_a_person(
         && !is_reverted
     {
         "stops before its irreversible step"
-    } else if unseal::is_manual(run) && !waits_for_unseal {
+    } else if unseal::is_manual(run) && !policy.has_key_holders {
         "needs the unseal key holders"
     } else {
         return None;
@@ -119,7 +141,7 @@ pub(crate) fn work_of_a_person(
 ///
 /// `released_at` is when the last process has released the Lease. A process that has resumed the run since
 /// the halt has either kept the Lease or released it later.
-pub(crate) fn kept_halt(
+fn kept_halt(
     beginning: &Beginning<'_>,
     halt: Option<&LastHalt>,
     released_at: Option<Timestamp>,
@@ -129,7 +151,10 @@ pub(crate) fn kept_halt(
     let run = observed.recorded_run()?;
     let (reason, message) = if cluster.platform().has_user_template() {
         let halt = halt?;
+        let is_unsealed = halt.reason == HaltReason::Sealed.code()
+            && observed.nodes.values().all(NodeView::is_unsealed);
         let is_kept = released_at?.duration_since(halt.at) < RELEASES
+            && !is_unsealed
             && run.target.revision.as_ref() == Some(&observed.voters.known()?.update_revision)
             && config_written_at(servers) <= halt.config_written_at.or(Some(halt.at));
         is_kept.then_some((&halt.reason, &halt.message))?
@@ -152,7 +177,7 @@ pub(crate) fn kept_halt(
 }
 
 /// Refuses a ConfigMap and a pod template from different versions of the chart.
-pub(crate) fn half_of_a_release(servers: &[Server], details: &[ServerDetails]) -> Option<Refusal> {
+fn half_of_a_release(servers: &[Server], details: &[ServerDetails]) -> Option<Refusal> {
     let template = servers.first()?.next_labels.get(CHART_LABEL)?;
     let config = details
         .first()?
@@ -172,9 +197,12 @@ pub(crate) fn half_of_a_release(servers: &[Server], details: &[ServerDetails]) -
 }
 
 /// Whether a new run would replace no pod, and only wait for those that are not Ready.
-pub(crate) fn only_waits(selection: &Selection, observed: &Observation) -> bool {
-    matches!(selection, Selection::Chosen(RunChoice::Run { run, resumed: false })
-        if run.kind().is_on_chart() && run.restarts.is_empty() && run.template_image.is_none())
+pub(super) fn only_waits(run: &Run, observed: &Observation) -> bool {
+    let record = &run.record;
+    !run.resumed
+        && record.kind().is_on_chart()
+        && record.restarts.is_empty()
+        && record.template_image.is_none()
         && observed
             .voters
             .known()

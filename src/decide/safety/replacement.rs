@@ -46,10 +46,14 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
     run.waivers.contains(&Waiver::IgnoreCheck(ID.to_owned()))
 }
 
-/// The pods that the run has yet to stop. One that is already down has nothing to lose.
-pub(crate) fn pending(set: &Workload, run: &RunRecord) -> Vec<PodName> {
+/// The pods that the run has yet to stop. One that is down counts only if it is among the `cures`, because it
+/// might have recovered.
+pub(crate) fn pending(set: &Workload, run: &RunRecord, cures: &[PodName]) -> Vec<PodName> {
     let old = set.pods.iter().filter(|it| {
-        run.kind().replaces_pods() && it.ready && !it.terminating && !gates::is_new(it, set, run)
+        run.kind().replaces_pods()
+            && (it.ready || cures.contains(&it.pod.name))
+            && !it.terminating
+            && !gates::is_new(it, set, run)
     });
     old.map(|it| it.pod.name.clone()).collect()
 }
@@ -74,7 +78,7 @@ pub(crate) fn to_check<'a>(
         _ => (Pool::Voters, None),
     };
     let set = world.observed.workload(pool)?;
-    let mut pods = pending(set, world.run);
+    let mut pods = pending(set, world.run, &[]);
     pods.retain(|it| only.is_none_or(|only| only == it));
     (!pods.is_empty()).then_some((set, pods))
 }

@@ -3,6 +3,7 @@
 pub(super) mod changed_record;
 pub(crate) mod chart_partition;
 pub mod cr_only;
+pub(super) mod cure;
 pub(crate) mod failed_servers;
 pub(crate) mod first_leader;
 pub(crate) mod hung_step_down;

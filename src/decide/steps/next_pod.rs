@@ -6,7 +6,7 @@ use crate::{
     decide::{
         Decision,
         facts::{
-            downtime, leadership,
+            cure, downtime, leadership,
             limits::{
                 AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
                 REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
@@ -150,6 +150,11 @@ pub(super) fn is_original(pod: &Pod, run: &RunRecord) -> bool {
     !run.target.is_image(pod.image.as_deref()) && pod.image == run.from_image
 }
 
+fn is_from_run(pod: &Pod, run: &RunRecord) -> bool {
+    let created = pod.created.map(jiff::Timestamp::as_second);
+    created >= Some(run.started_at.as_second())
+}
+
 /// Whether a pod cannot start its first server, and would be recreated from another template.
 fn was_corrected(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     let has_not_started = pod.restarts == 0
@@ -186,9 +191,7 @@ fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
         && (workload.partition().is_none() || pod.revision != workload.current_revision);
     world.run.kind().is_on_chart()
         && !pod.ready
-        && pod
-            .created
-            .is_some_and(|it| it.as_second() >= world.run.started_at.as_second())
+        && is_from_run(pod, world.run)
         && (has_new_template || world.run.restarts(&pod.pod))
         && !is_original(pod, world.run)
         && may_stop
@@ -241,6 +244,9 @@ pub(crate) fn replace_without_leader(
         let fails = match pod_failure::own(pod) {
             Some(pod_failure::Class::Image) => pod.restarts == 0 || !door,
             Some(pod_failure::Class::CrashLoop) => left.is_some() && !door,
+            _ if cure::has_never_responded(pod, world.observed) => {
+                !door && !is_original(pod, world.run) && is_from_run(pod, world.run)
+            }
             _ => was_corrected(world, workload, pod),
         };
         !let_go && fails

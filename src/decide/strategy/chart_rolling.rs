@@ -6,8 +6,10 @@ use crate::{
         Decision,
         facts::start_steps_done::has_set_its_image,
         operator::operation_lock::{record_removed, stored_run},
-        safety::gates,
-        steps::{changed_record, chart_partition, no_old_leader, preparing, statefulset_step},
+        safety::{gates, irreversible},
+        steps::{
+            changed_record, chart_partition, cure, no_old_leader, preparing, statefulset_step,
+        },
         world::World,
     },
     model::{
@@ -16,7 +18,7 @@ use crate::{
         cluster::Cluster,
         fact::Fact,
         halt::{Halt, HaltReason},
-        names::Pool,
+        names::{PodName, Pool},
         record::TemplateImage,
         workload::Workload,
     },
@@ -24,18 +26,29 @@ use crate::{
 
 /// The next step of the run. The last step removes the run record, once a single observation shows
 /// every pod healthy and on the target (S8). It also restores the update strategy.
-pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
-    steps_before_replacement(world, cluster)
-        .or_else(|| common::guards(world, cluster))
-        .or_else(|| no_old_leader::next(world))
-        .or_else(|| statefulset_step::first(world))
+/// A cure replaces only the pods in `cures`.
+pub(super) fn next(world: &World<'_>, cluster: &Cluster, cures: &[PodName]) -> Decision {
+    let replace = || match world.observed.voters.known() {
+        Some(set) if !cures.is_empty() => common::record_new_facts(world)
+            .or_else(|| irreversible::halt(world).map(Decision::Halt))
+            .or_else(|| cure::next(world, set, cures)),
+        _ => common::guards(world, cluster)
+            .or_else(|| no_old_leader::next(world))
+            .or_else(|| statefulset_step::first(world)),
+    };
+    steps_before_replacement(world, cluster, !cures.is_empty())
+        .or_else(replace)
         .unwrap_or(Decision::Act(Action::RemoveRecord))
 }
 
 /// The steps before any pod is replaced: checks that the template is still the one in the run
 /// record (S9), writes the record, waits for snapshot Jobs, and takes the snapshot. Returns `None`
 /// once the run can proceed to the pods.
-fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+fn steps_before_replacement(
+    world: &World<'_>,
+    cluster: &Cluster,
+    is_cure: bool,
+) -> Option<Decision> {
     let run = world.run;
     // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
     // then recreate it.
@@ -58,7 +71,7 @@ fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Deci
     if world.history.begun && stored.is_none() {
         // If every pod is upgraded, this run removed the record as its last step. Otherwise it was
         // removed externally.
-        return Some(if all_pods_are_replaced(world, voters) {
+        return Some(if is_cure || all_pods_are_replaced(world, voters) {
             Decision::Done
         } else {
             Decision::Halt(record_removed())
@@ -74,6 +87,10 @@ fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Deci
         return Some(Decision::Act(Action::Begin {
             record: Box::new(run.clone()),
         }));
+    }
+    // A hold would recreate the pod from its earlier template, and no step-down follows that a Job could delay.
+    if is_cure {
+        return preparing::snapshot(world);
     }
     if let Some(hold) = chart_partition::hold_between_pods(world, voters) {
         return Some(Decision::Act(hold));

@@ -57,7 +57,7 @@ pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 
 /// Immediately records two facts that a later run might be unable to observe: the target image
 /// after any rewrite by an admission webhook or the operator, and the newest version that has led.
-fn record_new_facts(world: &World<'_>) -> Option<Decision> {
+pub(super) fn record_new_facts(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let stored = world.observed.cluster.known()?.run.known()?.as_ref();
     if stored.is_some_and(|stored| stored.target.admitted_image != run.target.admitted_image) {

@@ -21,7 +21,7 @@ fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     };
     match (world.run.kind(), &world.run.blue_green) {
         (RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart, _) => {
-            chart_rolling::next(world, cluster)
+            chart_rolling::next(world, cluster, &supplement.cures)
         }
         (_, Some(run)) => common::take_control_and_guard(world, cluster).unwrap_or_else(|| {
             blue_green::next(world, cluster, run, supplement.kept_claims(world.run))

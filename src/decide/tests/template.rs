@@ -258,11 +258,14 @@ fn an_unfinished_run_follows_the_template_unless_that_downgrades_a_pod() {
 }
 
 #[test]
-fn a_pod_that_is_newer_than_the_template_makes_it_a_downgrade() {
-    let mut world = upgraded("2.6.2");
-    world.replace(2);
-    let from_the_newest = ("2.7.2".to_owned(), "2.7.1".to_owned());
-    assert_eq!(chosen(&world, "2.7.1"), Ok(from_the_newest));
+fn a_pod_that_is_newer_than_the_template_makes_it_a_downgrade_only_if_it_leads() {
+    for (pod, from) in [(2, "2.6.2"), (0, "2.7.2")] {
+        let mut world = upgraded("2.6.2");
+        world.replace(pod);
+        world.lead(0);
+        let expected = (from.to_owned(), "2.7.1".to_owned());
+        assert_eq!(chosen(&world, "2.7.1"), Ok(expected));
+    }
 }
 
 /// If an image has only a digest, only the running server can report its version.

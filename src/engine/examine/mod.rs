@@ -11,12 +11,21 @@ use std::time::Duration;
 
 use futures::{FutureExt as _, future::LocalBoxFuture};
 
-use super::{Kube, Ports};
+use super::{Kube, Ports, data_version::in_containers};
 use crate::{
-    decide::{assessment::Context, facts::storage_advice},
+    decide::{
+        assessment::Context,
+        facts::{data_version, storage_advice},
+    },
     model::{
-        evidence::Evidence, fact::Fact, names::PodName, observation::Observation,
-        pending_change::Pending, pod_client::PodClients, repair::Repair, survey::Survey,
+        evidence::{Evidence, VolumeVersion},
+        fact::Fact,
+        names::PodName,
+        observation::Observation,
+        pending_change::Pending,
+        pod_client::PodClients,
+        repair::Repair,
+        survey::Survey,
     },
     ports::{
         BaoNodes, Clock, Inspection, PortError, Workloads as _, examine::ExamineNodes,
@@ -136,8 +145,19 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
             observed,
             evidence: &evidence,
         };
-        if context.newer_leader().is_some() {
+        let lacks_version =
+            matches!(occasion, Occasion::Report) && data_version::needs_volume(observed);
+        if lacks_version || context.newer_leader().is_some() {
             evidence.revisions = self.read(self.kube.template_history(set)).await.into();
+        }
+        if lacks_version && evidence.revisions.known().is_none_or(Vec::is_empty) {
+            evidence.revisions = self.read(self.kube.named_templates(set)).await.into();
+        }
+        if lacks_version && data_version::is_in_doubt(observed, &evidence) {
+            let read = in_containers(self.kube, self.ports.clock, observed, evidence.servers());
+            evidence.volume_version = Box::pin(read)
+                .await
+                .map_or(VolumeVersion::NotRead, VolumeVersion::Known);
         }
         if matches!(occasion, Occasion::Report | Occasion::Preflight(..)) {
             evidence.namespaces = Box::pin(self.namespace_seals(observed)).await;

@@ -41,6 +41,8 @@ pub(crate) struct OutcomeSupplement {
     pub(crate) problems: Vec<Problem>,
     /// The cluster as the run left it.
     pub(crate) last: Box<Observation>,
+    /// The `--verify` command, for the run that follows a cure.
+    pub(crate) verifier: Option<super::Verifier>,
 }
 
 /// The ways in which a run can end.

@@ -220,6 +220,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 exit_code,
                 problems: assessment.problems,
                 last: Box::new(last),
+                verifier: run_state.verifier,
             },
         )
     }

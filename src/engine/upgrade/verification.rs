@@ -131,7 +131,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Ok(None) => {}
             Err(halt) => return Decision::Halt(halt),
         }
-        match verification::due(&decision, &world, self.resumed, &verifier.passed) {
+        // A smoke test is expected to fail before a cure.
+        let skips_start = self.resumed || !run_state.supplement.borrow().cures.is_empty();
+        match verification::due(&decision, &world, skips_start, &verifier.passed) {
             Some(_) if verifier.running.is_some() => {}
             Some(point) => match verifier
                 .command

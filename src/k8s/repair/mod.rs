@@ -338,6 +338,10 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         self.read_revisions(set).await
     }
 
+    async fn named_templates(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError> {
+        self.read_named_revisions(set).await
+    }
+
     async fn create_server(
         &self,
         set: &Workload,

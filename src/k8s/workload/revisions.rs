@@ -28,7 +28,6 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(owned.map(|it| parse(it)).collect())
     }
 
-    /// The revisions that the StatefulSet and its pods name, for a Role that may not list them.
     pub(crate) async fn read_named_revisions(
         &self,
         set: &Workload,

@@ -29,7 +29,7 @@ pub(super) enum Helper {
 }
 
 impl World {
-    pub(super) fn run_helpers(&mut self) {
+    pub(in crate::sim) fn run_helpers(&mut self) {
         let pods = self.kubernetes.objects(Kind::Pod, NAMESPACE);
         let helpers: Vec<(Key, String, bool)> = pods
             .filter(|(_, pod)| {
@@ -72,8 +72,11 @@ impl World {
 
     /// Returns `None` if the pod cannot start because of its node or its claim.
     fn start_helper(&mut self, helper: &Key) -> Option<Output> {
-        self.kubernetes.place_helper(helper).then_some(())?;
-        self.update_disks();
+        // Only a simulation of repairs has nodes.
+        if self.repair.is_enabled {
+            self.kubernetes.place_helper(helper).then_some(())?;
+            self.update_disks();
+        }
         let spec = self.kubernetes.object(helper)?["spec"].clone();
         let claim = spec["volumes"][0]["persistentVolumeClaim"]["claimName"].as_str();
         let container = &spec["containers"][0];
@@ -84,18 +87,26 @@ impl World {
             .iter()
             .filter_map(Value::as_str);
         let command: Vec<String> = words.map(|it| it.replace("$$", "$")).collect();
-        let files = server.map_or_else(Files::new, |it| self.servers.files(it));
+        let files = server.map_or_else(Files::new, |it| self.files_of(it));
         let output = shell::run(
             &command,
             mount.unwrap_or("/volume"),
             files,
             self.now.unix_second(),
         );
-        if let Some(server) = server {
+        if let Some(server) = server.filter(|_| self.repair.is_enabled) {
             self.apply_output(server, &output);
         }
         self.report_helper(helper, "Running", &json!({ "running": {} }));
         Some(output)
+    }
+
+    fn files_of(&self, pod: &str) -> Files {
+        if self.repair.is_enabled {
+            self.servers.files(pod)
+        } else {
+            self.servers.database_keys(pod)
+        }
     }
 
     fn report_helper(&mut self, helper: &Key, phase: &str, state: &Value) {
@@ -114,7 +125,7 @@ impl World {
         Some(shell::run(
             command,
             RAFT_PATH,
-            self.servers.files(pod),
+            self.files_of(pod),
             self.now.unix_second(),
         ))
     }

@@ -36,6 +36,8 @@ const RECORD: &str = "baoctl.openbao.org/run";
 #[derive(Default)]
 pub(crate) struct Environment {
     pub(super) is_enabled: bool,
+    /// Whether an upgrade can read the data's version from a volume, without the rest of this environment.
+    pub(crate) scans_volumes: bool,
     /// The interruption that has yet to happen.
     pub(crate) interruption: Option<Interruption>,
     /// An argument of the next command in a server's container that fails.

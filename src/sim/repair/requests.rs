@@ -156,6 +156,17 @@ impl World {
         }
     }
 
+    /// Answers a scan in a container, if the API server has let the request through.
+    pub(in crate::sim) fn with_scan(&self, request: &Request<Bytes>, answer: Reply) -> Reply {
+        let is_admitted = matches!(&answer, Reply::Whole(it) if it.status() == 500);
+        let scan = exec_of(request)
+            .filter(|it| is_admitted && self.repair.scans_volumes && it.1.len() > 4);
+        match scan.and_then(|(pod, command)| self.try_exec(pod, &command)) {
+            Some(output) if output.code == 0 => reply(200, output.stdout),
+            _ => answer,
+        }
+    }
+
     fn handle_api(&mut self, request: &Request<Bytes>, caller: &Caller) -> Reply {
         if let Some((pod, command)) = exec_of(request) {
             let failure = json!({ "status": "Failure", "code": 500, "message": "the command did not succeed" });

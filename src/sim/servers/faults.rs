@@ -273,7 +273,7 @@ impl Servers {
     }
 
     /// Another client removes a Raft member.
-    pub(in crate::sim) fn remove_member(&mut self, id: &str, now: SimTime) {
+    pub(crate) fn remove_member(&mut self, id: &str, now: SimTime) {
         self.at(now, |servers| {
             if let Some(node) = servers.serving() {
                 let _ = servers.remove_peer(node, id, now);

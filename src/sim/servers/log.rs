@@ -203,8 +203,14 @@ impl Log {
 
     /// Whether this release has been active as of an index.
     pub(super) fn is_installed(&self, release: Release, up_to: u64) -> bool {
-        self.newest(up_to)
-            .any(|(_, entry)| matches!(entry, Entry::Installed(known) if *known == release))
+        self.installed(up_to).any(|it| it == release)
+    }
+
+    pub(super) fn installed(&self, up_to: u64) -> impl Iterator<Item = Release> {
+        self.newest(up_to).filter_map(|(_, entry)| match entry {
+            Entry::Installed(release) => Some(*release),
+            _ => None,
+        })
     }
 
     /// Whether an id is on the list of permanent non-voters.

@@ -317,6 +317,9 @@ impl UpgradeResult {
                     older_voters: older_voters.clone(),
                 });
             }
+            // The run that follows a cure reports the cured pods again.
+            EventKind::PodDone { pod, timings, .. }
+                if timings.total_ms() == 0 && self.pods.iter().any(|it| it.pod == *pod) => {}
             EventKind::PodDone { pod, timings, .. } => self.pods.push(PodResult {
                 pod: pod.clone(),
                 total_ms: timings.total_ms(),

@@ -168,7 +168,7 @@ const WITHOUT_DRY_RUN: &[&str] = &[
     "touch",
 ];
 
-/// The files that may write to a cluster: `Action` executors, the Lease, a cure, `baoctl pause`, and
+/// The files that may write to a cluster: `Action` executors, the Lease, `baoctl pause`, and
 /// preflight, which checks that the leader can commit a Raft entry.
 const WRITERS: &[&str] = &[
     "src/engine/upgrade/execute.rs",

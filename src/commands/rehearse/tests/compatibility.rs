@@ -205,6 +205,8 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             has_stopped_early,
             // Stored only as a part of `last_halt`.
             config_written_at: _,
+            // No release has stored this yet.
+            cures: _,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [
             snapshot_source.is_some(),

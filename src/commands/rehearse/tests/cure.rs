@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{
-    cluster::{Cluster, KILLED, REFUSED},
+    cluster::{Cluster, REFUSED},
     everyday::{UPGRADE, object, pipeline, restarts},
 };
 use crate::{
@@ -30,10 +30,9 @@ pub(super) fn set_tag(cluster: &Cluster, tag: &str) -> String {
     image
 }
 
-/// The servers of these pods have restarted with a tag that crashes.
-fn crashing(replicas: u32, tag: &str, pods: &[&str], rest: &str) -> Cluster {
-    let cluster = pipeline(replicas, rest);
-    let image = set_tag(&cluster, tag);
+/// Commits a tag that crashes.
+pub(super) fn crash_on(cluster: &Cluster, tag: &str) {
+    let image = set_tag(cluster, tag);
     cluster
         .world
         .lock()
@@ -41,14 +40,24 @@ fn crashing(replicas: u32, tag: &str, pods: &[&str], rest: &str) -> Cluster {
         .faults()
         .crashing
         .insert(image, 1);
+}
+
+pub(super) fn restart(cluster: &Cluster, pod: &str) {
+    let path = format!("/api/v1/namespaces/vault/pods/{pod}");
+    assert!(
+        cluster
+            .world
+            .lock()
+            .by_somebody(http::Method::DELETE, &path, Vec::new())
+    );
+}
+
+/// The servers of these pods have restarted with a tag that crashes.
+pub(super) fn crashing(replicas: u32, tag: &str, pods: &[&str], rest: &str) -> Cluster {
+    let cluster = pipeline(replicas, rest);
+    crash_on(&cluster, tag);
     for pod in pods {
-        let path = format!("/api/v1/namespaces/vault/pods/{pod}");
-        assert!(
-            cluster
-                .world
-                .lock()
-                .by_somebody(http::Method::DELETE, &path, Vec::new())
-        );
+        restart(&cluster, pod);
     }
     cluster.wait(Duration::from_secs(90));
     cluster
@@ -77,7 +86,8 @@ fn the_printed_step_cures_a_revert_without_any_flag() {
             commands.any(|it| it.to_string() == UPGRADE),
             "{problems:#?}"
         );
-        assert_eq!(cluster.plan(UPGRADE).steps.len(), 2);
+        let steps = cluster.plan(UPGRADE).steps;
+        assert!(steps.iter().any(|it| it.pod.is_some()), "{steps:?}");
         assert!((1..=pods.len()).contains(&restarts(&mut cluster, UPGRADE)));
         assert_eq!(cluster.status_report(&mut None).assessment.problems, []);
         assert_eq!(restarts(&mut cluster, UPGRADE), 0);
@@ -135,34 +145,25 @@ fn a_cure_does_not_delete_a_pod_with_its_claim_or_move_its_data() {
 #[test]
 fn a_replacement_that_fails_too_is_no_success_and_is_not_repeated() {
     let mut cluster = crashing(1, "2.6.3", &["prod-0"], "");
-    let image = set_tag(&cluster, "2.6.4");
-    cluster
-        .world
-        .lock()
-        .kubernetes
-        .faults()
-        .crashing
-        .insert(image, 1);
-    assert_eq!(cluster.paste(UPGRADE), Ended::With(ExitCode::HaltedAtRisk));
+    crash_on(&cluster, "2.6.4");
+    let halted = Ended::With(ExitCode::HaltedAtRisk);
+    assert_eq!(cluster.paste(UPGRADE), halted);
     let before = cluster.uids();
-    assert_eq!(cluster.paste(UPGRADE), REFUSED);
+    assert_eq!(cluster.paste(UPGRADE), halted);
     assert_eq!(cluster.uids(), before);
 }
 
 #[test]
-fn an_interrupted_cure_is_finished_by_the_same_command() {
-    let kill = "faults: [{ when: { write: 2 }, what: { crash: {} } }]";
-    for (rest, delay) in [(kill, None), ("", Some(Duration::from_secs(3)))] {
-        let mut cluster = crashing(3, "2.6.3", &["prod-1"], rest);
-        set_tag(&cluster, "2.6.2");
-        let before = cluster.uids();
-        cluster.terminate_after = delay;
-        let expected = delay.map_or(KILLED, |_| Ended::With(StopReason::Terminated.exit_code()));
-        assert_eq!(cluster.paste(UPGRADE), expected, "{}", cluster.report());
-        cluster.terminate_after = None;
-        restarts(&mut cluster, UPGRADE);
-        assert_eq!(cluster.replaced_since(&before), 1);
-    }
+fn a_terminated_cure_is_finished_by_the_same_command() {
+    let mut cluster = crashing(3, "2.6.3", &["prod-1"], "");
+    set_tag(&cluster, "2.6.4");
+    let before = cluster.uids();
+    cluster.terminate_after = Some(Duration::from_secs(3));
+    let terminated = Ended::With(StopReason::Terminated.exit_code());
+    assert_eq!(cluster.paste(UPGRADE), terminated, "{}", cluster.report());
+    cluster.terminate_after = None;
+    assert_eq!(cluster.replaced_since(&before), 1);
+    assert_eq!(restarts(&mut cluster, UPGRADE), 2);
 }
 
 #[test]
@@ -177,6 +178,7 @@ fn a_revert_passes_the_check_while_a_server_is_down_for_another_reason() {
 #[test]
 fn a_refused_version_in_the_history_is_no_consent_if_the_volume_is_unreadable() {
     let mut cluster = pipeline(1, "");
+    cluster.world.lock().repair.scans_volumes = false;
     for tag in ["2.7.2", "2.7.3"] {
         let image = set_tag(&cluster, tag);
         cluster.wait(Duration::from_secs(2));

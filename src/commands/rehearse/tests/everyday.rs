@@ -44,12 +44,13 @@ pub(super) fn with_role(mut cluster: Cluster, purpose: Purpose, trial: TrialArgs
     cluster
 }
 
+pub(super) fn with_printed_role(cluster: Cluster) -> Cluster {
+    cluster.world.lock().repair.scans_volumes = true;
+    with_role(cluster, Purpose::Rolling, TrialArgs::default())
+}
+
 pub(super) fn pipeline(replicas: u32, rest: &str) -> Cluster {
-    with_role(
-        installed(replicas, rest),
-        Purpose::Rolling,
-        TrialArgs::default(),
-    )
+    with_printed_role(installed(replicas, rest))
 }
 
 pub(super) fn object(cluster: &Cluster, kind: Kind, name: &str) -> Value {

@@ -7,6 +7,7 @@ mod cluster;
 mod compatibility;
 mod configurations;
 mod cure;
+mod cure_cases;
 mod deletion_gate;
 mod diagnosis;
 mod everyday;

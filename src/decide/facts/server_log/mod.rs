@@ -31,6 +31,9 @@ pub(crate) struct Logged<'a> {
 const PREVIOUS: &str = "previous: ";
 /// A server prints this once its seal, storage and listeners are set up.
 const STARTED: &str = "==> OpenBao server started!";
+const ELECTED: &str = "acquired lock, enabling active";
+const SETUP_COMPLETE: &str = "post-unseal setup complete";
+const AS_STANDBY: &str = "read-only post-unseal";
 /// Part of the error with which an elected server gives up its leadership.
 pub(crate) const REGISTRATION_ERROR: &str = "failed to set up declarative plugins";
 /// Part of the error with which an old server fails to become active.
@@ -141,6 +144,17 @@ pub(crate) fn shows_newer_leader(line: &str) -> bool {
     can_be_a_failure(line) && line.contains(NEWER_HAS_LED) && line.contains("check-and-set")
 }
 
+/// Whether the server was elected and ran its setup as leader, even if that failed.
+pub(crate) fn shows_election(log: &[String]) -> bool {
+    let mut since = log.iter().skip_while(|it| !it.contains(ELECTED));
+    since.any(|it| it.contains(SETUP_COMPLETE))
+        || log.iter().any(|it| {
+            can_be_a_failure(it)
+                && it.contains("post-unseal setup failed")
+                && !it.contains(AS_STANDBY)
+        })
+}
+
 /// The most recent cause of failure that a log shows.
 #[must_use]
 pub fn cause(log: &[String]) -> Option<Cause<'_>> {
@@ -211,24 +225,21 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Logged<'_>> {
 
 /// Whether the `later` lines show a success of the operation that failed in `line`.
 fn has_ended(cause: LogCause, line: &str, later: &[String]) -> bool {
-    const COMPLETE: &str = "post-unseal setup complete";
     let shows = |text| later.iter().any(|it| it.contains(text));
     match cause {
         LogCause::SealKeyMissing | LogCause::UnsealFailed => shows("vault is unsealed"),
-        LogCause::AuditSetup | LogCause::SetupFailed if line.contains("read-only post-unseal") => {
-            shows(COMPLETE)
+        LogCause::AuditSetup | LogCause::SetupFailed if line.contains(AS_STANDBY) => {
+            shows(SETUP_COMPLETE)
         }
         // After a failure as leader, the server completes its setup as a standby. So only the
         // setup that directly follows an election counts.
         _ if cause.is_setup_failure() => {
-            let mut terms = later
-                .split(|it| it.contains("acquired lock, enabling active"))
-                .skip(1);
+            let mut terms = later.split(|it| it.contains(ELECTED)).skip(1);
             terms.any(|term| {
                 let mut results = term.iter().filter(|it| it.contains("post-unseal setup "));
                 results
                     .find(|it| !it.contains(SETUP))
-                    .is_some_and(|it| it.contains(COMPLETE))
+                    .is_some_and(|it| it.contains(SETUP_COMPLETE))
             })
         }
         _ => false,

@@ -51,6 +51,22 @@ impl Servers {
         self.recovery.disks.get(pod).cloned().unwrap_or_default()
     }
 
+    /// A volume whose database has only the keys that a scan looks for.
+    pub(in crate::sim) fn database_keys(&self, pod: &str) -> Files {
+        let volume = self
+            .volumes
+            .iter()
+            .find(|it| it.pod == pod && it.initialized);
+        let keys = volume.map(|it| {
+            let versions = it
+                .log
+                .installed(it.committed)
+                .map(|it| format!("core/versions/{it}\n"));
+            versions.chain(["core/keyring".to_owned()]).collect()
+        });
+        Files::from([(DATABASE.to_owned(), Some(keys.unwrap_or_default()))])
+    }
+
     /// Stores a pod's files after a shell command has run. A copied database becomes independent of
     /// its original.
     pub(in crate::sim) fn set_files(&mut self, pod: &str, files: &Files) {

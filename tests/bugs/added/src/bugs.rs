@@ -166,6 +166,10 @@ pub enum Bug {
     RestartsBeforeRetaining,
     /// A pod is deleted although its claim is Terminating.
     DeletesPodWithClaim,
+    /// A cure takes the version of the broken pod for that of the data.
+    PodVersionForData,
+    /// A cure deletes a pod whose replacement cannot be created.
+    CuresWithoutReplacement,
 }
 
 /// Whether the environment variable `BAOCTL_BUG` enables this bug.

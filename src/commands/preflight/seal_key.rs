@@ -60,7 +60,7 @@ fn incomplete(findings: &[Finding]) -> Option<&Finding> {
 }
 
 /// A key file also gets a new time if its key is rotated correctly or restored, which only a trial shows.
-pub(super) async fn try_changed<T: Transport, C: Clock + Clone + 'static>(
+pub(in crate::commands) async fn try_changed<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     session: &Session<T, C>,
     first: &FirstObservation,
@@ -81,7 +81,7 @@ pub(super) async fn try_changed<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// Nothing shows that the Secret behind a variable has changed, so its key is tried at intervals.
-pub(super) async fn try_variable<T: Transport, C: Clock + Clone + 'static>(
+pub(in crate::commands) async fn try_variable<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     session: &Session<T, C>,
     first: &FirstObservation,

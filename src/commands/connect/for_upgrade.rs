@@ -1,0 +1,66 @@
+//! Opens the session of an upgrade, for a command, a fleet or the guide.
+
+use super::{
+    Destinations, GivenToken, Tls, Use,
+    first_reads::FirstReads,
+    session::{KubeSession, Session},
+};
+use crate::{
+    commands::{process::clock::SystemClock, request::Request},
+    error::Error,
+};
+
+/// Connects to the request's cluster. The caller handles output and signals itself.
+pub(crate) async fn connect(
+    destinations: &Destinations,
+    request: &Request,
+) -> Result<Session<Tls, SystemClock>, Error> {
+    let session = connect_with(destinations, request, None).await?;
+    session.announce_credentials(request.screen);
+    Ok(session)
+}
+
+/// Connects without a message. `token` replaces the credential that the request would select.
+pub(crate) async fn connect_with(
+    destinations: &Destinations,
+    request: &Request,
+    token: Option<GivenToken>,
+) -> Result<Session<Tls, SystemClock>, Error> {
+    open_session(request, open(destinations, request).await?, token).await
+}
+
+pub(crate) async fn open(
+    destinations: &Destinations,
+    request: &Request,
+) -> Result<KubeSession<SystemClock>, Error> {
+    let timeout = request.target.request_timeout;
+    let first_reads = if request.dry_run {
+        FirstReads::once(timeout)
+    } else {
+        FirstReads::patient(timeout)
+    };
+    let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
+    let lock = Some(&request.change.lock);
+    KubeSession::open_in(
+        destinations,
+        &request.target,
+        request.cluster.as_deref(),
+        lock,
+        first_reads,
+    )
+    .await
+}
+
+pub(crate) async fn open_session(
+    request: &Request,
+    kubernetes: KubeSession<SystemClock>,
+    token: Option<GivenToken>,
+) -> Result<Session<Tls, SystemClock>, Error> {
+    let step_down = request.change.run.step_down_via.into();
+    let waivers = Use::Upgrade(&request.change.waivers);
+    let cluster = kubernetes.cluster().await?;
+    let access = (&request.change.access, waivers);
+    kubernetes
+        .open_session_with(cluster, access, step_down, token)
+        .await
+}

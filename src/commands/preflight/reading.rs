@@ -1,0 +1,256 @@
+//! Reads the facts from which `decide` chooses a command's next work.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::{first_observation::FirstObservation, pending};
+use crate::{
+    bao::Transport,
+    commands::connect::{
+        first_reads::{PATIENCE, PAUSE},
+        session::{KubeSession, Session},
+    },
+    decide::{
+        assessment::assess,
+        facts::{cure, data_version},
+        run_choice::{
+            next::next_work,
+            policy::Success,
+            unattended,
+            work::{Aim, Facts, Purpose, Refused, Run, Work},
+        },
+    },
+    engine::{
+        Events,
+        data_version::in_containers,
+        examine::{Examine as _, Occasion},
+        unrecorded::{self, Failure},
+    },
+    error::Error,
+    model::{
+        assessment::ProblemId,
+        evidence::{Configuration, Evidence, VolumeVersion},
+        fact::Fact,
+        observation::Observation,
+        pending_change::{Pending, PendingChange},
+        record_supplement::RecordSupplement,
+    },
+    ports::{Clock, Inspection, Leases as _, of_requests, within},
+};
+
+pub(crate) struct Reading {
+    pub(crate) first: FirstObservation,
+    pub(crate) evidence: Evidence,
+    stored: RecordSupplement,
+    released_at: Option<Timestamp>,
+}
+
+impl Reading {
+    pub(crate) fn new(first: FirstObservation, pending: Pending) -> Self {
+        Self {
+            first,
+            evidence: Evidence {
+                pending,
+                ..Evidence::unread()
+            },
+            stored: RecordSupplement::default(),
+            released_at: None,
+        }
+    }
+
+    /// `proposed` is the pending change of a proposal, which `first` has in place of the live template.
+    pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
+        session: &Session<T, C>,
+        first: FirstObservation,
+        aim: Aim<'_>,
+        proposed: Option<Pending>,
+    ) -> Result<Self, Error> {
+        let mut reading = Self::new(first, Pending::NotRead);
+        Box::pin(reading.settle(session, aim)).await?;
+        if aim.policy.success == Success::Verified {
+            if unattended::work_of_a_person(aim.policy, reading.facts()).is_some() {
+                return Ok(reading);
+            }
+            Box::pin(reading.read_release_and_lease(&session.kubernetes)).await?;
+        }
+        let has_cure = Box::pin(reading.examine(session, aim, proposed.as_ref())).await;
+        if let Some(pending) = proposed {
+            reading.evidence.pending = pending;
+        } else if !has_cure {
+            let read = pending::read_for(&session.kubernetes, &reading.first, aim);
+            reading.evidence.pending = Box::pin(read).await?;
+        }
+        Ok(reading)
+    }
+
+    pub(crate) fn next_work(&self, aim: Aim<'_>) -> Result<Work, Refused> {
+        next_work(aim, self.facts())
+    }
+
+    fn facts(&self) -> Facts<'_> {
+        Facts {
+            beginning: self.first.beginning(),
+            evidence: &self.evidence,
+            stored: &self.stored,
+            released_at: self.released_at,
+        }
+    }
+
+    /// Waits for the pods whose state is about to change.
+    async fn settle<T: Transport, C: Clock + Clone + 'static>(
+        &mut self,
+        session: &Session<T, C>,
+        aim: Aim<'_>,
+    ) -> Result<(), Error> {
+        let (kubernetes, is_verified) =
+            (&session.kubernetes, aim.policy.success == Success::Verified);
+        let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
+        loop {
+            let first = &self.first;
+            self.stored = RecordSupplement::default();
+            if first.observed.recorded_run().is_some()
+                && (is_verified || first.observed.user_managed().is_some())
+            {
+                let load = kubernetes.kube.load_supplement(&first.cluster);
+                within(clock, of_requests(kubernetes.request_timeout), load).await?;
+                self.stored = kubernetes.kube.supplement.borrow().clone();
+            }
+            let waited = clock.monotonic().saturating_sub(began);
+            let is_settling = is_verified
+                && waited < unattended::SETTLES.unsigned_abs()
+                && unattended::is_settling(&first.observed)
+                && unattended::work_of_a_person(aim.policy, self.facts()).is_none()
+                && !first.cluster.has_unfinished_repair();
+            let is_curing = !self.stored.cures.is_empty()
+                && aim.purpose != Purpose::CheckProposal
+                && waited < PATIENCE
+                && cure::is_undecided(&cure::without_its_record(&first.observed, &self.stored));
+            if !is_settling && !is_curing {
+                return Ok(());
+            }
+            clock.sleep(PAUSE).await;
+            let run_id = std::mem::take(&mut self.first.run_id);
+            self.first = Box::pin(FirstObservation::take(session, "")).await?;
+            self.first.run_id = run_id;
+        }
+    }
+
+    async fn read_release_and_lease<C: Clock + Clone + 'static>(
+        &mut self,
+        kubernetes: &KubeSession<C>,
+    ) -> Result<(), Error> {
+        let (kube, observed) = (&kubernetes.kube, &self.first.observed);
+        if let Some((cluster, set)) = observed.user_managed().zip(observed.voters.known()) {
+            let read = || kube.read_servers_with(cluster, set, Inspection::Objects, None);
+            let servers = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
+            let details = kube.server_details();
+            self.evidence.configuration = Fact::Known(Configuration { servers, details });
+        }
+        if observed.recorded_run().is_some() {
+            let lease = kubernetes.with_deadlines().lease().await?;
+            self.released_at = lease
+                .filter(|it| it.holder.is_none())
+                .and_then(|it| it.renewed_at);
+        }
+        Ok(())
+    }
+
+    /// Reads why servers do not serve, if there are any. Returns whether one is to be cured.
+    async fn examine<T: Transport, C: Clock + 'static>(
+        &mut self,
+        session: &Session<T, C>,
+        aim: Aim<'_>,
+        proposed: Option<&Pending>,
+    ) -> bool {
+        let (kubernetes, examiner) = (&session.kubernetes, session.examiner());
+        let observed = &*cure::without_its_record(&self.first.observed, &self.stored);
+        if cure::suspects(observed).next().is_none() {
+            return false;
+        }
+        let mut evidence = examiner.examine(observed, Occasion::Report).await;
+        if aim.purpose == Purpose::Perform
+            && Box::pin(refresh_keys(kubernetes, observed, &evidence)).await
+        {
+            evidence = examiner.examine(observed, Occasion::Report).await;
+        }
+        if let Some(pending) = proposed {
+            evidence.pending = pending.clone();
+        }
+        let has_cure = !assess(observed, &evidence).to_cure.is_empty();
+        if evidence.configuration.known().is_none() {
+            evidence.configuration = self.evidence.configuration.clone();
+        }
+        self.evidence = evidence;
+        has_cure
+    }
+
+    /// Whether only a volume can show the version from which this run starts.
+    pub(crate) fn lacks_data_version(&self, run: &Run) -> bool {
+        !run.cures().is_empty()
+            && !run.resumed
+            && data_version::of_leader(&self.first.observed).is_none()
+            && self.evidence.volume_version == VolumeVersion::NotRead
+    }
+
+    /// Reads the volumes of a cure's pods. For a container that does not run, that needs a helper pod.
+    pub(crate) async fn read_volumes<T: Transport, C: Clock + 'static>(
+        &mut self,
+        session: &Session<T, C>,
+        process: (&Events, &str),
+        run: &Run,
+    ) -> Result<(), Failure> {
+        let (kube, first) = (session.kubernetes.kube.as_ref(), &self.first);
+        let (clock, servers) = (&session.kubernetes.clock, self.evidence.servers());
+        let found = Box::pin(in_containers(kube, clock, &first.observed, servers)).await;
+        self.evidence.volume_version = match (found, first.observed.voters.known()) {
+            (Some(version), _) => VolumeVersion::Known(version),
+            (None, None) => VolumeVersion::Unreadable,
+            (None, Some(set)) => {
+                let own: Vec<_> = servers
+                    .iter()
+                    .filter(|it| run.cures().contains(&it.pod))
+                    .collect();
+                let seen = (&first.cluster, &*run.record);
+                Box::pin(unrecorded::read_volumes(
+                    (session.ports(), kube),
+                    process,
+                    seen,
+                    set,
+                    &own,
+                ))
+                .await?
+            }
+        };
+        Ok(())
+    }
+}
+
+/// A pipeline runs seconds after it has restored a key, and the kubelet can take a minute to mount that.
+/// It does so at once for a pod that changes. Returns whether a file may now differ.
+async fn refresh_keys<C: Clock + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+    evidence: &Evidence,
+) -> bool {
+    const MOUNTED: Duration = Duration::from_secs(5);
+    let (assessment, clock, mut has_changed) =
+        (assess(observed, evidence), &kubernetes.clock, false);
+    for (pod, change) in evidence.pending.changes() {
+        if matches!(change, PendingChange::Nothing | PendingChange::Labels(_))
+            && !assessment.to_cure.contains(&pod.name)
+            && assessment
+                .condition_of(&pod.name)
+                .is_some_and(|it| it.id == ProblemId::UnsealFailing)
+        {
+            let write = kubernetes.kube.mark_compared(pod, clock.wall());
+            has_changed |= within(clock, kubernetes.request_timeout, write)
+                .await
+                .is_ok();
+        }
+    }
+    if has_changed {
+        clock.sleep(MOUNTED).await;
+    }
+    has_changed
+}

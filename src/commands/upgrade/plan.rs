@@ -1,0 +1,85 @@
+//! The plan of a checked run, and the result of a dry run.
+
+use super::{Exit, refused::command_with_version};
+use crate::{
+    bao::Transport,
+    commands::{preflight::evaluation::Checked, request::Request, trial::Planned},
+    decide::{
+        facts::versions::may_be_one_way,
+        operator::hand_over,
+        planning::{outline::outline_with, without_leader_move},
+        run_choice::work::Run,
+        safety::verification,
+    },
+    error::Error,
+    model::{
+        exit_code::ExitCode,
+        finding::Finding,
+        intent::DriverChange,
+        next_step::NextStep,
+        plan::{Plan, PlanStep},
+    },
+    ports::Clock,
+    ui::document::{Document, UpgradePlan},
+};
+
+pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
+    request: &Request,
+    run: &Run,
+    Checked {
+        checks,
+        evaluation,
+        trial,
+    }: &Checked<'_, T, C>,
+) -> Plan {
+    let (session, record, survey) = (checks.session, &*run.record, &evaluation.survey);
+    let plan = if run.cures().is_empty() {
+        let stored = session.kubernetes.kube.supplement.borrow();
+        outline_with(record, survey, &evaluation.order_reason, &stored)
+    } else {
+        let cluster = &session.cluster.reference;
+        without_leader_move::of_cure(cluster, run, &survey.observed, &checks.reading.evidence)
+    };
+    let mut plan = hand_over::plan(plan, request.driver_change);
+    plan.config_changes
+        .extend(evaluation.changes.iter().cloned());
+    if request.driver_change == DriverChange::ToOperator {
+        hand_over::add_rendering(&mut plan, record, &survey.observed);
+    }
+    if request.change.supplement.verify.verify.is_some() {
+        verification::add_to_plan(&mut plan, record);
+    }
+    let unknown = may_be_one_way(&request.versions, &plan.from, &plan.to).then(|| {
+        PlanStep::says(format!(
+            "treat the upgrade as possibly irreversible, because baoctl knows nothing about {}",
+            plan.to
+        ))
+    });
+    let trial = trial.as_ref().filter(|it| it.earlier(session).is_none());
+    let first: Vec<PlanStep> = unknown
+        .into_iter()
+        .chain(trial.map(Planned::plan_step))
+        .collect();
+    plan.point_of_no_return = plan.point_of_no_return.map(|step| step + first.len());
+    plan.steps.splice(0..0, first);
+    plan
+}
+
+pub(super) fn report(
+    request: &Request,
+    plan: Plan,
+    findings: Vec<Finding>,
+    refused: Option<Error>,
+) -> Exit {
+    let code = refused.as_ref().map_or(ExitCode::Ok, Error::exit_code);
+    let next = command_with_version(request, &plan)
+        .without("--dry-run")
+        .again(&plan.cluster);
+    let plan = refused.is_none().then_some(plan);
+    let mut document = UpgradePlan::new(code, plan, findings);
+    if refused.is_none() && request.goal.may_begin() {
+        document.advise(vec![NextStep::run("To run this plan", next)]);
+    }
+    document.error = refused.map(|error| error.body());
+    Exit::Plan(Box::new(Document::UpgradePlan(Box::new(document))))
+}

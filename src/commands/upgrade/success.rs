@@ -1,0 +1,139 @@
+//! The tests of `Success::Verified`: the servers run what is declared, and the next change could be applied.
+
+use super::{Exit, Upgrade};
+use crate::{
+    bao::Transport,
+    commands::{
+        output::show::Show,
+        preflight::{
+            evaluation::{Options, TrialUse, check},
+            first_observation::FirstObservation,
+            pending,
+            reading::Reading,
+            refusal::refusal_with,
+            seal_key,
+        },
+    },
+    decide::{
+        assessment::Context,
+        facts::{pending::changed_key, storage_type},
+        preflight::missing_flags,
+        run_choice::{
+            Goal, choose_on_any_storage,
+            policy::Success,
+            unattended,
+            work::{Run, Work},
+        },
+    },
+    error::Error,
+    k8s::Comparing,
+    model::{evidence::Evidence, exit_code::ExitCode, intent::DriverChange, next_step::NextStep},
+    ports::Clock,
+};
+
+/// What is left to test.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tests {
+    All,
+    /// A run has just passed the checks.
+    OnlyApplied,
+}
+
+impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    /// Tests a cluster that has nothing to apply.
+    pub(super) async fn verify_idle(&self, reading: &Reading, show: &mut Show) -> Result<(), Exit> {
+        let verified = Box::pin(self.verify(reading, Tests::All)).await;
+        verified.map_err(|error| match show.refuse(&error) {
+            code if show.result.run.is_none() => Exit::With(code),
+            _ => Exit::With(ExitCode::Halted),
+        })
+    }
+
+    /// Tests the cluster after a change, if the policy requires that.
+    pub(super) async fn verify_change(&self, tests: Tests, show: &mut Show) -> Result<(), Exit> {
+        if self.policy.success == Success::Performed {
+            return Ok(());
+        }
+        let verified = async {
+            let first = Box::pin(FirstObservation::take(self.session, &self.nonce)).await?;
+            let read = pending::read_with_retries(
+                &self.session.kubernetes,
+                &first.observed,
+                Comparing::ToApply,
+            );
+            let pending = Box::pin(read).await?;
+            Box::pin(self.verify(&Reading::new(first, pending), tests)).await
+        };
+        Box::pin(verified).await.map_err(|error| {
+            show.refuse(&error);
+            // The other codes say that nothing was changed.
+            Exit::With(ExitCode::Halted)
+        })
+    }
+
+    async fn verify(&self, reading: &Reading, tests: Tests) -> Result<(), Error> {
+        let (session, first, pending) = (self.session, &reading.first, &reading.evidence.pending);
+        let (beginning, observed) = (&first.beginning(), &first.observed);
+        let unapplied = unattended::unapplied(
+            beginning,
+            pending,
+            &session.kubernetes.kube.server_details(),
+        );
+        // The checks explain better why a server could not be compared.
+        if tests == Tests::All {
+            match choose_on_any_storage(&Goal::Restart, DriverChange::None, beginning)
+                .map(Work::from)
+            {
+                Ok(Work::Run(run)) => Box::pin(self.check_next_change(run, reading)).await?,
+                Err(refusal) if unapplied.is_none() => return Err(refusal.into()),
+                _ => {}
+            }
+        }
+        if let Some(refusal) = unapplied {
+            return Err(refusal.into());
+        }
+        let evidence = &Evidence {
+            certificates: session.examiner().certificates(observed).await,
+            ..Evidence::unread()
+        };
+        if let Some(problem) = (Context { observed, evidence }).expiring_certificate() {
+            return Err(
+                Error::new(ExitCode::PreflightFailed, problem.message).steps(problem.next_steps)
+            );
+        }
+        match changed_key(pending, observed) {
+            Some(changed) => {
+                Box::pin(seal_key::try_changed(self.request, session, first, changed)).await
+            }
+            None if tests == Tests::All => {
+                Box::pin(seal_key::try_variable(self.request, session, first)).await
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Runs the checks of a restart, so that a wrong login or Role shows before a change needs it.
+    async fn check_next_change(&self, mut run: Run, reading: &Reading) -> Result<(), Error> {
+        let observed = &reading.first.observed;
+        let options = Options {
+            trial: TrialUse::Never,
+            ..self.request.options(&self.policy, self.session)
+        };
+        let evaluation = Box::pin(check(self.session, options, reading, &mut run))
+            .await
+            .evaluation;
+        let servers = evaluation
+            .survey
+            .servers
+            .known()
+            .map_or(&[][..], Vec::as_slice);
+        let has_raft = storage_type::in_use(observed, servers).is_none();
+        let mut findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
+        unattended::sort_by_cause(&mut findings, observed);
+        let mut last = Vec::from_iter(unattended::scaling(observed));
+        last.push(NextStep::note(
+            "No restart is due, but this would stop the next change",
+        ));
+        refusal_with(&findings, last).map_or(Ok(()), Err)
+    }
+}

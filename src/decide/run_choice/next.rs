@@ -1,0 +1,73 @@
+//! Chooses what a command does next. `upgrade`, its dry run, `preflight` and `status` all ask [`next_work`].
+
+use super::{
+    Beginning, Goal, Refusal, cure, pause_to_end, pending,
+    policy::Success,
+    require_raft, unattended,
+    work::{Aim, Facts, Purpose, Refused, Work},
+};
+
+pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused> {
+    let (beginning, is_verified) = (&facts.beginning, aim.policy.success == Success::Verified);
+    let cure = cure::choose(aim, facts);
+    if is_verified {
+        let has_new_attempt = matches!(&cure, Ok(Some(run)) if !run.resumed);
+        unattended::admit(aim.policy, facts, has_new_attempt)?;
+    }
+    let choose = |goal: &Goal| aim.choose(goal, beginning);
+    let work = match cure? {
+        Some(run) => Ok(Work::Run(run)),
+        None if aim.purpose == Purpose::CheckProposal => {
+            pending::select_for_proposal(aim.goal, beginning, choose)
+        }
+        None => pending::select(aim.goal, facts, choose),
+    };
+    if matches!(aim.purpose, Purpose::Check | Purpose::CheckProposal) {
+        return Ok(work?);
+    }
+    let mut work = if_performable(aim, work, beginning)?;
+    if is_verified && let Work::Run(run) = &mut work {
+        run.take_alternative();
+        if unattended::only_waits(run, beginning.observed) {
+            let cluster = beginning.cluster;
+            let why = format!(
+                "{} already runs {}",
+                cluster.reference, cluster.spec.version
+            );
+            return Ok(Work::Nothing(why));
+        }
+    }
+    Ok(work)
+}
+
+/// Refuses the work that the storage or a pause rules out.
+fn if_performable(
+    aim: Aim<'_>,
+    work: Result<Work, Refusal>,
+    beginning: &Beginning<'_>,
+) -> Result<Work, Refused> {
+    let (cluster, storage) = (beginning.cluster, require_raft(beginning));
+    let applies_without_raft = match (aim.goal, &work) {
+        (Goal::To { .. }, work) => work.is_ok(),
+        (Goal::Restart, work) => matches!(work, Ok(Work::Run(_))),
+        _ => false,
+    };
+    if !applies_without_raft {
+        storage.clone()?;
+    }
+    // Preflight refuses a run during the pause of another user.
+    let unapproved = cluster.pause_requested.as_ref().filter(|it| {
+        let is_ended = it.by == beginning.user || matches!(work, Ok(Work::EndPause(_)));
+        is_ended && !aim.policy.own_pause.allows(it)
+    });
+    match (work?, unapproved, storage) {
+        (nothing @ Work::Nothing(_), ..) => Ok(nothing),
+        (_, Some(pause), _) => Err(Refused::Paused(pause.clone())),
+        (Work::Run(run), _, Err(refusal)) => Err(Refused::WithoutRaft(refusal, run.record)),
+        (relabel @ Work::Relabel(_), ..) => {
+            pause_to_end(cluster, beginning.user, aim.policy.ends_any_pause)?;
+            Ok(relabel)
+        }
+        (work, ..) => Ok(work),
+    }
+}

@@ -1,0 +1,57 @@
+//! Who consents to a command's work, and what counts as its success. The flags are read once, into this.
+
+use crate::model::pause::PauseRequest;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Policy {
+    pub(crate) consent: Consent,
+    pub(crate) success: Success,
+    pub(crate) own_pause: EndsPause,
+    /// `--end-pause`, which also ends the pause of another user.
+    pub(crate) ends_any_pause: bool,
+    /// Whether a person or an unsealer enters the unseal keys.
+    pub(crate) has_key_holders: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Consent {
+    /// A person confirms the plan.
+    AtPrompt,
+    /// `--yes`
+    Given,
+    /// `--unattended`: the same flags also stand for every later commit.
+    Standing,
+    /// There is neither a flag nor a terminal.
+    #[default]
+    Missing,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Success {
+    /// The work is done. What it has left out is a warning.
+    #[default]
+    Performed,
+    /// No one reads a warning, so the servers must run what is declared, and be ready for the next change.
+    Verified,
+}
+
+/// Which of the user's own pauses (from `baoctl pause`) a run is allowed to end.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum EndsPause {
+    /// Any of them, because the user has just started this command.
+    #[default]
+    Any,
+    /// Only the pause that existed when the user approved the run. The approval can be hours old,
+    /// so a different pause may have been requested since. `None` means that there was no pause
+    /// then.
+    Approved(Option<PauseRequest>),
+}
+
+impl EndsPause {
+    pub(super) fn allows(&self, pause: &PauseRequest) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Approved(approved) => approved.as_ref() == Some(pause),
+        }
+    }
+}
