@@ -55,10 +55,10 @@ fn earlier_versions(
 }
 
 /// The version to assume if none is known. It allows a return to any earlier template, which is the
-/// reversible step. Once the volume has proved unreadable, a step forward needs consent.
+/// reversible step. If no later check reads the volume, the guess `is_final`, and a step forward needs consent.
 pub(crate) fn guess(
     pods: &[PodName],
-    to: &Version,
+    (to, is_final): (&Version, bool),
     observed: &Observation,
     evidence: &Evidence,
 ) -> Option<Version> {
@@ -72,7 +72,6 @@ pub(crate) fn guess(
         None if versions.is_empty() && set.outdated().next().is_some() => return None,
         None => {}
     }
-    let is_final = evidence.volume_version == VolumeVersion::Unreadable;
     let older = versions.iter().filter(|it| is_final && is_one_way(it, to));
     let reached = versions.iter().filter(|it| *it <= to);
     let found = older.max().or(reached.max()).or(versions.iter().min());

@@ -108,8 +108,10 @@ fn new_record(
     // The upgrade reads the volume next, and then chooses again.
     let is_open =
         aim.purpose == Purpose::Perform && evidence.volume_version == VolumeVersion::NotRead;
+    // A proposal may end an outage, and the upgrade that applies it reads the volume.
+    let is_final = !is_open && aim.purpose != Purpose::CheckProposal;
     let from = data_version::known(observed, evidence)
-        .or_else(|| data_version::guess(pods, &to, observed, evidence))
+        .or_else(|| data_version::guess(pods, (&to, is_final), observed, evidence))
         .or_else(|| is_open.then(|| to.clone()))
         .ok_or_else(|| unknown_version(&pods[0], beginning))?;
     let from_image = images(set, evidence)

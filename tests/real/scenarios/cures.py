@@ -72,7 +72,6 @@ def _check_outage_reported(run: Baoctl) -> None:
     """Check that the result names the replaced pod, and the snapshot that needs a leader."""
     warnings = run.result.get("warnings") or ()
     check(run.saw(on("podReplaced", pod=_ONLY_POD)), f"no event reports the replacement: {run.events}")
-    check(_ONLY_POD in str(run.result.get("pods")), f"the result lacks the replaced pod: {run.result}")
     check(any(it.startswith(f"{_ONLY_POD} did not serve") for it in warnings), f"the warnings are {warnings}")
     check(any("no snapshot" in it for it in warnings), f"the warnings are {warnings}")
 
@@ -87,6 +86,7 @@ def _revert_after_drain(pipeline: Pipeline) -> Baoctl:
     cluster.helm_upgrade(image_of(FROM), log_format="")
     run = pipeline.upgrade(*_CHART).finish()
     _check_outage_reported(run)
+    check(_ONLY_POD in str(run.result.get("pods")), f"the result lacks the replaced pod: {run.result}")
     check_only_restarted(pipeline, before, _ONLY_POD)
     _check_version(pipeline, FROM)
     return run

@@ -74,6 +74,17 @@ fn a_pod_that_never_served_does_not_give_the_data_its_version() {
 }
 
 #[test]
+fn a_dry_run_requires_consent_although_the_history_has_the_new_version() {
+    let mut cluster = drained_into_a_bad_commit();
+    crash_on(&cluster, "2.7.3");
+    restart(&cluster, "prod-0");
+    cluster.wait(Duration::from_secs(90));
+    set_tag(&cluster, "2.7.2");
+    assert_eq!(cluster.paste(&format!("{TIMER} --dry-run")), REFUSED);
+    assert_refused(&mut cluster, TIMER, "version.one-way-pair");
+}
+
+#[test]
 fn the_volume_outranks_the_history_of_the_template() {
     let mut cluster = pipeline(1, "");
     set_tag(&cluster, "2.7.2");
