@@ -126,7 +126,8 @@ async fn bundle(
 ) -> Result<(Vec<u8>, CaSource), Error> {
     if let Some(file) = &access.ca_cert {
         let (name, location) = ("--ca-cert".to_owned(), CaLocation::file(file.clone()));
-        return Ok((read(&name, file)?, CaSource { name, location }));
+        let bundle = read(&name, file).map_err(|it| it.needs([&name]))?;
+        return Ok((bundle, CaSource { name, location }));
     }
     let cli = BaoCli::of(access);
     let (reads, clock, kube) = (kubernetes.first_reads, &kubernetes.clock, &kubernetes.kube);
