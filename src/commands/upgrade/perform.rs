@@ -211,7 +211,7 @@ fn report_cure(pods: &[PodName], (before, after): (&Observation, &Observation), 
         return;
     }
     let names: Vec<&str> = replaced.iter().map(PodName::as_str).collect();
-    let without = if leadership::is_claimed(before) {
+    let without = if leadership::followed(before).is_some() {
         ""
     } else {
         "; without a leader, no snapshot could be taken"

@@ -136,7 +136,7 @@ fn snapshot(preflight: &Preflight<'_>, is_cure: bool) -> Finding {
     } else {
         "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
-    let has_no_server = is_cure && !leadership::is_claimed(&preflight.survey.observed);
+    let has_no_server = is_cure && leadership::followed(&preflight.survey.observed).is_none();
     match &preflight.intent.snapshot {
         _ if has_no_server && !waived && is_before_point_of_no_return(preflight) => {
             Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(format!(
