@@ -19,7 +19,7 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
             }
             ReleaseBy::Partition(_) => format!("replacing {pod}"),
             ReleaseBy::Eviction => format!("replacing {pod} by eviction"),
-            ReleaseBy::Deletion => format!("deleting pod {pod} (--allow-downtime)"),
+            ReleaseBy::Deletion => format!("deleting pod {pod}"),
         },
         Action::ClearFailure { pod } => {
             format!("clearing the operator's failure status so that the operator replaces {pod}")

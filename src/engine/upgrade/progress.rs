@@ -49,7 +49,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// observation.
     pub(super) async fn report_done(&self, run_state: &mut RunState, observed: &Observation) {
         let now = self.ports.clock.monotonic();
-        let done = statefulset_step::done(&self.world(run_state, observed));
+        let mut done = statefulset_step::done(&self.world(run_state, observed));
+        let cures = run_state.supplement.borrow().cures.clone();
+        done.retain(|it| cures.is_empty() || cures.contains(it));
         let of = [Pool::ReadReplicas, Pool::Voters]
             .into_iter()
             .filter_map(|pool| observed.workload(pool))
