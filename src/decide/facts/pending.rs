@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::versions::is_one_way;
+use super::{image_version, versions::is_one_way};
 use crate::model::{
     cluster::Cluster,
     command::Command,
@@ -254,13 +254,21 @@ pub(crate) fn next_restart(
     } else {
         "gets it without these checks".to_owned()
     };
+    // The kubelet restarts a crashing container by itself, with the current ConfigMap.
+    let failing = set
+        .pods
+        .iter()
+        .find(|it| !it.ready && image_version::of_pod(it, observed).as_ref() == Some(to));
+    let who = match failing.filter(|_| is_one_way(from, to)) {
+        Some(it) => format!("{} may recover at any time, and then", it.pod.name),
+        None => "the next pod that restarts".to_owned(),
+    };
     let other = if lacks_only_flags {
         "accept it"
     } else {
         "fix the cause above"
     };
     Some(NextStep::note(format!(
-        "The change is already applied, so the next pod that restarts {effect}. Either revert the \
-         change, or {other}"
+        "The change is already applied, so {who} {effect}. Either revert the change, or {other}"
     )))
 }
