@@ -661,11 +661,11 @@
 
 - file: src/decide/run_choice/cure.rs
   rule: |
-    let from = data_version::known(observed, evidence)
+    let from = led
   wrong: |
     let of_pod = observed.pod(&pods[0]).and_then(|it| image_version::of_pod(it, observed));
-    let from = of_pod.filter(|_| bugs::has(Bug::PodVersionForData))
-        .or_else(|| data_version::known(observed, evidence))
+    let led = of_pod.filter(|_| bugs::has(Bug::PodVersionForData)).or(led);
+    let from = led
 
 - file: src/decide/preflight/cure.rs
   rule: |

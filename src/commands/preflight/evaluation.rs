@@ -146,6 +146,9 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
         take_over: options.driver_change.takes_over(),
         end_pause: options.end_pause,
     };
+    if intent.waives(&Waiver::AcceptOneWay) && !run.resumed {
+        data_version::drop_guess(record, &cures, &first.observed, &reading.evidence);
+    }
     apply_to_record(record, &intent, avoids_file, &first.observed, first.now);
     record.until_no_return = options.until_no_return.unwrap_or(record.until_no_return);
     let checks = Checks {

@@ -7,6 +7,7 @@ use crate::model::{
     names::PodName,
     node::NodeView,
     observation::Observation,
+    record::RunRecord,
     template_revision::TemplateRevision,
     version::Version,
     workload::Pod,
@@ -24,15 +25,22 @@ pub(crate) fn of_leader(observed: &Observation) -> Option<Version> {
 
 /// What the leader reports, or else the volumes and the logs.
 pub(crate) fn known(observed: &Observation, evidence: &Evidence) -> Option<Version> {
-    // A server makes its irreversible write before it sets up audit devices, and records its version
-    // only after that (`docs/facts/openbao.md` O2).
-    let elected = (evidence.logs.iter())
-        .filter(|(_, log)| server_log::shows_election(log))
-        .filter_map(|(pod, _)| image_version::of_pod(observed.pod(pod)?, observed));
     let stored = match &evidence.volume_version {
         VolumeVersion::Known(version) => Some(version.clone()),
         VolumeVersion::NotRead | VolumeVersion::Unreadable => None,
     };
+    // A server makes its irreversible write before it sets up audit devices, and records its version
+    // only after that (`docs/facts/openbao.md` O2). Any other version has changed nothing by then.
+    let base = stored
+        .clone()
+        .or_else(|| image_version::of_template(observed));
+    let elected = (evidence.logs.iter())
+        .filter(|(_, log)| server_log::shows_election(log))
+        .filter_map(|(pod, _)| image_version::of_pod(observed.pod(pod)?, observed))
+        .filter(|it| {
+            base.as_ref()
+                .is_none_or(|base| it <= base || is_one_way(base, it))
+        });
     of_leader(observed).or_else(|| elected.chain(stored).max())
 }
 
@@ -72,10 +80,33 @@ pub(crate) fn guess(
         None if versions.is_empty() && set.outdated().next().is_some() => return None,
         None => {}
     }
+    // A mistake in a ConfigMap makes no new template, so the pod's own may be the only one that has served.
+    versions.extend(image_version::of_pod(pod, observed).filter(|it| it < to));
     let older = versions.iter().filter(|it| is_final && is_one_way(it, to));
     let reached = versions.iter().filter(|it| *it <= to);
     let found = older.max().or(reached.max()).or(versions.iter().min());
     Some(found.unwrap_or(to).clone())
+}
+
+/// Drops the guess that a cure is irreversible, once the user has accepted its version and the broken pods
+/// already have it. That is usual for a cluster that was upgraded earlier, and no snapshot is possible.
+pub(crate) fn drop_guess(
+    run: &mut RunRecord,
+    pods: &[PodName],
+    observed: &Observation,
+    evidence: &Evidence,
+) {
+    let to = &run.target.version;
+    let has_version = |name: &PodName| {
+        let own = observed
+            .pod(name)
+            .and_then(|it| image_version::of_pod(it, observed));
+        own.is_some_and(|it| !is_one_way(&it, to))
+    };
+    let is_guess = known(observed, evidence).is_none() && run.newest_active.is_none();
+    if is_guess && is_one_way(&run.from, to) && !pods.is_empty() && pods.iter().all(has_version) {
+        (run.from, run.from_image) = (to.clone(), Some(run.target.image.clone()));
+    }
 }
 
 /// The version from which this pod's server would upgrade the data irreversibly if it led. If the data's

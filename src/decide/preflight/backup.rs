@@ -139,10 +139,10 @@ fn snapshot(preflight: &Preflight<'_>, is_cure: bool) -> Finding {
     let has_no_server = is_cure && leadership::followed(&preflight.survey.observed).is_none();
     match &preflight.intent.snapshot {
         _ if has_no_server && !waived && is_before_point_of_no_return(preflight) => {
-            Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(format!(
-                "Return to {} first. If you already have a snapshot, pass --allow-no-snapshot",
-                preflight.run.from
-            ))
+            Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(
+                "First return to the template that last served. If you already have a snapshot, \
+                 pass --allow-no-snapshot",
+            )
         }
         Some(file) => {
             let file = preflight

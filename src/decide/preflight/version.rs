@@ -182,7 +182,13 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
 fn is_guess(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
     let is_down =
         !supplement.cures.is_empty() || data_version::needs_volume(&preflight.survey.observed);
-    is_down && !preflight.resuming && supplement.data_version.as_ref() != Some(&preflight.run.from)
+    let read = [&supplement.data_version, &preflight.run.newest_active];
+    is_down
+        && !preflight.resuming
+        && read
+            .into_iter()
+            .flatten()
+            .all(|it| *it != preflight.run.from)
 }
 
 /// Without the data's version, baoctl prints no command that takes the irreversible step.

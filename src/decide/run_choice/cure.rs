@@ -110,7 +110,16 @@ fn new_record(
         aim.purpose == Purpose::Perform && evidence.volume_version == VolumeVersion::NotRead;
     // A proposal may end an outage, and the upgrade that applies it reads the volume.
     let is_final = !is_open && aim.purpose != Purpose::CheckProposal;
-    let from = data_version::known(observed, evidence)
+    // The last cure may have deleted the only log that showed an election.
+    let recorded = earlier.and_then(|it| it.newest_active.clone());
+    let led = data_version::of_leader(observed).or_else(|| {
+        match data_version::known(observed, evidence) {
+            Some(known) => recorded.filter(|it| is_one_way(&known, it)).or(Some(known)),
+            None => recorded,
+        }
+    });
+    let from = led
+        .clone()
         .or_else(|| data_version::guess(pods, (&to, is_final), observed, evidence))
         .or_else(|| is_open.then(|| to.clone()))
         .ok_or_else(|| unknown_version(&pods[0], beginning))?;
@@ -123,6 +132,7 @@ fn new_record(
         .pods
         .iter()
         .filter(|it| pods.contains(&it.pod.name) && it.revision == set.update_revision);
+    run.newest_active = led;
     run.restarts = current.map(|it| it.pod.uid.clone()).collect();
     Ok(run)
 }

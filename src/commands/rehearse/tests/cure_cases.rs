@@ -85,6 +85,15 @@ fn a_dry_run_requires_consent_although_the_history_has_the_new_version() {
 }
 
 #[test]
+fn the_only_template_counts_if_the_volume_is_not_read() {
+    let mut cluster = crashing(1, "2.6.2", &["prod-0"], "");
+    set_tag(&cluster, "2.7.2");
+    assert_eq!(cluster.paste(&format!("{TIMER} --dry-run")), REFUSED);
+    set_tag(&cluster, "2.6.3");
+    assert_eq!(cluster.paste(&format!("{TIMER} --dry-run")), DONE);
+}
+
+#[test]
 fn the_volume_outranks_the_history_of_the_template() {
     let mut cluster = pipeline(1, "");
     set_tag(&cluster, "2.7.2");
@@ -127,6 +136,51 @@ fn a_revert_is_refused_once_the_new_version_has_failed_as_leader() {
     );
     set_tag(&cluster, "2.7.3");
     assert_eq!(restarts(&mut cluster, TIMER), 1);
+}
+
+#[test]
+fn a_patch_that_has_failed_as_leader_can_be_reverted() {
+    let mut cluster = pipeline(1, "");
+    let (image, now) = (set_tag(&cluster, "2.6.3"), cluster.world.lock().now());
+    cluster.world.lock().servers.fail_setups(&image, now);
+    restart(&cluster, "prod-0");
+    cluster.wait(Duration::from_secs(90));
+    set_tag(&cluster, "2.6.2");
+    assert_eq!(restarts(&mut cluster, TIMER), 1);
+}
+
+#[test]
+fn a_second_cure_knows_that_the_new_version_has_led() {
+    let mut cluster = pipeline(1, "");
+    let (image, now) = (set_tag(&cluster, "2.7.2"), cluster.world.lock().now());
+    cluster.world.lock().servers.fail_setups(&image, now);
+    restart(&cluster, "prod-0");
+    cluster.wait(Duration::from_secs(90));
+    crash_on(&cluster, "2.7.3");
+    assert_eq!(cluster.paste(TIMER), Ended::With(ExitCode::HaltedAtRisk));
+    set_tag(&cluster, "2.6.2");
+    assert_eq!(cluster.paste(TIMER), REFUSED, "{}", cluster.report());
+    let remedy = cluster.finding("version.no-downgrade").remedy;
+    assert!(
+        remedy.as_ref().is_some_and(|it| it.contains("restore")),
+        "{remedy:?}"
+    );
+}
+
+#[test]
+fn an_accepted_version_that_the_pod_has_needs_no_snapshot_on_a_guess() {
+    let mut cluster = pipeline(1, "");
+    set_tag(&cluster, "2.7.2");
+    assert_eq!(
+        restarts(&mut cluster, &format!("{FORWARD} --allow-downtime")),
+        1
+    );
+    crash_on(&cluster, "2.7.3");
+    restart(&cluster, "prod-0");
+    cluster.wait(Duration::from_secs(90));
+    set_tag(&cluster, "2.7.2");
+    let line = format!("{UPGRADE} --accept-one-way=2.7 --dry-run");
+    assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
 }
 
 #[test]
