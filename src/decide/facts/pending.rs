@@ -254,7 +254,7 @@ pub(crate) fn next_restart(
     } else {
         "gets it without these checks".to_owned()
     };
-    // The kubelet restarts a crashing container by itself, with the current ConfigMap.
+    // The kubelet automatically restarts a crashing container, which then reads the current ConfigMap.
     let failing = set
         .pods
         .iter()
