@@ -136,6 +136,7 @@ pub(crate) enum Parsed {
 impl Parsed {
     /// Parses any command line.
     pub(crate) fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        standing_flags::reject_detached_limit(arguments)?;
         match GuideCli::of(arguments) {
             Some(cli) => Ok(Self::Guide(cli)),
             None => Cli::supplemented(arguments),

@@ -1,8 +1,10 @@
 //! The flags that can stay in a pipeline or in Git: `--unattended`, and the value of `--accept-one-way`.
 
-use clap::{Arg, ArgAction, ArgMatches, Args};
+use std::ffi::OsString;
 
-use crate::model::one_way_limit::OneWayLimit;
+use clap::{Arg, ArgAction, ArgMatches, Args, error::ErrorKind};
+
+use crate::model::{one_way_limit::OneWayLimit, version::Version};
 
 const UNATTENDED: &str = "unattended";
 /// The value that clap gives a switch.
@@ -38,6 +40,25 @@ pub(super) fn is_general_consent(text: &str) -> Result<bool, String> {
     }
 }
 
+/// Rejects `--accept-one-way 2.7`, which would be a general consent and the name of a cluster.
+pub(super) fn reject_detached_limit(arguments: &[OsString]) -> Result<(), clap::Error> {
+    let mut pairs = arguments
+        .windows(2)
+        .filter(|it| it[0] == "--accept-one-way");
+    let limit = pairs.find_map(|pair| {
+        let word = pair[1].to_str()?;
+        let of_release = || Some(OneWayLimit::of(&word.parse::<Version>().ok()?));
+        word.parse().ok().or_else(of_release)
+    });
+    limit.map_or(Ok(()), |limit: OneWayLimit| {
+        let message = format!(
+            "the value of --accept-one-way must follow an equals sign; write {}\n",
+            limit.flag()
+        );
+        Err(clap::Error::raw(ErrorKind::NoEquals, message))
+    })
+}
+
 impl StandingFlags {
     /// Reads the flags from the matches of a command or of the whole command line.
     pub(super) fn of(mut matches: &ArgMatches) -> Self {
@@ -70,5 +91,24 @@ impl Args for StandingFlags {
 
     fn augment_args_for_update(command: clap::Command) -> clap::Command {
         command
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::cli::Parsed;
+
+    #[test]
+    fn a_version_after_a_space_is_not_taken_for_a_cluster() {
+        let parse = |line: &str| Parsed::of(&Vec::from_iter(line.split(' ').map(Into::into)));
+        for line in [
+            "baoctl upgrade rolling --accept-one-way 2.7",
+            "baoctl upgrade --accept-one-way 2.7",
+            "baoctl preflight prod --accept-one-way 2.7.2",
+        ] {
+            let error = parse(line).err().expect(line).to_string();
+            assert!(error.contains("write --accept-one-way=2.7\n"), "{error}");
+        }
+        assert!(parse("baoctl upgrade rolling --accept-one-way prod").is_ok());
     }
 }

@@ -92,6 +92,7 @@ impl Request {
             until_no_return: self.until_no_return,
             start_timeout: flags.start_timeout,
             versions: &self.versions,
+            success: policy.success,
             subject: Subject::Run,
             proposal: None,
             trial: match (self.driver_change, supplement.trial) {

@@ -13,6 +13,10 @@ impl OneWayLimit {
         Self(version.line())
     }
 
+    pub(crate) fn flag(self) -> String {
+        format!("--accept-one-way={self}")
+    }
+
     pub(crate) fn covers(self, version: &Version) -> bool {
         version.line() <= self.0
     }

@@ -45,7 +45,7 @@ impl<E: Environment> Guide<'_, E> {
             flags = flags.without("--snapshot").with("--snapshot SNAPSHOTS/");
         }
         if let Some((_, to)) = from.zip(self.to.as_ref()).filter(|(a, b)| is_one_way(a, b)) {
-            flags = flags.with(format!("--accept-one-way={}", OneWayLimit::of(to)));
+            flags = flags.with(OneWayLimit::of(to).flag());
         }
         let tagged = |image| image_version::by_tag(image, &seen.observed);
         let is_declared = seen.template_image().and_then(tagged).is_some()

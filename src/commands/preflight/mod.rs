@@ -50,7 +50,7 @@ use crate::{
         preflight::{self, Restart, Subject, missing_flags},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal,
-            policy::Policy,
+            policy::{Policy, Success},
             work::{Aim, Purpose, Refused, Run, Work},
         },
         trial::report::after_refused_seal,
@@ -251,6 +251,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         until_no_return: None,
         start_timeout: START_TIMEOUT,
         versions,
+        success: Success::Performed,
         subject: match &proposal {
             Some(proposal) => Box::pin(proposal.subject(&session.kubernetes)).await,
             None => Subject::Applied,

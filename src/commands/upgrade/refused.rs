@@ -14,6 +14,7 @@ use crate::{
         snapshot,
     },
     decide::{
+        facts::versions::{is_one_way, may_be_one_way},
         preflight::missing_flags::{lacks_only_consent, lacks_only_flags},
         run_choice::{ColourGoal, Goal, policy::Consent},
         safety::irreversible,
@@ -24,6 +25,7 @@ use crate::{
         finding::{Finding, reported},
         next_step::NextStep,
         observation::Observation,
+        one_way_limit::OneWayLimit,
         plan::Plan,
         record::RunRecord,
         remark::UNCHANGED,
@@ -64,7 +66,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     ) -> Option<NextStep> {
         let (request, cluster) = (self.request, &self.session.cluster.reference);
         if self.policy.consent != Consent::Standing
-            || !irreversible::is_ahead(run, observed)
+            || !(irreversible::is_ahead(run, observed)
+                || may_be_one_way(&request.versions, &run.from, &run.target.version))
             || !lacks_only_consent(findings)
         {
             return None;
@@ -133,7 +136,15 @@ fn complete_command<T, C>(
         }
     }
     names.extend(lacks_yes.then_some("--yes"));
-    let command = missing.iter().fold(typed, Typed::with).again(&plan.cluster);
+    typed = missing.iter().fold(typed, Typed::with);
+    // In a pipeline, the flag without a version would also accept every later upgrade.
+    if !has_terminal && typed.has("--accept-one-way") && is_one_way(&plan.from, &plan.to) {
+        let limit = request.change.supplement.standing.one_way_limit;
+        let limit = limit.filter(|it| it.covers(&plan.to));
+        let flag = limit.unwrap_or(OneWayLimit::of(&plan.to)).flag();
+        typed = typed.without("--accept-one-way").with(flag);
+    }
+    let command = typed.again(&plan.cluster);
     let consent = match consent {
         Consent::Standing => Some("--unattended"),
         Consent::Given if !has_terminal => Some("--yes"),

@@ -57,7 +57,9 @@ pub use catalog::CHECKS;
 use std::time::Duration;
 
 use self::{problems::Problems, scaling::Scaling};
-use super::{assessment::assess, safety::irreversible, steps::chart_partition};
+use super::{
+    assessment::assess, run_choice::policy::Success, safety::irreversible, steps::chart_partition,
+};
 use crate::model::{
     assessment::Assessment,
     audit_device::AuditDevice,
@@ -143,6 +145,7 @@ pub(crate) struct Supplement {
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
     pub(crate) one_way_limit: Option<OneWayLimit>,
+    pub(crate) success: Success,
     pub(crate) subject: Subject,
     pub(crate) restart: Restart,
     /// The pods of a cure. Empty for any other run.

@@ -10,6 +10,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         names::PodName,
+        one_way_limit::OneWayLimit,
         pending_change::Pending,
         remark,
         server_config::{SHAMIR, Server},
@@ -20,7 +21,6 @@ use crate::{
 };
 
 const ID: &str = check_id::WORKLOAD_STATEFULSET;
-const ACCEPT_ONE_WAY: &str = "--accept-one-way";
 /// How many settings the answer names.
 const NAMED: usize = 8;
 
@@ -262,6 +262,7 @@ fn answer(
     let waived = findings
         .iter()
         .filter(|it| it.verdict == Verdict::Skipped && !only_cures);
+    let consent = OneWayLimit::of(&run.target.version).flag();
     let mut flags: Vec<&str> = waived
         .flat_map(|it| &it.missing_flags)
         // The answer already says that the keys are needed, and no pipeline has those.
@@ -273,7 +274,7 @@ fn answer(
                 it
             }
         })
-        .chain(is_irreversible.then_some(ACCEPT_ONE_WAY))
+        .chain(is_irreversible.then_some(consent.as_str()))
         .collect();
     flags.sort_unstable();
     flags.dedup();

@@ -14,7 +14,7 @@ use crate::{
             },
         },
         operator::rendering,
-        run_choice::swap_tag,
+        run_choice::{policy::Success, swap_tag},
         safety::irreversible,
     },
     model::{
@@ -87,11 +87,7 @@ pub(super) fn check(
     };
     let based_on_data = [
         bad_pair,
-        on_a_guess(
-            preflight,
-            supplement,
-            one_way(preflight, data, supplement.one_way_limit),
-        ),
+        on_a_guess(preflight, supplement, one_way(preflight, supplement)),
         seal,
         storage(preflight, data),
         plugins,
@@ -352,20 +348,25 @@ fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Opt
     )
 }
 
-/// Fails for an upgrade past the value of `--accept-one-way`.
-fn beyond_limit(what: &str, limit: OneWayLimit, to: &Version) -> Finding {
-    let flag = format!("--accept-one-way={}", OneWayLimit::of(to));
+/// Fails for an upgrade that the value of `--accept-one-way`, if there is one, does not cover.
+fn beyond_limit(what: &str, limit: Option<OneWayLimit>, to: &Version) -> Finding {
+    let flag = OneWayLimit::of(to).flag();
+    let accepted = limit.map(|it| format!("; you have accepted only upgrades up to {it}"));
     Finding::fail(
         check_id::VERSION_ONE_WAY_PAIR,
-        format!("{what}; you have accepted only upgrades up to {limit}"),
+        format!("{what}{}", accepted.unwrap_or_default()),
     )
     .remedy(format!("To accept it, pass {flag}"))
     .needs(&flag)
 }
 
-fn one_way(preflight: &Preflight<'_>, data: &VersionData, limit: Option<OneWayLimit>) -> Finding {
+fn one_way(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let (data, limit) = (&supplement.versions, supplement.one_way_limit);
+    let is_unattended = supplement.success == Success::Verified;
+    let accepted = preflight.run.waivers.contains(&Waiver::AcceptOneWay)
+        || preflight.intent.waives(&Waiver::AcceptOneWay);
     if let Some(finding) = added_irreversible_step(preflight, data) {
         return finding;
     }
@@ -380,8 +381,7 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData, limit: Option<OneWayLi
             } else {
                 format!("baoctl knows nothing about {newer}, so a rollback from it is untested")
             };
-            if let Some(limit) = limit
-                && !limit.covers(to)
+            if limit.map_or(is_unattended && !accepted, |it| !it.covers(to))
                 && may_be_one_way(data, from, to)
                 && preflight
                     .survey
@@ -411,8 +411,6 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData, limit: Option<OneWayLi
             ),
         );
     }
-    let accepted = preflight.run.waivers.contains(&Waiver::AcceptOneWay)
-        || preflight.intent.waives(&Waiver::AcceptOneWay);
     let when = if downtime::is_unavoidable(preflight.run) {
         "with fewer than three servers, that can happen at the first new pod"
     } else {
@@ -429,14 +427,15 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData, limit: Option<OneWayLi
             ID,
             format!("{what}; baoctl asks you to confirm this separately"),
         )
-    } else if let Some(limit) = limit {
+    } else if limit.is_some() || is_unattended {
         beyond_limit(&what, limit, to)
     } else {
         Finding::fail(ID, what)
-            .remedy(
-                "Pass --accept-one-way, or run the upgrade in a terminal and confirm at the \
-                 prompt. --yes does not confirm an irreversible upgrade",
-            )
+            .remedy(format!(
+                "Pass {}, or run the upgrade in a terminal and confirm at the prompt. --yes does \
+                 not confirm an irreversible upgrade",
+                OneWayLimit::of(to).flag()
+            ))
             .needs("--accept-one-way")
     }
 }

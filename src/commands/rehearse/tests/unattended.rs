@@ -322,15 +322,30 @@ fn an_upgrade_beyond_the_limit_gets_one_snapshot_and_waits_for_consent() {
 }
 
 #[test]
-fn the_limit_also_refuses_an_unknown_minor_version() {
+fn an_unknown_minor_version_needs_consent_too() {
     let mut cluster = pipeline(3, "");
     commit_tag(&cluster, "2.7.2");
-    let line = format!("{TIMER} --accept-one-way=2.7 --allow-no-snapshot");
-    assert_eq!(restarts(&mut cluster, &line), 3);
+    let line = format!("{TIMER} --allow-no-snapshot");
+    let accepted = printed(&fails(&mut cluster, &line, REFUSED)).remove(0);
+    assert!(accepted.contains(" --accept-one-way=2.7 "), "{accepted}");
+    assert_eq!(restarts(&mut cluster, &accepted), 3);
     commit_tag(&cluster, "2.99.0");
-    assert!(
-        fails(&mut cluster, &line, REFUSED)
-            .message
-            .contains("only upgrades up to 2.7")
-    );
+    for line in [&accepted, &line] {
+        let command = printed(&fails(&mut cluster, line, REFUSED)).remove(0);
+        assert!(command.contains(" --accept-one-way=2.99 "), "{command}");
+    }
+    let command = printed(&fails(&mut cluster, &line, REFUSED)).remove(0);
+    assert_eq!(restarts(&mut cluster, &command), 3);
+}
+
+#[test]
+fn the_complete_command_of_any_pipeline_accepts_only_one_minor_version() {
+    let mut cluster = pipeline(3, "");
+    commit_tag(&cluster, "2.7.2");
+    for flags in ["--yes", "--accept-one-way --unattended"] {
+        let error = fails(&mut cluster, &format!("{UPGRADE} {flags}"), REFUSED);
+        let command = printed(&error).remove(0);
+        assert!(command.contains(" --accept-one-way=2.7 "), "{command}");
+        assert_eq!(command.matches("--accept-one-way").count(), 1, "{command}");
+    }
 }
