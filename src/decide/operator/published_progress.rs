@@ -146,13 +146,23 @@ pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
         .voters
         .known()
         .filter(|voters| voters.is_observed() && voters.replicas > 0)?;
-    let published = world.history.published.as_ref();
+    // A resumed run has yet to see these pods pass their gates.
+    let stored = || {
+        let upgrade = world.observed.cluster.known()?.status.upgrade.as_ref()?;
+        is(&upgrade.target_version, &world.run.target.version).then_some(&upgrade.completed_pods)
+    };
+    let published = world
+        .history
+        .published
+        .as_ref()
+        .map(|it| &it.1)
+        .or_else(stored);
     let done: Vec<u32> = voters
         .pods
         .iter()
         .filter(|pod| {
             gates::on_target(pod, voters, world.run, world.observed)
-                && (published.is_some_and(|(_, before)| before.contains(&pod.ordinal))
+                && (published.is_some_and(|it| it.contains(&pod.ordinal))
                     || gates::trouble(Pool::Voters, pod, world.run, world.observed, world.history)
                         .is_empty()
                         && is_in_step(pod, voters, world))

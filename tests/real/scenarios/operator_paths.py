@@ -96,6 +96,9 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
         stopped.set()
         (ctx.workdir / "status.txt").write_text("".join(f"{at:7.3f} {it}\n" for at, it in history))
     check(any(it.has_run for _, it in history), "the watch saw no run")
+    completed = [len(it.completed) for _, it in history if it.completed or it.has_run]
+    completed = completed[: completed.index(max(completed)) + 1]
+    check(completed == sorted(completed), f"the number of completed pods fell: {completed}")
     wrong_for = 0.0
     for (start, reported), (end, _) in zip(history, history[1:]):
         wrong_for = wrong_for + end - start if reported.has_run and not reported.shows_upgrade else 0.0
