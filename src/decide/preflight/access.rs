@@ -92,7 +92,13 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
 fn admission(preflight: &Preflight<'_>) -> Finding {
     use crate::model::action::{Action, Hold, ReleaseBy};
     const ID: &str = check_id::KUBE_ADMISSION;
-    let mut trouble = Vec::new();
+    // A policy gives the same message for each write.
+    let mut trouble: Vec<(Vec<String>, &String)> = Vec::new();
+    let mut refuse = |action: &Action, message| match trouble.iter_mut().find(|it| it.1 == message)
+    {
+        Some((actions, _)) => actions.push(action.to_string()),
+        None => trouble.push((vec![action.to_string()], message)),
+    };
     let mut untried = Vec::new();
     let mut policies = Vec::new();
     for (action, answer) in &preflight.survey.dry_runs {
@@ -117,9 +123,9 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
             DryRun::Accepted => {}
             DryRun::Denied { policy, message } => {
                 policies.extend(policy.clone());
-                trouble.push(format!("{action}: {message}"));
+                refuse(action, message);
             }
-            DryRun::Forbidden { message } => trouble.push(format!("{action}: {message}")),
+            DryRun::Forbidden { message } => refuse(action, message),
             DryRun::Untried { why } => untried.push(format!("{action}: {why}")),
         }
     }
@@ -131,6 +137,10 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
         } else {
             format!(" by {}", policies.join(", "))
         };
+        let trouble: Vec<String> = trouble
+            .iter()
+            .map(|(actions, message)| format!("{}: {message}", actions.join(", ")))
+            .collect();
         let mut finding = Finding::fail(
             ID,
             format!("the dry run was denied{named}: {}", trouble.join("; ")),
