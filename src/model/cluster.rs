@@ -68,6 +68,15 @@ impl Cluster {
         }
     }
 
+    /// The value that `spec.paused` gets when the pause request ends. A person who had paused the
+    /// operator before that request may have unpaused it since.
+    pub(crate) fn paused_without_request(&self) -> Option<bool> {
+        match &self.pause_requested {
+            Some(request) if request.paused_before != Some(true) => request.paused_before,
+            _ => self.spec.paused,
+        }
+    }
+
     pub(crate) fn has_unfinished_repair(&self) -> bool {
         self.run.unknown() == Some(Repair::UNFINISHED)
     }

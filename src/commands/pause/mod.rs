@@ -204,6 +204,14 @@ const fn paused(cluster: &Cluster) -> &'static str {
     }
 }
 
+/// The message that describes the end of this cluster's pause.
+pub(super) fn ended(cluster: &Cluster) -> &'static str {
+    match cluster.paused_without_request() {
+        Some(true) => "the pause has ended, but spec.paused stays true, as it was before",
+        _ => Conventions::of(cluster).pause.ended,
+    }
+}
+
 /// Handles `baoctl resume` on a paused cluster that has no upgrade to resume: ends the pause.
 /// Returns `None` in every other case.
 ///
@@ -233,7 +241,7 @@ pub(super) async fn end_lone_pause(
         None => return Ok(None),
     }
     let mut result = UpgradeResult::new(ExitCode::Ok);
-    result.message = Some(Conventions::of(&cluster).pause.ended.to_owned());
+    result.message = Some(ended(&cluster).to_owned());
     result.cluster = Some(cluster.reference);
     let document = Document::UpgradeResult(Box::new(result));
     let mut shows = reports::beside(
@@ -272,7 +280,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             Some(_) => {}
         }
         hold::end(kubernetes).await?;
-        let before = request.paused_before;
+        let before = cluster.paused_without_request();
         match kubernetes
             .with_deadlines()
             .clear_pause(&cluster, Some(before))

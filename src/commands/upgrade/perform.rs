@@ -4,7 +4,8 @@ use super::{Exit, Upgrade, after_stop};
 use crate::{
     bao::Transport,
     commands::{
-        output::show::Show, pause::end_pause, platform::Conventions,
+        output::show::Show,
+        pause::{self, end_pause},
         preflight::first_observation::FirstObservation,
     },
     decide::{
@@ -149,7 +150,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     pub(super) async fn end_pause(&self, pause: &PauseRequest) -> Result<String, Error> {
         Box::pin(end_pause(&self.session.kubernetes, pause)).await?;
         let cluster = &self.session.cluster;
-        let ended = Conventions::of(cluster).pause.ended;
+        let ended = pause::ended(cluster);
         Ok(if self.request.goal.may_begin() {
             format!(
                 "{} already runs {}; {ended}",

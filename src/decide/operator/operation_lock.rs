@@ -85,10 +85,9 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
 
 /// What `spec.paused` was before baoctl set it.
 pub(crate) fn paused_before(cluster: &Cluster) -> Option<bool> {
-    match (&cluster.run, &cluster.pause_requested) {
-        (Fact::Known(Some(stored)), _) => stored.paused_before,
-        (_, Some(request)) => request.paused_before,
-        (_, None) => cluster.spec.paused,
+    match &cluster.run {
+        Fact::Known(Some(stored)) => stored.paused_before,
+        _ => cluster.paused_without_request(),
     }
 }
 

@@ -168,10 +168,7 @@ impl Beginning<'_> {
                 cluster_id,
             },
             order: Order::LeaderLast,
-            paused_before: match &cluster.pause_requested {
-                Some(request) => request.paused_before,
-                None => cluster.spec.paused,
-            },
+            paused_before: cluster.paused_without_request(),
             snapshot_wanted: None,
             snapshot: None,
             waivers: Vec::new(),

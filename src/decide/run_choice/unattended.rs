@@ -1,6 +1,7 @@
 //! What `--unattended` leaves alone, and what it requires before it reports success.
 
 use jiff::{SignedDuration, Timestamp};
+use serde_json::json;
 
 use super::{
     Beginning, Refusal,
@@ -15,12 +16,15 @@ use crate::{
             pending::{print_role, restart_anyway},
             unseal,
         },
+        operator::operation_lock::paused_before,
         safety::irreversible,
     },
     model::{
         chart::CHART_LABEL,
         check_id,
+        cluster::Cluster,
         command::Command,
+        fact::Fact,
         finding::Finding,
         halt::HaltReason,
         next_step::NextStep,
@@ -102,6 +106,15 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
             cluster.reference
         ))
     };
+    if cluster.spec.paused == Some(true)
+        && paused_before(cluster) == Some(true)
+        && !policy.ends_any_pause
+        && !cluster.has_unfinished_repair()
+    {
+        return Some(
+            leave("spec.paused was set outside baoctl".to_owned()).steps(to_unpause(cluster)),
+        );
+    }
     // A pipeline pauses only to keep Kubernetes or the operator from replacing the pods.
     let is_for_pipelines =
         !cluster.platform().has_user_template() || set.is_some_and(|it| it.partition().is_some());
@@ -135,6 +148,25 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
         "Unless a process still continues that run",
         run.resume_command(&cluster.reference),
     ))
+}
+
+/// An operator that is unpaused performs a pending upgrade itself, without baoctl's checks.
+fn to_unpause(cluster: &Cluster) -> Vec<NextStep> {
+    let reference = &cluster.reference;
+    let is_pending = cluster.status.current_version.as_ref() != Some(&cluster.spec.version)
+        || cluster.run != Fact::Known(None);
+    let upgrade = is_pending.then(|| {
+        NextStep::run(
+            "While the operator is still paused, upgrade from your own machine",
+            Command::guided_upgrade(reference),
+        )
+    });
+    let patch = Command::kubectl(&reference.namespace, "patch openbaocluster").arg(&reference.name);
+    let unpause = NextStep::run(
+        "When the maintenance is over",
+        patch.merge_patch(&json!({ "spec": { "paused": false } })),
+    );
+    upgrade.into_iter().chain([unpause]).collect()
 }
 
 /// Refuses the run that has halted with what is still declared. Another attempt would break the same pod.
