@@ -21,7 +21,7 @@ pub(super) fn unattended_flag() -> Arg {
     let help = "Run without a person, also on a timer. Implies --yes";
     let details = "Exit code 0 then means that the servers run what is declared, and that the \
                    login and the permissions are enough for a restart. A halted run stays halted \
-                   until the template or the configuration changes.";
+                   until its cause is gone, or the template or the configuration changes.";
     Arg::new(UNATTENDED)
         .long(UNATTENDED)
         .action(ArgAction::SetTrue)

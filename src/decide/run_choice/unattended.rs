@@ -12,11 +12,11 @@ use crate::{
     decide::{
         diagnosis::another_target,
         facts::{
-            cure, members,
+            cure, leadership, members,
             pending::{print_role, restart_anyway},
             unseal,
         },
-        operator::operation_lock::paused_before,
+        operator::{at_rest::asks_for_target, operation_lock::paused_before},
         safety::irreversible,
     },
     model::{
@@ -181,31 +181,70 @@ fn kept_halt(
 ) -> Option<Refusal> {
     let (cluster, observed) = (beginning.cluster, beginning.observed);
     let run = observed.recorded_run()?;
+    let released_at = released_at?;
+    let halt = halt.filter(|it| released_at.duration_since(it.at) < RELEASES);
     let (reason, message) = if cluster.platform().has_user_template() {
         let halt = halt?;
-        let is_unsealed = halt.reason == HaltReason::Sealed.code()
-            && observed.nodes.values().all(NodeView::is_unsealed);
-        let is_kept = released_at?.duration_since(halt.at) < RELEASES
-            && !is_unsealed
-            && run.target.revision.as_ref() == Some(&observed.voters.known()?.update_revision)
+        let is_kept = run.target.revision.as_ref()
+            == Some(&observed.voters.known()?.update_revision)
             && config_written_at(servers) <= halt.config_written_at.or(Some(halt.at));
         is_kept.then_some((&halt.reason, &halt.message))?
+    } else if let Some(halt) = halt.filter(|_| asks_for_target(run, cluster)) {
+        (&halt.reason, &halt.message)
     } else {
+        // An earlier release has only set this condition, which the operator resets after any edit.
         let halt = cluster.status.condition("Degraded")?;
         let is_kept = halt.status == "True"
-            && released_at.is_some()
             && HaltReason::named(&halt.reason).is_some()
             && another_target::corrected_spec(run, observed).is_none();
         is_kept.then_some((&halt.reason, &halt.message))?
     };
+    if HaltReason::named(reason).is_some_and(|it| has_recovered(it, observed)) {
+        return None;
+    }
     Some(
         Refusal::new(format!("run {} stays halted, {reason}: {message}", run.id))
-            .hint("This command continues it once the template or the configuration changes")
+            .hint("This command continues it once the cause is gone, or after another commit")
             .run(
                 "If you have fixed the cause in another way",
                 run.resume_command(&cluster.reference),
             ),
     )
+}
+
+/// Whether the servers show that the cause of a halt is gone. The run still passes all its gates. Healthy
+/// servers do not show that for a step that would disturb clients again, or for a failed test.
+fn has_recovered(reason: HaltReason, observed: &Observation) -> bool {
+    let ready_for = match reason {
+        // Such a pod is also Ready between its crashes.
+        HaltReason::CrashLoop => SETTLES,
+        HaltReason::ImagePullFailed
+        | HaltReason::NoQuorumMargin
+        | HaltReason::NotCaughtUp
+        | HaltReason::NotInitialized
+        | HaltReason::NotReplaced
+        | HaltReason::PodNotReady
+        | HaltReason::SnapshotFailed
+        | HaltReason::StuckTerminating
+        | HaltReason::Unobservable => SignedDuration::ZERO,
+        reason if reason.is_of_the_surroundings() => SignedDuration::ZERO,
+        _ => return false,
+    };
+    let serves = |pod: &Pod| {
+        let is_steady = ready_for.is_zero()
+            || (pod.ready_since).is_some_and(|it| observed.at.duration_since(it) >= ready_for);
+        pod.ready
+            && is_steady
+            && !pod.terminating
+            && (observed.node(&pod.pod.name)).is_some_and(NodeView::is_unsealed)
+    };
+    let is_sealed_no_more =
+        reason == HaltReason::Sealed && observed.nodes.values().all(NodeView::is_unsealed);
+    is_sealed_no_more
+        || leadership::leader(observed).is_ok()
+            && observed
+                .workloads()
+                .all(|it| it.pods.len() == it.replicas as usize && it.pods.iter().all(serves))
 }
 
 /// Refuses a ConfigMap and a pod template from different versions of the chart.

@@ -102,6 +102,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             if !run_state.history.begun || halt.is_by_another() {
                 return Ok(());
             }
+            // This write wakes the operator, so it precedes the condition that the operator would reset.
+            self.record_halt(ownership, &run_state.supplement, &halt, observed)
+                .await;
             if self.run.kind().replaces_operator() {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
@@ -111,9 +114,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 if !run_state.changed && is_untouched && returns_to_operator(&halt) {
                     self.give_back(ownership, observed).await?;
                 }
-            } else {
-                self.record_halt(ownership, &run_state.supplement, &halt, observed)
-                    .await;
             }
             Ok(())
         };
@@ -203,7 +203,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         Ok(())
     }
 
-    /// Stores the halt with the run record, so that `baoctl status` can show it. A failure is
+    /// Stores the halt with the run record, for `status` and for unattended runs. A failure is
     /// ignored.
     async fn record_halt(
         &self,

@@ -227,6 +227,14 @@ fn a_halt_ends_once_a_person_has_resumed() {
 }
 
 #[test]
+fn a_halt_ends_once_the_cluster_has_recovered() {
+    let mut cluster = halted().0;
+    cluster.world.lock().kubernetes.faults().crashing.clear();
+    cluster.wait(Duration::from_secs(600));
+    assert_eq!(restarts(&mut cluster, TIMER), 2);
+}
+
+#[test]
 fn a_killed_run_continues() {
     let mut cluster = pipeline(
         3,
