@@ -15,7 +15,7 @@ use std::{cell::Cell, pin::pin, sync::Arc};
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::success::Tests;
+use self::success::Done;
 use super::{
     connect::{Destinations, Tls, for_upgrade, session::Session},
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
@@ -37,8 +37,8 @@ use crate::{
     ui::{Renderer, audience::Audience, background::Background, document::Document, prompt},
 };
 
-/// How many cures one command makes. More mean that its servers keep failing and recovering.
-const CURES: u32 = 3;
+/// How many runs can follow the first, for cures and for further commits.
+const FURTHER_RUNS: u32 = 3;
 
 /// Runs a request on a real cluster. No one reads the log of a standing command, so its last lines repeat
 /// why it has failed.
@@ -173,6 +173,7 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
         stop: invocation.stop,
         begun: invocation.begun,
         verifier: Cell::new(invocation.verifier),
+        has_second_commit: Cell::new(false),
     };
     let work = Box::pin(async move {
         let code = match Box::pin(upgrade.until_done(&mut show)).await {
@@ -191,7 +192,9 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
                 why.exit_code()
             }
         };
-        show.close(session, code)
+        // That code says that nothing was changed.
+        let is_halfway = code == ExitCode::PreflightFailed && upgrade.has_second_commit.get();
+        show.close(session, if is_halfway { ExitCode::Halted } else { code })
     });
     session.leaving_no_token(work).await
 }
@@ -206,6 +209,15 @@ struct Upgrade<'a, T, C> {
     stop: Stop,
     begun: Arc<Notify>,
     verifier: Cell<Option<Verifier>>,
+    has_second_commit: Cell<bool>,
+}
+
+/// What follows a run.
+#[derive(PartialEq, Eq)]
+enum Next {
+    Finish,
+    /// It was a cure, or another commit has arrived.
+    Choose,
 }
 
 /// Ends a command before its work is done.
@@ -239,9 +251,9 @@ impl Exit {
 }
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
-    /// The main loop. Only a cure is followed by more work.
+    /// The main loop.
     async fn until_done(&self, show: &mut Show) -> Result<(), Exit> {
-        for _ in 0..=CURES {
+        for _ in 0..=FURTHER_RUNS {
             let (reading, work) =
                 match select(Box::pin(self.prepare(show)), pin!(self.stop.asked())).await {
                     Either::Left((prepared, _)) => prepared?,
@@ -259,20 +271,17 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 }
                 Work::EndPause(pause) => {
                     show.result.message = Some(self.end_pause(&pause).await?);
-                    self.verify_change(Tests::All, show).await?;
+                    self.verify_after(Done::PauseEnded, show).await?;
                 }
                 Work::Relabel(relabeling) => {
                     let update = Box::pin(self.relabel(&reading.first.cluster, &relabeling));
                     show.result.message = Some(show.during(update).await?);
-                    self.verify_change(Tests::All, show).await?;
+                    self.verify_after(Done::Relabeled, show).await?;
                 }
                 Work::Run(run) => {
-                    let is_cure = !run.cures().is_empty();
-                    Box::pin(self.run_engine(run, reading.first, show)).await?;
-                    if is_cure {
+                    if Box::pin(self.perform_run(run, reading.first, show)).await? == Next::Choose {
                         continue;
                     }
-                    self.verify_change(Tests::OnlyApplied, show).await?;
                 }
             }
             if let Some(set) = set.filter(|_| !self.request.dry_run) {
@@ -286,7 +295,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             return Ok(());
         }
-        let error = Error::new(ExitCode::Halted, "the servers keep failing and recovering");
-        Err(error.hint("Run this command again").into())
+        let why = "the servers keep failing and recovering, or their template keeps changing";
+        Err(Error::new(ExitCode::Halted, why)
+            .hint("Run this command again")
+            .into())
     }
 }

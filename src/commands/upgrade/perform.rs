@@ -1,6 +1,6 @@
 //! Gives confirmed work to the engine, and adds its outcome to the result.
 
-use super::{Exit, Upgrade, after_stop};
+use super::{Exit, Next, Upgrade, after_stop, success::Done};
 use crate::{
     bao::Transport,
     commands::{
@@ -13,7 +13,11 @@ use crate::{
         diagnosis::restore_path::restorable,
         facts::leadership,
         operator::rendering,
-        run_choice::work::{Relabeling, Run, Scope},
+        run_choice::{
+            policy::Consent,
+            unattended::{self, Commit},
+            work::{Relabeling, Run, Scope},
+        },
     },
     engine::{
         self, End, Engine, Inspectors,
@@ -28,12 +32,37 @@ use crate::{
 };
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
-    pub(super) async fn run_engine(
+    pub(super) async fn perform_run(
         &self,
         run: Run,
         first: FirstObservation,
         show: &mut Show,
-    ) -> Result<(), Exit> {
+    ) -> Result<Next, Exit> {
+        let is_cure = !run.cures().is_empty();
+        let commit = Commit::of(
+            &first.observed,
+            &self.session.kubernetes.kube.server_details(),
+        );
+        let next = match Box::pin(self.run_engine(run, first, show)).await? {
+            _ if is_cure => return Ok(Next::Choose),
+            Next::Finish => self.verify_after(Done::Applied(commit), show).await?,
+            Next::Choose => Next::Choose,
+        };
+        if next == Next::Choose {
+            self.has_second_commit.set(true);
+            show.replaced = show.result.pods.iter().map(|it| it.pod.clone()).collect();
+            show.replaced.sort();
+            show.replaced.dedup();
+        }
+        Ok(next)
+    }
+
+    async fn run_engine(
+        &self,
+        run: Run,
+        first: FirstObservation,
+        show: &mut Show,
+    ) -> Result<Next, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
         let (kube, cures) = (session.kubernetes.kube.as_ref(), run.cures().to_vec());
         {
@@ -76,6 +105,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         );
         let (outcome, mut supplement) = show.during(Box::pin(work)).await;
         self.verifier.set(supplement.verifier.take());
+        let is_overtaken = self.policy.consent == Consent::Standing
+            && matches!(&outcome.end, End::Halted(halt)
+                if unattended::is_overtaken(halt, &outcome.run, &supplement.last));
         if let Some(cause) = supplement.cause {
             show.cause.get_or_init(|| cause);
         }
@@ -103,7 +135,12 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let mut stored = kube.supplement.borrow_mut();
         (stored.cures, stored.last_halt, stored.failed_mounts) = (Vec::new(), None, None);
         match supplement.exit_code {
-            ExitCode::Ok => Ok(()),
+            ExitCode::Ok => Ok(Next::Finish),
+            _ if is_overtaken => {
+                (show.result.halt, show.result.halted_at) = (None, None);
+                show.result.advise(Vec::new());
+                Ok(Next::Choose)
+            }
             code => Err(Exit::With(code)),
         }
     }

@@ -1,6 +1,6 @@
 //! The tests of `Success::Verified`: the servers run what is declared, and the next change could be applied.
 
-use super::{Exit, Upgrade};
+use super::{Exit, Next, Upgrade};
 use crate::{
     bao::Transport,
     commands::{
@@ -21,7 +21,7 @@ use crate::{
         run_choice::{
             Goal, choose_on_any_storage,
             policy::Success,
-            unattended,
+            unattended::{self, Commit},
             work::{Run, Work},
         },
     },
@@ -31,9 +31,17 @@ use crate::{
     ports::Clock,
 };
 
+/// The work that precedes the tests.
+pub(super) enum Done {
+    PauseEnded,
+    Relabeled,
+    /// A run has applied this commit.
+    Applied(Option<Commit>),
+}
+
 /// What is left to test.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Tests {
+enum Tests {
     All,
     /// A run has just passed the checks.
     OnlyApplied,
@@ -49,25 +57,35 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         })
     }
 
-    /// Tests the cluster after a change, if the policy requires that.
-    pub(super) async fn verify_change(&self, tests: Tests, show: &mut Show) -> Result<(), Exit> {
+    /// Tests the cluster after some work, if the policy requires that.
+    pub(super) async fn verify_after(&self, done: Done, show: &mut Show) -> Result<Next, Exit> {
         if self.policy.success == Success::Performed {
-            return Ok(());
+            return Ok(Next::Finish);
         }
+        let kubernetes = &self.session.kubernetes;
         let verified = async {
             let first = Box::pin(FirstObservation::take(self.session, &self.nonce)).await?;
-            let read = pending::read_with_retries(
-                &self.session.kubernetes,
-                &first.observed,
-                Comparing::ToApply,
-            );
+            let read = pending::read_with_retries(kubernetes, &first.observed, Comparing::ToApply);
             let pending = Box::pin(read).await?;
-            Box::pin(self.verify(&Reading::new(first, pending), tests)).await
+            let tests = match &done {
+                Done::Applied(it)
+                    if *it != Commit::of(&first.observed, &kubernetes.kube.server_details()) =>
+                {
+                    return Ok(Next::Choose);
+                }
+                Done::Applied(_) => Tests::OnlyApplied,
+                Done::PauseEnded | Done::Relabeled => Tests::All,
+            };
+            Box::pin(self.verify(&Reading::new(first, pending), tests)).await?;
+            Ok(Next::Finish)
         };
-        Box::pin(verified).await.map_err(|error| {
-            show.refuse(&error);
+        Box::pin(verified).await.map_err(|error: Error| {
+            let code = show.refuse(&error);
             // The other codes say that nothing was changed.
-            Exit::With(ExitCode::Halted)
+            Exit::With(match done {
+                Done::PauseEnded if show.result.run.is_none() => code,
+                _ => ExitCode::Halted,
+            })
         })
     }
 

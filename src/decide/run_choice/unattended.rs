@@ -26,11 +26,12 @@ use crate::{
         command::Command,
         fact::Fact,
         finding::Finding,
-        halt::HaltReason,
+        halt::{Halt, HaltReason},
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
         pending_change::{Doubt, Pending},
+        record::RunRecord,
         record_supplement::LastHalt,
         sanitize::sanitized,
         server_config::Server,
@@ -278,6 +279,34 @@ pub(super) fn only_waits(run: &Run, observed: &Observation) -> bool {
             .voters
             .known()
             .is_some_and(|it| it.outdated().next().is_none())
+}
+
+/// What Git declares for the servers of a chart cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Commit {
+    revision: String,
+    config_written_at: Option<Timestamp>,
+}
+
+impl Commit {
+    pub(crate) fn of(observed: &Observation, servers: &[ServerDetails]) -> Option<Self> {
+        let set = observed.user_managed().and(observed.voters.known())?;
+        Some(Self {
+            revision: set.update_revision.clone(),
+            config_written_at: config_written_at(servers),
+        })
+    }
+}
+
+/// Whether a second commit has halted the run, so that the next one can apply both.
+pub(crate) fn is_overtaken(halt: &Halt, run: &RunRecord, observed: &Observation) -> bool {
+    let (cluster, set) = (observed.user_managed(), observed.voters.known());
+    halt.reason == HaltReason::TargetChanged
+        && cluster.zip(set).is_some_and(|(cluster, set)| {
+            cluster.uid == run.target.cluster_uid
+                && set.replicas == run.target.replicas
+                && run.target.revision.as_ref() != Some(&set.update_revision)
+        })
 }
 
 /// Why the servers are not known to run what is declared.

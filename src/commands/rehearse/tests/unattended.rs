@@ -122,7 +122,7 @@ fn a_configuration_that_the_role_cannot_compare_fails() {
 }
 
 #[test]
-fn a_commit_during_the_run_is_no_success() {
+fn a_configuration_that_arrives_during_the_run_is_applied_too() {
     let mut cluster = pipeline(1, "");
     append(&cluster, DEBUG);
     let (old, mut map) = (
@@ -151,8 +151,44 @@ fn a_commit_during_the_run_is_no_success() {
                 .edit(&key, json!({ "data": map }), "helm", now)
     }));
     let line = format!("{TIMER} --allow-downtime");
-    assert_eq!(cluster.paste(&line), HALTED, "{}", cluster.report());
-    assert_eq!(restarts(&mut cluster, &line), 1);
+    assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+    assert_eq!(restarts(&mut cluster, &line), 0);
+}
+
+/// Runs the timer for one commit, and commits this tag once a pod is gone.
+fn with_second_commit(replicas: u32, tag: &str) -> (Cluster, Ended<ExitCode>) {
+    let mut cluster = pipeline(replicas, "");
+    let image = commit_tag(&cluster, "2.6.3").replace("2.6.3", tag);
+    let mut template = object(&cluster, Kind::StatefulSet, "prod")["spec"]["template"].take();
+    template["spec"]["containers"][0]["image"] = json!(image);
+    let old = cluster.uids();
+    cluster.meanwhile = Some(Box::new(move |world| {
+        let (key, now) = (Key::new(Kind::StatefulSet, "vault", "prod"), world.now());
+        let patch = json!({ "spec": { "template": template } });
+        let has_new_pod = world
+            .kubernetes
+            .pods()
+            .iter()
+            .any(|it| !old.contains(&it.uid));
+        has_new_pod && world.kubernetes.edit(&key, patch, "helm", now)
+    }));
+    let ended = cluster.paste(&format!("{TIMER} --allow-downtime"));
+    (cluster, ended)
+}
+
+#[test]
+fn a_template_that_arrives_during_the_run_is_applied_unless_it_is_refused() {
+    for replicas in [1, 3] {
+        let (mut cluster, ended) = with_second_commit(replicas, "2.6.4");
+        assert_eq!(ended, DONE, "{}", cluster.report());
+        let result = cluster.result();
+        assert_eq!((result.halt, result.next), (None, Vec::new()));
+        assert_eq!(result.to.expect("a version").to_string(), "2.6.4");
+        assert_eq!(restarts(&mut cluster, TIMER), 0);
+    }
+    let (cluster, ended) = with_second_commit(3, "2.7.2");
+    assert_eq!(ended, HALTED, "{}", cluster.report());
+    assert!(cluster.report().contains("version.one-way-pair"));
 }
 
 #[test]
