@@ -137,9 +137,16 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             trial: TrialUse::Never,
             ..self.request.options(&self.policy, self.session)
         };
-        let evaluation = Box::pin(check(self.session, options, reading, &mut run))
-            .await
-            .evaluation;
+        let checked = Box::pin(check(self.session, options, reading, &mut run)).await;
+        let mut evaluation = checked.evaluation;
+        if evaluation.survey.login_deferred && !self.request.dry_run {
+            self.session.kubernetes.kube.allow_account_creation();
+            let again = checked
+                .checks
+                .evaluate_after_login(&run.record, &mut evaluation.survey);
+            evaluation.findings = Box::pin(again).await;
+            self.session.kubernetes.kube.remove_unmarked_account().await;
+        }
         let servers = evaluation
             .survey
             .servers
