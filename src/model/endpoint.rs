@@ -10,11 +10,19 @@ use super::{
 pub(crate) const DEFAULT_PORT: u16 = 8200;
 
 /// How baoctl reaches a pod.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Route {
     /// A port-forward, which connects to the pod's loopback interface.
+    #[default]
     PortForward,
     Direct,
+}
+
+/// How this command connects to the servers.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Caller {
+    pub(crate) route: Route,
+    pub(crate) has_certificate: bool,
 }
 
 impl Route {
@@ -93,6 +101,7 @@ mod tests {
             port,
             is_plain,
             certificate_file: None,
+            demands: Vec::new(),
         };
         let listeners: Vec<ApiListener> = listeners.iter().map(listener).collect();
         route

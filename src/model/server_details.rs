@@ -154,6 +154,17 @@ pub(crate) struct ApiListener {
     pub(crate) port: u16,
     pub(crate) is_plain: bool,
     pub(crate) certificate_file: Option<String>,
+    pub(crate) demands: Vec<Demand>,
+}
+
+/// What a listener requires of its clients.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Demand {
+    Certificate,
+    /// `proxy_protocol_behavior = "deny_unauthorized"`
+    ProxyAddress,
+    /// `x_forwarded_for_authorized_addrs`, which by default rejects a request without that header.
+    ForwardedFor,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -43,6 +43,7 @@ use crate::{
     k8s::{self, ClusterIdentity, Direct, Kube, OperatorAccount, PortForward},
     model::{
         cluster::Cluster,
+        endpoint::Caller,
         endpoint::{DEFAULT_PORT, Endpoints, Route},
         exit_code::ExitCode,
         intent::StepDownVia,
@@ -264,6 +265,13 @@ impl KubeSession<SystemClock> {
                     Some(error),
                 ),
             };
+        let has_certificate = matches!(
+            security,
+            Security::Tls {
+                identity: Some(_),
+                ..
+            }
+        );
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let identity = Rc::clone(&self.kube.identity);
         let servers = OwnServers { streams, identity };
@@ -294,6 +302,10 @@ impl KubeSession<SystemClock> {
         let clients = transport.clients.clone();
         let mut session = self.with_nodes(cluster, transport, credential.source, way);
         session.clients = clients;
+        session.caller = Caller {
+            route,
+            has_certificate,
+        };
         session.access.has_spare_token =
             matches!(credential.spare, Some(TokenSource::Given { .. }));
         session.token_conditions = token_conditions;

@@ -19,9 +19,9 @@ use crate::{
     input,
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
-        cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
-        next_step::NextStep, platform::ApiGroup, pod_client::PodClients, rights::ClusterKind,
-        trial::PassedTrial,
+        cluster::Cluster, command::Command, endpoint::Caller, exit_code::ExitCode,
+        intent::StepDownVia, names::Pool, next_step::NextStep, platform::ApiGroup,
+        pod_client::PodClients, rights::ClusterKind, trial::PassedTrial,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
@@ -112,6 +112,7 @@ pub(crate) struct Session<T, C> {
     /// The flags that the user must add before baoctl can reach the servers or send them a token.
     pub(crate) missing_flags: Vec<&'static str>,
     pub(crate) clients: PodClients,
+    pub(crate) caller: Caller,
     /// The sessions of a guided upgrade share this.
     pub(crate) last_trial: Rc<RefCell<Option<PassedTrial>>>,
 }
@@ -309,6 +310,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             no_trust: None,
             missing_flags: Vec::new(),
             clients: PodClients::default(),
+            caller: Caller::default(),
             last_trial: Rc::default(),
         }
     }

@@ -329,6 +329,7 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             versions: self.options.versions.clone(),
             one_way_limit: self.options.one_way_limit,
             success: self.options.success,
+            caller: session.caller,
             subject: self.options.subject.clone(),
             restart: Restart::of(
                 &preflight,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement};
+use super::{Preflight, Supplement, lock_out};
 use crate::{
     decide::{
         facts::{downtime, pending},
@@ -183,6 +183,9 @@ pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) ->
         if let Some(error) = syntax_error(preflight, supplement) {
             return Finding::fail(ID, format!("a recreated pod would not start: {error}"))
                 .remedy("Correct or revert the configuration before any pod restarts");
+        }
+        if let Some(finding) = lock_out::check(supplement) {
+            return finding;
         }
         let changes = changes(servers.iter().copied());
         let mut changes: Vec<String> = changes.iter().map(ToString::to_string).collect();

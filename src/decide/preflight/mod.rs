@@ -13,6 +13,7 @@ mod cluster;
 pub(super) mod config;
 mod cure;
 mod disruption_budget;
+mod lock_out;
 pub(crate) mod missing_flags;
 mod no_token;
 mod node_id;
@@ -69,6 +70,7 @@ use crate::model::{
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
     dead_servers::Cleanup,
+    endpoint::Caller,
     evidence::Evidence,
     fact::Fact,
     finding::{self, Finding, Verdict},
@@ -146,6 +148,7 @@ pub(crate) struct Supplement {
     pub(crate) versions: VersionData,
     pub(crate) one_way_limit: Option<OneWayLimit>,
     pub(crate) success: Success,
+    pub(crate) caller: Caller,
     pub(crate) subject: Subject,
     pub(crate) restart: Restart,
     /// The pods of a cure. Empty for any other run.

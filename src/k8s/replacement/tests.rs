@@ -228,6 +228,7 @@ fn a_probe_needs_a_listener_with_its_port_and_scheme() {
         ports: [8200, 8443].into(),
         mutual_tls_ports: [8443].into(),
         listeners: vec![ApiListener {
+            demands: Vec::new(),
             interface: Interface::All,
             port: 8200,
             is_plain: true,

@@ -16,7 +16,7 @@ use crate::{
     k8s::client::errors::clean,
     model::{
         audit_device::AuditDevice,
-        server_details::{ApiListener, ConfigDetails, Digest, Interface, SealSetting},
+        server_details::{ApiListener, ConfigDetails, Demand, Digest, Interface, SealSetting},
     },
 };
 
@@ -338,7 +338,32 @@ fn api_listener(body: &Body) -> Option<ApiListener> {
         port: port.parse().ok()?,
         is_plain: is_true(body, "tls_disable"),
         certificate_file: text_of(body, "tls_cert_file"),
+        demands: demands(body),
     })
+}
+
+fn demands(body: &Body) -> Vec<Demand> {
+    const NOT_PRESENT: &str = "x_forwarded_for_reject_not_present";
+    let admits_all = body
+        .get("proxy_protocol_authorized_addrs")
+        .is_some_and(|it| it.to_string().contains("/0"));
+    let all = [
+        (
+            Demand::Certificate,
+            is_true(body, "tls_require_and_verify_client_cert") && !is_true(body, "tls_disable"),
+        ),
+        (
+            Demand::ProxyAddress,
+            text_of(body, "proxy_protocol_behavior").is_some_and(|it| it == "deny_unauthorized")
+                && !admits_all,
+        ),
+        (
+            Demand::ForwardedFor,
+            body.contains_key("x_forwarded_for_authorized_addrs")
+                && (!body.contains_key(NOT_PRESENT) || is_true(body, NOT_PRESENT)),
+        ),
+    ];
+    all.into_iter().filter(|it| it.1).map(|it| it.0).collect()
 }
 
 #[cfg(test)]

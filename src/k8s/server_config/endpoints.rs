@@ -237,6 +237,7 @@ mod tests {
     #[test]
     fn an_unusual_listener_is_not_chosen_from_an_incomplete_list() {
         let front = ApiListener {
+            demands: Vec::new(),
             interface: Interface::All,
             port: 8210,
             is_plain: false,

@@ -192,6 +192,29 @@ fn a_template_that_arrives_during_the_run_is_applied_unless_it_is_refused() {
 }
 
 #[test]
+fn a_listener_that_would_lock_baoctl_out_is_refused() {
+    const PROXY: &str = "proxy_protocol_behavior = \"deny_unauthorized\"";
+    const FORWARDED: &str = "x_forwarded_for_authorized_addrs = \"10.0.0.0/8\"";
+    let tolerant = format!("{FORWARDED}\nx_forwarded_for_reject_not_present = false");
+    for (setting, is_refused) in [(PROXY, true), (FORWARDED, true), (&*tolerant, false)] {
+        let mut cluster = pipeline(3, "");
+        let mut map = object(&cluster, Kind::ConfigMap, "prod-config")["data"].take();
+        for text in map.as_object_mut().expect("files").values_mut() {
+            let listener = "listener \"tcp\" {";
+            let old = text.as_str().expect("text");
+            *text = json!(old.replace(listener, &format!("{listener}\n{setting}\n")));
+        }
+        cluster.edit(Kind::ConfigMap, "prod-config", json!({ "data": map }));
+        if is_refused {
+            let error = fails(&mut cluster, TIMER, REFUSED);
+            assert!(error.message.contains("could not reach"), "{error:?}");
+        } else {
+            assert_eq!(restarts(&mut cluster, TIMER), 3);
+        }
+    }
+}
+
+#[test]
 fn a_pod_that_only_starts_gets_no_run() {
     let (mut cluster, directory) = (pipeline(3, ""), Scratch::new());
     let now = cluster.world.lock().now();

@@ -1,0 +1,59 @@
+//! Whether this command could still reach the servers once they have their new listeners.
+
+use super::Supplement;
+use crate::{
+    decide::run_choice::policy::Success,
+    model::{
+        check_id::CONFIG_CHANGES as ID,
+        endpoint::Caller,
+        finding::Finding,
+        server_details::{Demand, ServerDetails},
+    },
+};
+
+/// A person can repeat the command with other flags, but a pipeline could not even apply the revert.
+pub(super) fn check(supplement: &Supplement) -> Option<Finding> {
+    let mut servers = supplement.servers.iter();
+    let (why, remedy) = servers
+        .find_map(|it| obstacle(it, supplement.caller))
+        .filter(|_| supplement.success == Success::Verified)?;
+    let message = format!("baoctl could not reach the new pods, because {why}");
+    Some(Finding::fail(ID, message).remedy(format!("Revert that setting, or {remedy}")))
+}
+
+fn obstacle(server: &ServerDetails, caller: Caller) -> Option<(&'static str, &'static str)> {
+    if server.next.is_partial {
+        return None;
+    }
+    let present = caller
+        .route
+        .choose(&server.running.as_ref()?.listeners, None)?;
+    let Some(next) = caller
+        .route
+        .choose(&server.next.listeners, Some(present.port))
+    else {
+        return Some((
+            "none of their listeners has an address that it connects to",
+            "select another route with --connect",
+        ));
+    };
+    let mut added = next
+        .demands
+        .iter()
+        .filter(|it| !present.demands.contains(it));
+    added.find_map(|it| match it {
+        Demand::Certificate if caller.has_certificate => None,
+        Demand::Certificate => Some((
+            "their listener requires a client certificate",
+            "pass --client-cert and --client-key",
+        )),
+        Demand::ProxyAddress => Some((
+            "their listener accepts only proxy_protocol_authorized_addrs",
+            "pass --ignore-check config.changes if those include baoctl's address",
+        )),
+        Demand::ForwardedFor => Some((
+            "their listener rejects a request without X-Forwarded-For",
+            "set x_forwarded_for_reject_not_present to false",
+        )),
+    })
+}
