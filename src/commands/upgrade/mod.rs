@@ -4,6 +4,7 @@ mod after_stop;
 mod confirm;
 mod last_checks;
 mod last_lines;
+mod namespaces;
 mod perform;
 mod plan;
 mod prepare;

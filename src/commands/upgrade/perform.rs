@@ -9,7 +9,6 @@ use crate::{
         preflight::first_observation::FirstObservation,
     },
     decide::{
-        assessment::sealed_namespaces,
         diagnosis::restore_path::restorable,
         facts::leadership,
         operator::rendering,
@@ -20,15 +19,16 @@ use crate::{
         },
     },
     engine::{
-        self, End, Engine, Inspectors,
+        End, Engine, Inspectors,
         unrecorded::{self, Failure},
     },
     error::Error,
     model::{
-        cluster::Cluster, exit_code::ExitCode, names::PodName, observation::Observation,
-        pause::PauseRequest, record::RunRecord, server_details::config_written_at,
+        backends::NamespaceSeal, cluster::Cluster, exit_code::ExitCode, names::PodName,
+        observation::Observation, pause::PauseRequest, record::RunRecord,
+        server_details::config_written_at,
     },
-    ports::{Clock, Freshness, WriteMode, within},
+    ports::{Clock, WriteMode, within},
 };
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
@@ -43,7 +43,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             &first.observed,
             &self.session.kubernetes.kube.server_details(),
         );
-        let next = match Box::pin(self.run_engine(run, first, show)).await? {
+        let namespaces = Box::pin(self.namespaces_to_await(&run, &first.observed)).await;
+        let next = match Box::pin(self.run_engine(run, first, &namespaces, show)).await? {
             _ if is_cure => return Ok(Next::Choose),
             Next::Finish => self.verify_after(Done::Applied(commit), show).await?,
             Next::Choose => Next::Choose,
@@ -61,6 +62,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         &self,
         run: Run,
         first: FirstObservation,
+        namespaces: &[NamespaceSeal],
         show: &mut Show,
     ) -> Result<Next, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
@@ -112,8 +114,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             show.cause.get_or_init(|| cause);
         }
         report_cure(&cures, (&first.observed, &supplement.last), show);
+        let mut sealed = None;
         if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
-            Box::pin(self.warn_about_namespaces(show)).await;
+            sealed = Box::pin(self.await_namespaces(namespaces, show))
+                .await
+                .err();
         }
         // The flag must not end a later pause. The report adds it again for one that is in effect.
         if supplement.last.cluster.known().is_some() {
@@ -135,24 +140,13 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let mut stored = kube.supplement.borrow_mut();
         (stored.cures, stored.last_halt, stored.failed_mounts) = (Vec::new(), None, None);
         match supplement.exit_code {
-            ExitCode::Ok => Ok(Next::Finish),
+            ExitCode::Ok => sealed.map_or(Ok(Next::Finish), |it| Err(it.into())),
             _ if is_overtaken => {
                 (show.result.halt, show.result.halted_at) = (None, None);
                 show.result.advise(Vec::new());
                 Ok(Next::Choose)
             }
             code => Err(Exit::With(code)),
-        }
-    }
-
-    async fn warn_about_namespaces(&self, show: &mut Show) {
-        let observed = Box::pin(engine::observe(self.session.ports(), Freshness::Watched)).await;
-        let namespaces = Box::pin(self.session.examiner().namespace_seals(&observed)).await;
-        let sealed = sealed_namespaces(&namespaces.found).map(|it| it.message);
-        for warning in namespaces.unchecked().into_iter().chain(sealed) {
-            if !show.result.warnings.contains(&warning) {
-                show.result.warnings.push(warning);
-            }
         }
     }
 

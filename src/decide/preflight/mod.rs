@@ -59,7 +59,8 @@ use std::time::Duration;
 
 use self::{problems::Problems, scaling::Scaling};
 use super::{
-    assessment::assess, run_choice::policy::Success, safety::irreversible, steps::chart_partition,
+    assessment::assess, facts::downtime, run_choice::policy::Success, safety::irreversible,
+    steps::chart_partition,
 };
 use crate::model::{
     assessment::Assessment,
@@ -167,6 +168,14 @@ pub(crate) struct Supplement {
     pub(crate) pending_spec: PendingSpec,
 }
 
+impl Supplement {
+    /// Whether the run stops a server that is not spare, and no one reads a warning. The server of a cure is
+    /// already down.
+    pub(crate) fn must_be_certain(&self, run: &RunRecord) -> bool {
+        self.success == Success::Verified && downtime::is_unavoidable(run) && self.cures.is_empty()
+    }
+}
+
 /// Evaluates every check.
 pub(crate) fn check_with(
     preflight: &Preflight<'_>,
@@ -223,7 +232,11 @@ fn check_assessed(
         supplement.seal_log.as_ref(),
         trial.is_ok(),
     ));
-    findings.push(seal::namespaces(preflight, &evidence.namespaces));
+    findings.push(seal::namespaces(
+        preflight,
+        supplement,
+        &evidence.namespaces,
+    ));
     findings.push(reviewer_token::check(supplement.reviewer_tokens.as_ref()));
     raft::check(preflight, &problems, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight, supplement));

@@ -133,16 +133,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
                  ready",
             )]
         } else {
-            // In a job that no person watches, that flag would leave a server sealed.
-            vec![
-                NextStep::run(
-                    "With the unseal key holders present, run this on a terminal",
-                    Command::guided_upgrade(&preflight.intent.cluster),
-                ),
-                NextStep::note(
-                    "Only if an unsealer enters the keys for you, pass --wait-for-unseal instead",
-                ),
-            ]
+            without_key_holders(preflight)
         })
         .needs("--wait-for-unseal"),
         None => Finding::unknown(
@@ -150,6 +141,19 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             "neither the configuration nor a server reports the seal type",
         ),
     }
+}
+
+/// In a job that no person watches, `--wait-for-unseal` would leave a server sealed.
+pub(super) fn without_key_holders(preflight: &Preflight<'_>) -> Vec<NextStep> {
+    vec![
+        NextStep::run(
+            "With the unseal key holders present, run this on a terminal",
+            Command::guided_upgrade(&preflight.intent.cluster),
+        ),
+        NextStep::note(
+            "Only if an unsealer enters the keys for you, pass --wait-for-unseal instead",
+        ),
+    ]
 }
 
 /// With manual unsealing, the liveness probe must not restart a new pod while it is sealed.

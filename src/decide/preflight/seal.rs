@@ -3,6 +3,7 @@
 use super::{
     Preflight, Supplement,
     config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
+    nodes::without_key_holders,
     plugin_stanzas, seal_key,
 };
 use crate::{
@@ -213,12 +214,25 @@ fn key_change(
 
 /// Warns if namespaces with their own seal need their key holders. A server holds a namespace's key
 /// only in memory, and gets it from the leader after a restart (`docs/facts/openbao.md` O33).
-pub(super) fn namespaces(preflight: &Preflight<'_>, seals: &NamespaceSeals) -> Finding {
+pub(super) fn namespaces(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    seals: &NamespaceSeals,
+) -> Finding {
     const ID: &str = check_id::BAO_NAMESPACE_SEALS;
     let namespaces = &seals.found;
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));
-    if let Some(unchecked) = seals.unchecked() {
+    let is_unwatched = supplement.must_be_certain(preflight.run)
+        && !preflight.intent.waives(&Waiver::WaitForUnseal);
+    if is_unwatched && namespaces.iter().any(|it| !it.is_sealed) {
+        Finding::fail(ID, format!("{own}; the restart would seal them"))
+            .steps(without_key_holders(preflight))
+            .needs("--wait-for-unseal")
+    } else if let Some(unchecked) = seals.unchecked().filter(|_| is_unwatched) {
+        Finding::unknown(ID, unchecked)
+            .remedy(format!("If no namespace has one, pass --ignore-check {ID}"))
+    } else if let Some(unchecked) = seals.unchecked() {
         let known = (!paths.is_empty()).then(|| format!("; {own}"));
         Finding::warn(ID, unchecked + &known.unwrap_or_default())
     } else if paths.is_empty() {
