@@ -12,8 +12,8 @@ use crate::{
     },
     error::Error,
     model::{
-        command::Command, exit_code::ExitCode, names::ClusterRef, next_step::NextStep,
-        sanitize::sanitized,
+        command::Command, exit_code::ExitCode, halt::HaltReason, names::ClusterRef,
+        next_step::NextStep, sanitize::sanitized,
     },
     ui::{document::Document, outcome},
 };
@@ -111,7 +111,16 @@ fn next_step(request: &Request, document: &Document) -> NextStep {
     };
     let needs_keys = matches!(document, Document::UpgradeResult(result)
         if result.findings.iter().any(|it| it.verdict.stops() && it.missing_flags == ["--wait-for-unseal"]));
-    if needs_keys {
+    // A leader whose seal has lost its credential saves no snapshot, and only the restart replaces that.
+    let mut advice = document.halt().into_iter().flat_map(|it| &it.next_steps);
+    let waives_snapshot = |it: &Command| it.has_flag("--allow-no-snapshot");
+    if let Some(step) = advice.find(|it| it.command.as_ref().is_some_and(waives_snapshot))
+        && document
+            .halt()
+            .is_some_and(|it| it.reason == HaltReason::SnapshotFailed)
+    {
+        step.clone()
+    } else if needs_keys {
         NextStep::run(
             "On your own machine, with the unseal key holders present",
             Command::guided_upgrade(&cluster),

@@ -454,6 +454,15 @@ impl Halted<'_> {
                     self.resume().words("--token-file FILE"),
                 ),
             ],
+            HaltReason::SnapshotFailed => {
+                let mut steps = vec![self.to_resume(AFTER_THE_FIX)];
+                if observed.recorded_run().is_some() && !irreversible::is_ahead(run, observed) {
+                    let resume = Command::baoctl("resume", cluster).words(run.verify_flag());
+                    let waived = resume.arg("--allow-no-snapshot");
+                    steps.push(NextStep::run("To continue without a snapshot", waived));
+                }
+                steps
+            }
             HaltReason::Unpaused => {
                 vec![self.to_resume("Make sure that nothing unpauses the operator again, then run")]
             }
@@ -471,7 +480,6 @@ impl Halted<'_> {
             | HaltReason::PodNotReady
             | HaltReason::NotCaughtUp
             | HaltReason::NotReplaced
-            | HaltReason::SnapshotFailed
             | HaltReason::Denied
             | HaltReason::Unobservable
             | HaltReason::WaitedTooLong => vec![self.to_resume(AFTER_THE_FIX)],
