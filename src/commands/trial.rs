@@ -14,7 +14,7 @@ use crate::{
     decide::{
         facts::{cluster_ids, storage_type},
         safety::replacement::{self, Situation},
-        trial::{coverage, report, waiver},
+        trial::{coverage, report, verdict, waiver},
     },
     engine::trial::Trial,
     error::Error,
@@ -24,8 +24,7 @@ use crate::{
         check_id,
         cluster::Cluster,
         finding::{Finding, Verdict},
-        names::PodName,
-        names::Pool,
+        names::{PodName, Pool},
         observation::Observation,
         plan::PlanStep,
         seal_service::SealTest,
@@ -185,7 +184,10 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             clock,
             assignment: &self.assignment,
         };
-        let outcome = Box::pin(trial.run()).await;
+        let mut outcome = Box::pin(trial.run()).await;
+        if pod.has_less_memory() {
+            outcome = verdict::with_less_memory(outcome);
+        }
         Box::pin(kube.end_trial()).await;
         self.unless_outdated(outcome).await
     }

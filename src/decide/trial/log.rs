@@ -66,14 +66,13 @@ pub(crate) fn failure(stage: Stage, log: &[String]) -> Option<Symptom> {
     })
 }
 
+pub(super) const KILLED_FOR_MEMORY: &str = "it is killed, as when it exceeds its memory limit";
+
 /// The failure of a server that has exited, whether or not its cause is known.
 pub(crate) fn exit(stage: Stage, code: i32, log: &[String]) -> Symptom {
     const KILLED: i32 = 137;
     let (what, evidence) = match code {
-        KILLED => (
-            "it is killed, as when it exceeds its memory limit".to_owned(),
-            Vec::new(),
-        ),
+        KILLED => (KILLED_FOR_MEMORY.to_owned(), Vec::new()),
         _ => (format!("it exits with code {code}"), last_messages(log)),
     };
     failure(stage, log).unwrap_or(Symptom {

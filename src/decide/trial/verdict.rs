@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
-use super::lack::{self, Lack, SILENT};
+use super::{
+    lack::{self, Lack, SILENT},
+    log::KILLED_FOR_MEMORY,
+};
 use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
@@ -22,6 +25,20 @@ use crate::{
 const RETRIED: Duration = Duration::from_secs(15);
 /// How long an image pull and the init containers may take.
 const POD_START: Duration = Duration::from_secs(300);
+
+const OUT_OF_MEMORY: &str = "it exceeds its memory limit";
+
+/// Judges a trial to which a quota has left less memory than a server gets.
+pub(crate) fn with_less_memory(outcome: Outcome) -> Outcome {
+    match outcome {
+        Outcome::Failed(it)
+            if it.what.starts_with(OUT_OF_MEMORY) || it.what.starts_with(KILLED_FOR_MEMORY) =>
+        {
+            Outcome::NotRun("a quota on limits.memory leaves too little for its pod".to_owned())
+        }
+        other => other,
+    }
+}
 
 /// The directory whose files only a server's pod has, if this error is about one of those files.
 pub(crate) fn missing_directory<'a>(error: &str, design: &'a Design) -> Option<&'a str> {
@@ -235,7 +252,7 @@ pub(crate) fn of_pod(
             let reason = reason.as_deref().unwrap_or("Error");
             let why = format!("its container ended with code {exit_code} ({reason})");
             return Some(match reason {
-                "OOMKilled" => failed("it exceeds its memory limit", why),
+                "OOMKilled" => failed(OUT_OF_MEMORY, why),
                 "StartError" | "ContainerCannotRun" if design.uses_shell => {
                     failed("its container cannot start", why)
                 }

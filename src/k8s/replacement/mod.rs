@@ -7,7 +7,7 @@ pub(super) mod manifest;
 mod node_rules;
 mod pending;
 mod probes;
-mod quota;
+pub(super) mod quota;
 mod scheduling;
 
 #[cfg(test)]

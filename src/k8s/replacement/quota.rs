@@ -64,8 +64,24 @@ fn describe(quota: &str, resource: &str, used: &str, hard: &str) -> String {
     format!("quota {quota} has no room for it ({resource}: {used} of {hard} in use)")
 }
 
-/// Reads `exceeded quota: NAME, requested: cpu=2,pods=1, used: cpu=1,pods=3, limited: cpu=2,pods=3`.
 fn in_error(error: &str, freed: &Amounts) -> Option<String> {
+    let mut all = shortages(error)?.into_iter();
+    all.find(|it| is_short(it.resource, it.needed, it.left, freed))
+        .map(|it| describe(it.quota, it.resource, it.used, it.hard))
+}
+
+/// A resource for which a quota has refused a pod.
+pub(in crate::k8s) struct Shortage<'a> {
+    quota: &'a str,
+    pub(in crate::k8s) resource: &'a str,
+    needed: i64,
+    pub(in crate::k8s) left: i64,
+    used: &'a str,
+    hard: &'a str,
+}
+
+/// Reads `exceeded quota: NAME, requested: cpu=2,pods=1, used: cpu=1,pods=3, limited: cpu=2,pods=3`.
+pub(in crate::k8s) fn shortages(error: &str) -> Option<Vec<Shortage<'_>>> {
     let part = |label| error.split_once(label)?.1.split(", ").next();
     let amounts = |label| -> Option<BTreeMap<&str, &str>> {
         part(label)?
@@ -73,17 +89,22 @@ fn in_error(error: &str, freed: &Amounts) -> Option<String> {
             .map(|it| it.split_once('='))
             .collect()
     };
-    let (name, used, limited) = (
-        part("exceeded quota: ")?,
+    let (quota, used, limited) = (
+        part("exceeded quota: ").filter(|_| !error.ends_with('…'))?,
         amounts(" used: ")?,
         amounts(" limited: ")?,
     );
-    amounts(" requested: ")?
-        .into_iter()
-        .find_map(|(resource, needed)| {
-            let (used, hard) = (used.get(resource)?, limited.get(resource)?);
-            let left = thousandths(hard)?.saturating_sub(thousandths(used)?);
-            (!error.ends_with('…') && is_short(resource, thousandths(needed)?, left, freed))
-                .then(|| describe(name, resource, used, hard))
+    let requested = amounts(" requested: ")?.into_iter();
+    let all = requested.filter_map(|(resource, needed)| {
+        let (used, hard) = (*used.get(resource)?, *limited.get(resource)?);
+        Some(Shortage {
+            quota,
+            resource,
+            needed: thousandths(needed)?,
+            left: thousandths(hard)?.saturating_sub(thousandths(used)?),
+            used,
+            hard,
         })
+    });
+    Some(all.collect())
 }

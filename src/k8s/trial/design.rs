@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::{
     KubeTrial, Launcher, Variant,
+    labels::{self, Labels},
     manifest::{Placement, Requests, Selection},
     network,
     volumes::RealVolumes,
@@ -58,6 +59,7 @@ impl<C> KubeTrial<'_, C> {
             manifests,
             inputs,
             launcher,
+            ..
         } = &self.change;
         let mut used = BTreeSet::new();
         references(&manifests[0]["spec"], &mut used);
@@ -122,6 +124,7 @@ impl<C: Clock + 'static> Kube<C> {
             name: &trial::pod_name(&cluster.reference),
             cluster: &cluster.reference.name,
             image,
+            labels: &Box::pin(labels::for_trial(self, set)).await,
             like: name.as_str(),
             node: like.and_then(|it| it.node.as_deref()),
         };
@@ -168,7 +171,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let (pods, labels) = (
             (running.map(AsRef::as_ref), template),
-            selection.labels(placement.cluster),
+            selection.labels(placement.cluster, placement.labels),
         );
         let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
         Box::pin(vantage.test_destinations(self, &details, &mut design)).await;
@@ -180,6 +183,8 @@ impl<C: Clock + 'static> Kube<C> {
             control,
             runs_control: Cell::new(false),
             ran_beside_server: Cell::new(false),
+            has_had_pod: Cell::new(false),
+            has_less_memory: Cell::new(false),
             vantage,
             like: name,
             new_devices: candidate.new_devices.cloned(),
@@ -198,6 +203,8 @@ impl<C: Clock + 'static> Kube<C> {
         Variant {
             manifests: [Requests::None, Requests::OfTemplate]
                 .map(|it| selection.manifest(placement, it)),
+            own_labels: selection.labels(placement.cluster, &Labels::new()),
+            annotations: selection.annotations(),
             launcher: Launcher::of(selection.server, self.layout().config),
             inputs,
         }

@@ -4,6 +4,7 @@
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, Volume};
 use serde_json::{Map, Value, json};
 
+use super::labels::Labels;
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
@@ -262,13 +263,18 @@ impl<'a> Selection<'a> {
         }
     }
 
-    pub(super) fn labels(&self, cluster: &str) -> Value {
-        let mut labels = identity(
-            self.template
-                .metadata
-                .as_ref()
-                .and_then(|it| it.labels.as_ref()),
-        );
+    pub(super) fn annotations(&self) -> Labels {
+        let metadata = self.template.metadata.as_ref();
+        metadata
+            .and_then(|it| it.annotations.clone())
+            .unwrap_or_default()
+    }
+
+    /// `kept` are labels of the server.
+    pub(super) fn labels(&self, cluster: &str, kept: &Labels) -> Value {
+        let metadata = self.template.metadata.as_ref();
+        let mut labels = json!(kept).as_object().cloned().unwrap_or_default();
+        labels.extend(identity(metadata.and_then(|it| it.labels.as_ref())));
         labels.insert("app.kubernetes.io/managed-by".to_owned(), json!("baoctl"));
         labels.insert(LABEL.to_owned(), json!(cluster));
         labels.into()
@@ -337,7 +343,7 @@ impl<'a> Selection<'a> {
         json!({
             "apiVersion": "v1",
             "kind": "Pod",
-            "metadata": { "name": placement.name, "labels": self.labels(placement.cluster), "annotations": annotations },
+            "metadata": { "name": placement.name, "labels": self.labels(placement.cluster, placement.labels), "annotations": annotations },
             "spec": spec,
         })
     }
@@ -375,7 +381,7 @@ impl<'a> Selection<'a> {
     }
 }
 
-fn identity(entries: Option<&std::collections::BTreeMap<String, String>>) -> Map<String, Value> {
+fn identity(entries: Option<&Labels>) -> Map<String, Value> {
     let entries = entries.into_iter().flatten();
     let kept = entries.filter(|(key, _)| IDENTITY.iter().any(|it| key.starts_with(it)));
     kept.map(|(key, value)| (key.clone(), json!(value)))
@@ -387,6 +393,7 @@ pub(super) struct Placement<'a> {
     pub(super) name: &'a str,
     pub(super) cluster: &'a str,
     pub(super) image: &'a str,
+    pub(super) labels: &'a Labels,
     /// The server whose name the containers see, because a configuration can name a file after it.
     pub(super) like: &'a str,
     /// The preferred node. The server's next pod then finds its image there.
@@ -498,6 +505,7 @@ mod tests {
             name: "baoctl-prod-trial",
             cluster: "prod",
             image: "new",
+            labels: &Labels::new(),
             like: "prod-0",
             node: None,
         };

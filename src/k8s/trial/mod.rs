@@ -1,6 +1,8 @@
 //! Implements `TrialPod`: creates the pod of a trial, configures it and runs its server.
 
+mod admission;
 mod design;
+mod labels;
 mod launcher;
 mod manifest;
 mod network;
@@ -22,6 +24,7 @@ use tokio::sync::Mutex;
 
 pub(crate) use self::design::Candidate;
 use self::{
+    admission::Purpose,
     launcher::Launcher,
     manifest::{DIRECTORY, LABEL},
     shell::{Shell, word},
@@ -66,6 +69,9 @@ pub(crate) struct KubeTrial<'a, C> {
     runs_control: Cell<bool>,
     /// Whether the scheduler has put the pod with the change on the node of the running server.
     ran_beside_server: Cell<bool>,
+    has_had_pod: Cell<bool>,
+    /// Whether a quota has left the last pod less than the template's memory limit.
+    has_less_memory: Cell<bool>,
     vantage: network::Vantage,
     /// The ConfigMaps and Secrets as they were when the trial was designed.
     sources: BTreeMap<Source, Digest>,
@@ -81,6 +87,10 @@ pub(crate) struct KubeTrial<'a, C> {
 struct Variant {
     /// The pod without requests, and with those of the template.
     manifests: [Value; 2],
+    /// The pod's labels without those of the server.
+    own_labels: Value,
+    /// The template's annotations.
+    annotations: BTreeMap<String, String>,
     inputs: Vec<ConfigInput>,
     launcher: Launcher,
 }
@@ -150,6 +160,10 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
         Some(self.sources.iter().find(has_changed)?.0.to_string())
     }
 
+    pub(crate) fn has_less_memory(&self) -> bool {
+        self.has_less_memory.get()
+    }
+
     fn variant(&self) -> &Variant {
         match &self.control {
             Some((_, control)) if self.runs_control.get() => control,
@@ -170,10 +184,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             .await
     }
 
-    async fn create_from(
-        &self,
-        [without_requests, with_requests]: &[Value; 2],
-    ) -> Result<(), PortError> {
+    async fn create_from(&self, manifests: &[Value; 2], purpose: Purpose) -> Result<(), PortError> {
         let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
         self.session.take();
         if let Some(other) = kube.trial_pod().await? {
@@ -181,25 +192,9 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             return Err(PortError::Conflict { what });
         }
         let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
-        let create = async |body: &Value, mode| {
-            wire::create::<Pod>(&kube.own, &what, &path, body, mode).await
-        };
-        let (body, admitted) = match create(without_requests, WriteMode::DryRun).await {
-            Err(error) if !error.is_transient() => (
-                with_requests,
-                create(with_requests, WriteMode::DryRun).await?,
-            ),
-            result => (without_requests, result?),
-        };
-        if let Some(addition) = admitted
-            .spec
-            .and_then(|it| manifest::forbidden_addition(body, &it))
-        {
-            return Err(PortError::Invalid(format!(
-                "admission would add {addition}"
-            )));
-        }
-        let created = create(body, WriteMode::Real).await?;
+        let body = Box::pin(self.admitted(manifests, purpose)).await?;
+        let created = wire::create::<Pod>(&kube.own, &what, &path, &body, WriteMode::Real).await?;
+        self.has_had_pod.set(true);
         kube.trial_uid.replace(created.uid());
         Ok(())
     }
@@ -280,7 +275,8 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
     }
 
     async fn create(&self) -> Result<(), PortError> {
-        self.create_from(&self.variant().manifests).await
+        self.create_from(&self.variant().manifests, Purpose::Server)
+            .await
     }
 
     async fn observe(&self) -> Result<Option<workload::Pod>, PortError> {

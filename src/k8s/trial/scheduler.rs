@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
 
-use super::KubeTrial;
+use super::{KubeTrial, admission::Purpose};
 use crate::{
     k8s::{client::wire, workload::quotas::mounts},
     model::trial::{Displacement, is_only_occupied},
@@ -30,6 +30,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 .manifests
                 .clone()
                 .map(|it| unschedulable(it, &claims)),
+            Purpose::Server,
         )
         .await?;
         while let Some(pod) = self.observe().await?.filter(|it| it.node.is_none()) {

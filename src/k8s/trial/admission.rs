@@ -1,0 +1,202 @@
+//! Finds a form of the trial's pod that admission accepts. This sends only dry runs.
+
+use std::time::Duration;
+
+use k8s_openapi::api::core::v1::Pod;
+use serde_json::{Value, json};
+
+use super::{KubeTrial, manifest};
+use crate::{
+    k8s::{
+        client::{quantity::thousandths, wire},
+        replacement::quota::shortages,
+    },
+    ports::{Clock, PortError, WriteMode},
+};
+
+/// Each refusal names only one policy or quota.
+const ADJUSTMENTS: usize = 8;
+/// The least amounts, in thousandths, with which a server starts in time.
+const LEAST: [(&str, i64); 3] = [
+    ("cpu", 50),
+    ("memory", (64 << 20) * 1000),
+    ("ephemeral-storage", (64 << 20) * 1000),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// What works with less also works with the template's resources.
+    Server,
+    /// The requests are the question to the scheduler.
+    Scheduler,
+}
+
+impl<C: Clock + 'static> KubeTrial<'_, C> {
+    /// Why the pod could not be created now, if that is certain.
+    pub(crate) async fn refusal(&self) -> Option<PortError> {
+        let admitted = self.admitted(&self.change.manifests, Purpose::Server).await;
+        admitted.err().filter(|it| !it.is_transient())
+    }
+
+    pub(super) async fn admitted(
+        &self,
+        [without_requests, with_requests]: &[Value; 2],
+        purpose: Purpose,
+    ) -> Result<Value, PortError> {
+        let either = async |labels: &Value| {
+            let with = |pod: &Value| {
+                let mut pod = pod.clone();
+                pod["metadata"]["labels"] = labels.clone();
+                self.adjusted(pod, purpose)
+            };
+            match with(without_requests).await {
+                Err(error) if !error.is_transient() => with(with_requests).await,
+                result => result,
+            }
+        };
+        match Box::pin(either(&without_requests["metadata"]["labels"])).await {
+            // A label can also make a webhook add a sidecar.
+            Err(error) if !error.is_transient() => Box::pin(either(&self.change.own_labels))
+                .await
+                .or(Err(error)),
+            result => result,
+        }
+    }
+
+    async fn adjusted(&self, mut pod: Value, purpose: Purpose) -> Result<Value, PortError> {
+        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
+        let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
+        let (mut attempt, mut has_less_memory) = (0, false);
+        loop {
+            attempt += 1;
+            let sent = wire::create::<Pod>(&kube.own, &what, &path, &pod, WriteMode::DryRun).await;
+            let error = match sent.map(|it| {
+                it.spec
+                    .and_then(|it| manifest::forbidden_addition(&pod, &it))
+            }) {
+                Ok(None) => {
+                    self.has_less_memory.set(has_less_memory);
+                    return Ok(pod);
+                }
+                Ok(Some(addition)) => {
+                    return Err(PortError::Invalid(format!(
+                        "admission would add {addition}"
+                    )));
+                }
+                Err(error) if error.is_transient() || attempt > ADJUSTMENTS => return Err(error),
+                Err(error) => error,
+            };
+            let (text, before) = (error.to_string(), pod.clone());
+            let lacking = shortages(&text).unwrap_or_default();
+            // The quota can still count this trial's last pod.
+            if !lacking.is_empty() && self.has_had_pod.take() {
+                kube.clock.sleep(Duration::from_secs(2)).await;
+                continue;
+            }
+            for it in &lacking {
+                lower(&mut pod, it.resource, it.left, purpose);
+                has_less_memory |= it.resource == "limits.memory";
+            }
+            // Other annotations can give a pod the server's address, or a sidecar.
+            for (key, value) in self
+                .change
+                .annotations
+                .iter()
+                .filter(|it| text.contains(it.0))
+            {
+                let annotation = &mut pod["metadata"]["annotations"][key];
+                if annotation.is_null() {
+                    *annotation = json!(value);
+                }
+            }
+            if pod == before {
+                return Err(error);
+            }
+        }
+    }
+}
+
+/// Gives each container at most the `left` amount of a quota's resource, if a server can start with that.
+fn lower(pod: &mut Value, quota: &str, left: i64, purpose: Purpose) {
+    let (kind, resource) = quota.split_once('.').unwrap_or(("requests", quota));
+    let amount = |it: &Value| it.as_str().and_then(thousandths);
+    if !LEAST.iter().any(|it| it.0 == resource && it.1 <= left) {
+        return;
+    }
+    let quantity = json!(match resource {
+        "cpu" => format!("{left}m"),
+        _ => (left / 1000).to_string(),
+    });
+    for field in ["containers", "initContainers"] {
+        for container in pod["spec"][field].as_array_mut().into_iter().flatten() {
+            let resources = &mut container["resources"];
+            let requests_more = amount(&resources["requests"][resource]) > Some(left);
+            if requests_more && purpose == Purpose::Scheduler {
+                continue;
+            }
+            if requests_more {
+                resources["requests"][resource] = quantity.clone();
+            }
+            // A LimitRange supplies an amount that the template lacks.
+            if amount(&resources[kind][resource]).is_none_or(|it| it > left) {
+                resources[kind][resource] = quantity.clone();
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lowered(resources: Value, quota: &str, left: i64, purpose: Purpose) -> Value {
+        let mut pod = json!({ "spec": { "containers": [{ "resources": resources }] } });
+        lower(&mut pod, quota, left, purpose);
+        pod["spec"]["containers"][0]["resources"].take()
+    }
+
+    #[test]
+    fn a_pod_takes_what_the_quota_has_left_unless_that_is_too_little_or_is_the_question() {
+        let cpu = |requests, limits| json!({ "requests": { "cpu": requests }, "limits": { "cpu": limits } });
+        for (given, quota, left, purpose, expected) in [
+            (
+                cpu("0", "1"),
+                "limits.cpu",
+                500,
+                Purpose::Server,
+                cpu("0", "500m"),
+            ),
+            (
+                cpu("1", "1"),
+                "limits.cpu",
+                500,
+                Purpose::Server,
+                cpu("500m", "500m"),
+            ),
+            (cpu("1", "1"), "cpu", 500, Purpose::Server, cpu("500m", "1")),
+            (
+                cpu("0", "1"),
+                "limits.cpu",
+                10,
+                Purpose::Server,
+                cpu("0", "1"),
+            ),
+            (cpu("0", "1"), "pods", 0, Purpose::Server, cpu("0", "1")),
+            (
+                cpu("1", "2"),
+                "limits.cpu",
+                500,
+                Purpose::Scheduler,
+                cpu("1", "2"),
+            ),
+        ] {
+            assert_eq!(
+                lowered(given, quota, left, purpose),
+                expected,
+                "{quota} {left}"
+            );
+        }
+        let of_limit_range = lowered(json!({}), "limits.memory", 100_000_000_000, Purpose::Server);
+        assert_eq!(of_limit_range["limits"]["memory"], "100000000");
+    }
+}
