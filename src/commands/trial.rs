@@ -23,17 +23,21 @@ use crate::{
         backends::MountState,
         check_id,
         cluster::Cluster,
+        fact::Fact,
         finding::{Finding, Verdict},
         names::{PodName, Pool},
         observation::Observation,
         plan::PlanStep,
         seal_service::SealTest,
-        trial::{self, Assignment, Design, Displacement, Outcome, PassedTrial, Skeleton, Witness},
+        trial::{
+            self, Assignment, Design, Displacement, Outcome, PassedTrial, Proof, Reason, Skeleton,
+            Witness,
+        },
         waiver::Waiver,
         workload::Pod,
     },
     ports::{
-        Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _,
+        Checkpoints as _, Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _,
         examine::ExamineNodes as _,
         of_requests,
         trial::{TrialPod as _, TrialSource},
@@ -57,6 +61,13 @@ pub(super) fn waivers(flags: &WaiverArgs, trial: TrialArgs) -> Vec<Waiver> {
     let mut waivers = flags.waivers();
     waivers.extend((trial == TrialArgs::Waived).then(waiver));
     waivers
+}
+
+/// Whether the user's Role may run no trial.
+pub(super) async fn is_denied<C: Clock + Clone + 'static>(kubernetes: &KubeSession<C>) -> bool {
+    let needs = trial::permissions(kubernetes.kube.reference());
+    let answers = kubernetes.with_deadlines().review(&needs).await;
+    answers.iter().any(|it| it.1 == Fact::Known(false))
 }
 
 /// A trial that is designed, and has not created anything yet.
@@ -192,15 +203,52 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         self.unless_outdated(outcome).await
     }
 
-    /// If the scheduler cannot be asked, the warning of `workload.replacement` stands.
-    async fn displacement(&self, outcome: &Outcome) -> Option<Displacement> {
-        let would_stop_cluster = !self.assignment.has_spare
-            && matches!(outcome, Outcome::Passed(_) | Outcome::NotRun(_));
-        let pod = self.pod.as_ref().filter(|_| would_stop_cluster)?;
+    /// Asks the scheduler whether a server that is not spare could return.
+    async fn displacement(&self, outcome: &Outcome) -> Result<Option<Displacement>, PortError> {
+        let Assignment {
+            has_spare,
+            proof,
+            reason,
+            ..
+        } = &self.assignment;
+        let would_stop_cluster = !has_spare
+            && !matches!(reason, Reason::UnwatchedSeal | Reason::NextChange)
+            && matches!(
+                (outcome, proof),
+                (Outcome::Passed(_), _) | (Outcome::NotRun(_), Proof::None)
+            );
+        let Some(pod) = self.pod.as_ref().filter(|_| would_stop_cluster) else {
+            return Ok(None);
+        };
+        let question = async {
+            match pod.displacement().await? {
+                None if *proof != Proof::None => pod.lack_of_room().await,
+                found => Ok(found),
+            }
+        };
         let limit = of_requests(self.kubernetes.request_timeout);
-        let found = within(&self.kubernetes.clock, limit, Box::pin(pod.displacement())).await;
+        let found = within(&self.kubernetes.clock, limit, Box::pin(question)).await;
         Box::pin(self.kubernetes.kube.end_trial()).await;
-        found.ok()?
+        found
+    }
+
+    /// The findings of a trial that could not start now. This creates nothing.
+    pub(super) async fn obstacles(&self) -> Vec<Finding> {
+        let refusal = async { self.pod.as_ref()?.refusal().await };
+        let (clock, limit) = (
+            &self.kubernetes.clock,
+            of_requests(self.kubernetes.request_timeout),
+        );
+        let refusal = within_or(clock, limit, Box::pin(refusal), |_| None).await;
+        let outcome = self
+            .design
+            .obstacle
+            .clone()
+            .or(refusal.map(verdict::of_refused_pod));
+        let cluster = self.kubernetes.kube.reference();
+        outcome.map_or_else(Vec::new, |it| {
+            report::findings(&it, &self.design, &self.assignment, cluster)
+        })
     }
 
     async fn unless_outdated(&self, outcome: Outcome) -> Outcome {
@@ -281,7 +329,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         };
         let has_snapshots =
             leader.is_ok() && access != LeaderAccess::None && session.nodes.has_token();
-        let outcome = self
+        let mut outcome = self
             .outcome(&RunningCluster {
                 screen,
                 session,
@@ -289,11 +337,20 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 access,
             })
             .await;
-        if let Some(displacement) = self.displacement(&outcome).await {
-            return Tried {
-                findings: vec![report::displaced(&displacement)],
-                falls_short: false,
-            };
+        match self.displacement(&outcome).await {
+            Ok(Some(displacement)) => {
+                return Tried {
+                    findings: vec![report::displaced(&displacement)],
+                    falls_short: false,
+                };
+            }
+            Err(error) if self.assignment.proof != Proof::None => {
+                outcome = Outcome::NotRun(format!(
+                    "it cannot ask whether a node accepts the new pod ({error})"
+                ));
+            }
+            // The warning of `workload.replacement` stands.
+            Ok(None) | Err(_) => {}
         }
         if matches!(outcome, Outcome::Passed(_)) && coverage::proves_seal(&self.design) {
             session.nodes.note_working_seal();

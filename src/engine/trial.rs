@@ -263,10 +263,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                     self.clock.sleep(2 * POLL).await;
                 }
                 error if error.is_transient() => return Err(error.into()),
-                error => {
-                    let why = format!("its pod cannot be created ({error})");
-                    return Err(Early::Judged(Outcome::NotRun(why)));
-                }
+                error => return Err(Early::Judged(verdict::of_refused_pod(error))),
             }
         }
         let (began, mut failing_since) = (self.clock.monotonic(), None);

@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{
     audit_device::AuditDevice, destination::Destination, names::PodName,
-    plugin_settings::PluginSettings,
+    plugin_settings::PluginSettings, server_config::SHAMIR,
 };
 
 /// The settings of one `Server` that its public type has no fields for.
@@ -45,6 +45,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) files: Vec<String>,
     /// The `file://` and `env://` references to the keys of a static seal.
     pub(crate) key_references: Vec<String>,
+    /// Whether the kubelet updates the file of the current key in a running container.
+    pub(crate) has_updated_key_file: bool,
     pub(crate) plugins: PluginSettings,
     /// Why OpenBao would reject one of the files.
     pub(crate) syntax_error: Option<String>,
@@ -113,12 +115,30 @@ pub(crate) enum ChartCopy {
     Failed,
 }
 
+/// How baoctl learns that the secret of a seal no longer works.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SealSecret {
+    /// A person has it, or it is a part of the configuration.
+    Declared,
+    /// The key's file changes, up to a minute after its Secret.
+    WatchedKey,
+    /// Only a new pod gets the current key, for example from a variable or through a `subPath`.
+    HiddenKey,
+    /// Another service accepts or rejects it.
+    Credential,
+}
+
 impl ConfigDetails {
-    /// Whether a static seal gets its key from a Secret through a variable. No Role that baoctl prints can
-    /// see that Secret change.
-    pub(crate) fn has_variable_key(&self) -> bool {
-        matches!(self.seal.get("current_key"), Some(SealSetting::Location(_)))
-            && (self.key_references.first()).is_none_or(|it| it.starts_with("env://"))
+    pub(crate) fn seal_secret(&self) -> SealSecret {
+        match self.seal.get("current_key") {
+            _ if self.seal_type.as_deref().is_none_or(|it| it == SHAMIR) => SealSecret::Declared,
+            None => SealSecret::Credential,
+            Some(SealSetting::Material(_)) if self.key_references.is_empty() => {
+                SealSecret::Declared
+            }
+            Some(_) if self.has_updated_key_file => SealSecret::WatchedKey,
+            Some(_) => SealSecret::HiddenKey,
+        }
     }
 
     pub(crate) const DEFAULT_READ_TIMEOUT: Duration = Duration::from_secs(30);

@@ -45,7 +45,10 @@ pub(crate) enum Reason {
     UnknownVersion,
     NewAuditDevice,
     ChangedKey,
-    VariableKey,
+    /// No restart is due, but the seal's secret can have changed unnoticed.
+    UnwatchedSeal,
+    /// No restart is due, but the next one needs a trial.
+    NextChange,
     /// A standby could take this risk, so the trial is omitted if the user may not run one.
     ChangedSetting,
     /// The pod that a cure replaces has served before.
@@ -61,7 +64,8 @@ impl fmt::Display for Reason {
             Self::UnknownVersion => "the upgrade may be irreversible",
             Self::NewAuditDevice => "only a leader creates a new audit device",
             Self::ChangedKey => "the seal's key file has changed",
-            Self::VariableKey => "the seal's key comes from a variable that may have changed",
+            Self::UnwatchedSeal => "the seal's key or credential may have changed",
+            Self::NextChange => "the next change needs a trial",
             Self::ChangedSetting => "a setting or a variable changes",
             Self::MayRecover => "the present pod may still recover",
             Self::Requested => "you passed --trial",
@@ -85,6 +89,18 @@ pub(crate) struct Assignment {
     pub(crate) tolerates_dead_mounts: bool,
     /// Whether the change adds auto-unseal. The new seal cannot open the cluster's keys yet.
     pub(crate) leaves_shamir: bool,
+    pub(crate) proof: Proof,
+}
+
+/// What a trial must have shown. Otherwise, the command stops.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Proof {
+    /// A trial that cannot run only causes a warning.
+    None,
+    /// A server starts and leads, and a node accepts its pod.
+    Start,
+    /// Its key also decrypts the cluster's data.
+    Key,
 }
 
 impl Assignment {
@@ -97,6 +113,7 @@ impl Assignment {
             required_devices: BTreeSet::new(),
             tolerates_dead_mounts: false,
             leaves_shamir: false,
+            proof: Proof::None,
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::{
     commands::{
         connect::{first_reads::PATIENCE, session::Session},
         snapshot::check_destination,
-        trial::Planned,
+        trial::{Planned, is_denied},
     },
     decide::{
         assessment::Context,
@@ -45,12 +45,12 @@ use crate::{
         run_kind::RunKind,
         server_config::ConfigChange,
         survey::Survey,
-        trial::{Assignment, Reason, TrialMode, permissions},
+        trial::{Assignment, Proof, Reason, TrialMode},
         version_data::VersionData,
         waiver::Waiver,
         workload::Workload,
     },
-    ports::{Checkpoints as _, Clock, Freshness, PortError, Probes as _, of_requests, within},
+    ports::{Clock, Freshness, PortError, Probes as _, of_requests, within},
 };
 
 /// The flags that the checks depend on. `upgrade` and `preflight` each build one.
@@ -177,12 +177,12 @@ pub(crate) struct Evaluation {
     pub(crate) order_reason: String,
     pub(crate) restart: Restart,
     /// What the run's trial must show, if it has one.
-    trial: Option<Assignment>,
+    pub(crate) trial: Option<Assignment>,
     /// The changes to the pod template and to the keys of the configuration.
     pub(crate) changes: Vec<ConfigChange>,
 }
 
-impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
+impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
     /// Evaluates the checks. For a new run, also fills in the record's pod order and the Services
     /// to track.
     async fn evaluate(&self, record: &mut RunRecord) -> Evaluation {
@@ -357,10 +357,14 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
             let failure = Box::pin(unseal_test::check_connection(session, &survey.observed)).await;
             update(&mut findings, Vec::from_iter(failure));
         }
+        let mut proof = trial::proof(&preflight, &supplement, &findings);
+        // A Role from `rbac --no-trial` is a waiver.
+        if proof != Proof::None && is_denied(&session.kubernetes).await {
+            proof = Proof::None;
+        }
         let trial = match supplement.restart {
             Restart::None => None,
-            _ if self.options.trial == TrialUse::Never => None,
-            _ => trial::assignment(&preflight, &supplement).ok(),
+            _ => trial::assignment(&preflight, &supplement, proof).ok(),
         };
         (findings, supplement.restart, trial, changes)
     }
@@ -459,23 +463,17 @@ impl<'a, T: Transport, C: Clock + 'static> Checks<'a, T, C> {
         saved_snapshot::check(run.snapshot.as_ref()?, is_waived)
     }
 
-    async fn is_denied_trial(&self) -> bool {
-        let needs = permissions(&self.intent.cluster);
-        let answers = self.session.ports().kube.review(&needs).await;
-        answers.iter().any(|it| it.1 == Fact::Known(false))
-    }
-
     /// Designs the trial of the checked run, without creating anything, and adds what that shows.
     async fn plan_trial(
         &self,
         run: &RunRecord,
         evaluation: &mut Evaluation,
-    ) -> Option<Planned<'a, C>>
-    where
-        C: Clone,
-    {
-        let (assignment, survey) = (evaluation.trial.take()?, &evaluation.survey);
-        if assignment.reason == Reason::ChangedSetting && self.is_denied_trial().await {
+    ) -> Option<Planned<'a, C>> {
+        let assignment = evaluation.trial.clone();
+        let assignment = assignment.filter(|_| self.options.trial != TrialUse::Never)?;
+        let survey = &evaluation.survey;
+        if assignment.reason == Reason::ChangedSetting && is_denied(&self.session.kubernetes).await
+        {
             let skipped = trial::pending(&Err(
                 "you may not run a trial, so a standby tries the change first"
             ));

@@ -20,11 +20,12 @@ use crate::{
 
 const LONGEST_REASON: usize = 600;
 /// The values of the chart in `examples/chart` that stand for a flag.
-const CHART_VALUES: [(&str, &str); 6] = [
+const CHART_VALUES: [(&str, &str); 7] = [
     ("--accept-one-way", "maxVersion"),
     ("--allow-downtime", "allowDowntime"),
     ("--auth-role", "auth"),
     ("--ca-cert", "ca"),
+    ("--no-trial", "extraArgs"),
     ("--tls-server-name", "ca.serverName"),
     ("--wait-for-unseal", "hasUnsealer"),
 ];

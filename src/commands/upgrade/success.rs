@@ -8,10 +8,9 @@ use crate::{
         preflight::{
             evaluation::{Options, TrialUse, check},
             first_observation::FirstObservation,
-            pending,
+            idle_trial, pending,
             reading::Reading,
             refusal::refusal_with,
-            seal_key,
         },
     },
     decide::{
@@ -27,7 +26,10 @@ use crate::{
     },
     error::Error,
     k8s::Comparing,
-    model::{evidence::Evidence, exit_code::ExitCode, intent::DriverChange, next_step::NextStep},
+    model::{
+        evidence::Evidence, exit_code::ExitCode, intent::DriverChange, next_step::NextStep,
+        trial::Proof,
+    },
     ports::Clock,
 };
 
@@ -51,6 +53,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// Tests a cluster that has nothing to apply.
     pub(super) async fn verify_idle(&self, reading: &Reading, show: &mut Show) -> Result<(), Exit> {
         let verified = Box::pin(self.verify(reading, Tests::All)).await;
+        self.remove_own_account().await;
         verified.map_err(|error| match show.refuse(&error) {
             code if show.result.run.is_none() => Exit::With(code),
             _ => Exit::With(ExitCode::Halted),
@@ -79,7 +82,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             Box::pin(self.verify(&Reading::new(first, pending), tests)).await?;
             Ok(Next::Finish)
         };
-        Box::pin(verified).await.map_err(|error: Error| {
+        let verified = Box::pin(verified).await;
+        self.remove_own_account().await;
+        verified.map_err(|error: Error| {
             let code = show.refuse(&error);
             // The other codes say that nothing was changed.
             Exit::With(match done {
@@ -87,6 +92,14 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 _ => ExitCode::Halted,
             })
         })
+    }
+
+    /// A run does this when it removes its record.
+    async fn remove_own_account(&self) {
+        let kube = &self.session.kubernetes.kube;
+        if kube.created_account().is_some() {
+            Box::pin(kube.remove_unmarked_account()).await;
+        }
     }
 
     async fn verify(&self, reading: &Reading, tests: Tests) -> Result<(), Error> {
@@ -97,12 +110,15 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             pending,
             &session.kubernetes.kube.server_details(),
         );
+        let mut proof = Proof::None;
         // The checks explain better why a server could not be compared.
         if tests == Tests::All {
             match choose_on_any_storage(&Goal::Restart, DriverChange::None, beginning)
                 .map(Work::from)
             {
-                Ok(Work::Run(run)) => Box::pin(self.check_next_change(run, reading)).await?,
+                Ok(Work::Run(run)) => {
+                    proof = Box::pin(self.check_next_change(run, reading)).await?
+                }
                 Err(refusal) if unapplied.is_none() => return Err(refusal.into()),
                 _ => {}
             }
@@ -121,17 +137,24 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
         match changed_key(pending, observed) {
             Some(changed) => {
-                Box::pin(seal_key::try_changed(self.request, session, first, changed)).await
+                Box::pin(idle_trial::try_changed(
+                    self.request,
+                    session,
+                    first,
+                    changed,
+                ))
+                .await
             }
             None if tests == Tests::All => {
-                Box::pin(seal_key::try_variable(self.request, session, first)).await
+                Box::pin(idle_trial::try_restart(self.request, session, first, proof)).await
             }
             None => Ok(()),
         }
     }
 
-    /// Runs the checks of a restart, so that a wrong login or Role shows before a change needs it.
-    async fn check_next_change(&self, mut run: Run, reading: &Reading) -> Result<(), Error> {
+    /// Runs the checks of a restart, so that a wrong login or Role shows before a change needs it. Returns
+    /// what the trial of that restart must show.
+    async fn check_next_change(&self, mut run: Run, reading: &Reading) -> Result<Proof, Error> {
         let observed = &reading.first.observed;
         let options = Options {
             trial: TrialUse::Never,
@@ -145,7 +168,6 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 .checks
                 .evaluate_after_login(&run.record, &mut evaluation.survey);
             evaluation.findings = Box::pin(again).await;
-            self.session.kubernetes.kube.remove_unmarked_account().await;
         }
         let servers = evaluation
             .survey
@@ -156,9 +178,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let mut findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
         unattended::sort_by_cause(&mut findings, observed);
         let mut last = Vec::from_iter(unattended::scaling(observed));
-        last.push(NextStep::note(
-            "No restart is due, but this would stop the next change",
-        ));
-        refusal_with(&findings, last).map_or(Ok(()), Err)
+        last.push(NextStep::note(idle_trial::NOT_DUE));
+        let proof = evaluation.trial.map_or(Proof::None, |it| it.proof);
+        refusal_with(&findings, last).map_or(Ok(proof), Err)
     }
 }

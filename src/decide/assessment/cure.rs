@@ -15,6 +15,7 @@ use crate::{
         next_step::NextStep,
         pending_change::{Doubt, Pending, PendingChange},
         server_config::{SHAMIR, Server},
+        server_details::SealSecret,
         workload::{Pod, Workload},
     },
 };
@@ -132,13 +133,13 @@ impl Context<'_> {
         }
     }
 
-    /// Whether a server that cannot unseal may get a restored key. Only a new container reads its variable again.
+    /// Whether a server that cannot unseal may get a restored key. Only a new pod reads a hidden key again.
     fn may_get_other_key(self, problem: &Problem) -> bool {
         let mut details = self.evidence.details().iter();
         matches!(
             problem.id,
             ProblemId::SealKeyMissing | ProblemId::UnsealFailing
-        ) && details.any(|it| it.next.has_variable_key())
+        ) && details.any(|it| it.next.seal_secret() == SealSecret::HiddenKey)
     }
 
     fn would_differ(self, pod: &Pod, problem: &Problem, set: &Workload) -> bool {
@@ -206,7 +207,7 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
         let is_theirs = !problem.pods.is_empty() && problem.pods.iter().all(|it| pods.contains(it));
         if is_theirs && !is_refused {
             let why = if context.may_get_other_key(problem) {
-                "Its key comes from a variable, so first correct that Secret"
+                "Only a new pod reads its key again, so first correct that Secret"
             } else {
                 "Its template, configuration or key has changed since"
             };

@@ -25,7 +25,7 @@ pub(crate) fn warn_about_flags(findings: &mut [Finding], has_credential: bool) {
 }
 
 /// Whether a finding asks only for consent to a restart.
-fn needs_consent(finding: &Finding) -> bool {
+pub(super) fn needs_consent(finding: &Finding) -> bool {
     let flags = ["--accept-one-way", "--allow-downtime", "--wait-for-unseal"];
     finding
         .missing_flags

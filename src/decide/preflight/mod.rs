@@ -87,7 +87,7 @@ use crate::model::{
     replacement::Replacement,
     server_details::ServerDetails,
     survey::Survey,
-    trial::TrialMode,
+    trial::{Proof, TrialMode},
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
     version_data::VersionData,
@@ -202,7 +202,7 @@ fn check_assessed(
     assessment: &Assessment,
 ) -> Vec<Finding> {
     let problems = Problems::new(preflight, supplement, assessment.clone());
-    let trial = trial::assignment(preflight, supplement);
+    let trial = trial::assignment(preflight, supplement, Proof::None);
     let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);

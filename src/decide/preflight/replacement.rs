@@ -7,7 +7,11 @@ use crate::{
         safety::replacement::{self, Situation},
         trial::coverage,
     },
-    model::{check_id::WORKLOAD_REPLACEMENT as ID, fact::Fact, finding::Finding},
+    model::{
+        check_id::WORKLOAD_REPLACEMENT as ID,
+        fact::Fact,
+        finding::{Finding, Verdict},
+    },
 };
 
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
@@ -25,7 +29,24 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
             ID,
             format!("cannot check that the pods can be replaced: {why}"),
         ),
-        (_, Some(Fact::Known(all))) => replacement::finding(all, situation),
+        (_, Some(Fact::Known(all))) => {
+            let finding = replacement::finding(all, situation);
+            let is_refused = supplement.must_be_certain(preflight.run) && !finding.verdict.stops();
+            let doubt = all
+                .iter()
+                .filter(|_| is_refused)
+                .find_map(|it| replacement::doubt(it, situation));
+            doubt.map_or(finding, |it| {
+                Finding {
+                    verdict: Verdict::Fail,
+                    ..it
+                }
+                .remedy(format!(
+                    "No server is spare. If you know that the new pod will start, pass \
+                     --ignore-check {ID}"
+                ))
+            })
+        }
         (_, None) => replacement::finding(&[], situation),
     }
 }

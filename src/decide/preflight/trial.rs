@@ -1,6 +1,6 @@
 //! Whether a run has a trial, and what that trial must show.
 
-use super::{Preflight, Supplement, audit, seal};
+use super::{Preflight, Supplement, audit, missing_flags::needs_consent, seal, without_raft};
 use crate::{
     decide::{
         facts::{cure, downtime},
@@ -13,7 +13,8 @@ use crate::{
         fact::Fact,
         finding::Finding,
         server_config::SHAMIR,
-        trial::{Assignment, Reason, TrialMode},
+        server_details::SealSecret,
+        trial::{Assignment, Proof, Reason, TrialMode},
         waiver::Waiver,
     },
 };
@@ -22,6 +23,7 @@ use crate::{
 pub(crate) fn assignment(
     preflight: &Preflight<'_>,
     supplement: &Supplement,
+    proof: Proof,
 ) -> Result<Assignment, &'static str> {
     let run = preflight.run;
     let devices = audit::compare(preflight, supplement).unwrap_or_default();
@@ -49,6 +51,9 @@ pub(crate) fn assignment(
             .or(changes_setting(preflight, supplement).then_some(Reason::ChangedSetting)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
+    if proof != Proof::None {
+        required_devices.clone_from(&devices.new);
+    }
     if run
         .waivers
         .contains(&Waiver::IgnoreCheck(check_id::CONFIG_AUDIT.to_owned()))
@@ -67,7 +72,30 @@ pub(crate) fn assignment(
         required_devices,
         leaves_shamir: seal::type_change(preflight).is_some_and(|it| it.0 == SHAMIR),
         tolerates_dead_mounts: mounts::is_waived(run),
+        proof,
     })
+}
+
+/// What the trial must show before the run stops a server, unless the Role may run none. A run that lacks
+/// consent stops no server.
+pub(crate) fn proof(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    findings: &[Finding],
+) -> Proof {
+    let is_needed = supplement.must_be_certain(preflight.run)
+        && without_raft::storage(preflight).is_none()
+        && !findings
+            .iter()
+            .any(|it| it.verdict.stops() && needs_consent(it));
+    let mut secrets = supplement.servers.iter().map(|it| it.next.seal_secret());
+    if !is_needed {
+        Proof::None
+    } else if supplement.has_changed_key || secrets.any(|it| it == SealSecret::HiddenKey) {
+        Proof::Key
+    } else {
+        Proof::Start
+    }
 }
 
 /// In an unfinished run, a standby has already tried the change, or is the first to get its correction.

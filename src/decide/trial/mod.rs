@@ -2,6 +2,7 @@
 //! the fault of the change.
 
 pub(crate) mod coverage;
+pub(crate) mod idle;
 pub(crate) mod lack;
 pub(crate) mod log;
 pub(crate) mod report;

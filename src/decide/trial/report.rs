@@ -11,7 +11,8 @@ use crate::model::{
     names::ClusterRef,
     next_step::NextStep,
     trial::{
-        Assignment, Coverage, Data, Design, Displacement, Mounts, Outcome, Reason, Stage, Symptom,
+        Assignment, Coverage, Data, Design, Displacement, Mounts, Outcome, Proof, Reason, Stage,
+        Symptom,
     },
 };
 
@@ -97,6 +98,7 @@ pub(crate) fn findings(
             (finding.steps(role.then_some(step)), BTreeSet::new())
         }
     };
+    let own = unproven(outcome, assignment).unwrap_or(own);
     let untried = &assignment.required_devices - &tried;
     let mut findings = vec![own];
     findings.extend((!untried.is_empty()).then(|| untried_devices(&untried)));
@@ -119,6 +121,32 @@ pub(crate) fn findings(
         );
     }
     findings
+}
+
+/// Refuses to stop a server on a guess.
+fn unproven(outcome: &Outcome, assignment: &Assignment) -> Option<Finding> {
+    let what = match (outcome, assignment.proof) {
+        (Outcome::NotRun(why), Proof::Start | Proof::Key) => format!("run: {why}"),
+        (
+            Outcome::Passed(Coverage {
+                data: Data::NotLoaded(why),
+                ..
+            }),
+            Proof::Key,
+        ) => {
+            format!("check that the seal's key decrypts the data: {why}")
+        }
+        _ => return None,
+    };
+    let finding = Finding::unknown(
+        ID,
+        format!("no server is spare, and the trial could not {what}"),
+    );
+    Some(
+        finding
+            .remedy("Fix that. To restart the server without a trial, pass --no-trial")
+            .needs("--no-trial"),
+    )
 }
 
 /// Refuses to stop a server that no node accepts, if none is spare.

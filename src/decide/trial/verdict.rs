@@ -28,6 +28,10 @@ const POD_START: Duration = Duration::from_secs(300);
 
 const OUT_OF_MEMORY: &str = "it exceeds its memory limit";
 
+pub(crate) fn of_refused_pod(error: impl std::fmt::Display) -> Outcome {
+    Outcome::NotRun(format!("its pod cannot be created ({error})"))
+}
+
 /// Judges a trial to which a quota has left less memory than a server gets.
 pub(crate) fn with_less_memory(outcome: Outcome) -> Outcome {
     match outcome {
@@ -164,7 +168,7 @@ pub(crate) fn judge_shared_failure(
         ));
     }
     // Such a trial asks whether any server can restart, which a spare one does not change.
-    let tries_restart = assignment.reason == Reason::Requested
+    let tries_restart = matches!(assignment.reason, Reason::Requested | Reason::UnwatchedSeal)
         && design.unchanged.image
         && design.changes.is_empty();
     let is_rejected =

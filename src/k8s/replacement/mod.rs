@@ -29,6 +29,7 @@ use super::{
     adapter::Kube,
     names::{CONTAINER, is_name},
     server_config::RenderedObjects,
+    workload::quotas::{Amounts, requests},
 };
 use crate::{
     k8s::client::errors::clean,
@@ -105,6 +106,20 @@ fn if_permitted<T>(result: Result<T, PortError>) -> Result<Option<T>, PortError>
 impl Comparison {
     pub(super) fn is_unchanged(&self) -> bool {
         self.changes.is_empty() && template(&self.before).spec == template(&self.after).spec
+    }
+
+    /// By how much the replacement requests more than the running pod, and how much in total.
+    pub(super) fn growth(&self) -> Result<Option<(Amounts, Amounts)>, PortError> {
+        let before = requests(&self.pod_of(&self.before)?)?;
+        let (mut total, mut increase) = (requests(&self.running)?, Amounts::new());
+        for (resource, amount) in requests(&self.pod_of(&self.after)?)? {
+            // The running pod also has what admission has added.
+            let held = total.entry(resource.clone()).or_default();
+            let more = amount.saturating_sub(*before.get(&resource).unwrap_or(held));
+            *held = held.saturating_add(more);
+            increase.extend((more > 0).then_some((resource, more)));
+        }
+        Ok((!increase.is_empty()).then_some((increase, total)))
     }
 
     /// The pod that `set` creates in place of the running one.

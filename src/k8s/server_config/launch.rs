@@ -162,6 +162,10 @@ impl Launch<'_> {
             volumes: self.volumes,
         };
         found.details.seal = origins.seal(seal, &found.seal);
+        let key = found.details.key_references.first();
+        found.details.has_updated_key_file = key
+            .and_then(|it| it.strip_prefix("file://"))
+            .is_some_and(|it| volumes::is_updated(it, self.container, self.volumes));
         let directory = self.container.working_dir.as_deref().unwrap_or_default();
         if let Some(path) = config.path.as_mut().filter(|path| !path.starts_with('/')) {
             *path = format!("{directory}/{path}");

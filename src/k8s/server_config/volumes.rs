@@ -74,6 +74,16 @@ impl Projection {
     }
 }
 
+/// Whether a file follows its ConfigMap or Secret. One that is mounted with a `subPath` does not.
+pub(super) fn is_updated(path: &str, container: &Container, volumes: &[Volume]) -> bool {
+    let mounts = container.volume_mounts.iter().flatten();
+    let mount = innermost(path, mounts.map(|it| (it, it.mount_path.as_str(), "")));
+    projected(path, container, volumes).is_some()
+        && mount.is_some_and(|(it, _)| {
+            it.sub_path.as_deref().is_none_or(str::is_empty) && it.sub_path_expr.is_none()
+        })
+}
+
 /// Finds the volume that holds the container path `path`. Returns the volume's ConfigMaps and
 /// Secrets, and the path relative to the volume. Returns `None` if there is no such volume, or if
 /// it has no ConfigMap or Secret.

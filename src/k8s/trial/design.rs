@@ -18,6 +18,7 @@ use super::{
     labels::{self, Labels},
     manifest::{Placement, Requests, Selection},
     network,
+    scheduler::Growth,
     volumes::RealVolumes,
 };
 use crate::{
@@ -169,6 +170,21 @@ impl<C: Clock + 'static> Kube<C> {
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
+        let mut growths = Vec::new();
+        for pod in pods.iter().filter(|_| workload.replicas <= 2) {
+            let name = PodName(pod.name_any());
+            let server = workload.outdated().find(|it| it.pod.name == name);
+            if let Some(node) = server.and_then(|it| it.node.clone()) {
+                let compared = Box::pin(self.compare(&current, candidate.rollout, pod)).await?;
+                let growth = |(increase, total)| Growth {
+                    pod: name,
+                    node,
+                    increase,
+                    total,
+                };
+                growths.extend(compared.growth()?.map(growth));
+            }
+        }
         let (pods, labels) = (
             (running.map(AsRef::as_ref), template),
             selection.labels(placement.cluster, placement.labels),
@@ -184,6 +200,7 @@ impl<C: Clock + 'static> Kube<C> {
             runs_control: Cell::new(false),
             ran_beside_server: Cell::new(false),
             has_had_pod: Cell::new(false),
+            growths,
             has_less_memory: Cell::new(false),
             vantage,
             like: name,

@@ -72,6 +72,8 @@ pub(crate) struct KubeTrial<'a, C> {
     has_had_pod: Cell<bool>,
     /// Whether a quota has left the last pod less than the template's memory limit.
     has_less_memory: Cell<bool>,
+    /// Empty if a server is spare.
+    growths: Vec<scheduler::Growth>,
     vantage: network::Vantage,
     /// The ConfigMaps and Secrets as they were when the trial was designed.
     sources: BTreeMap<Source, Digest>,

@@ -1,17 +1,36 @@
-//! Asks the scheduler whether a server can return with its volumes, for a user who may not read nodes.
+//! Asks the scheduler whether a server can return with its volumes and its requests, for a user who may not
+//! read nodes. The pods with which it asks can never start.
 
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::{KubeTrial, admission::Purpose};
 use crate::{
-    k8s::{client::wire, workload::quotas::mounts},
-    model::trial::{Displacement, is_only_occupied},
+    k8s::{
+        client::wire,
+        workload::quotas::{Amounts, mounts},
+    },
+    model::{
+        names::PodName,
+        trial::{Displacement, is_only_occupied},
+    },
     ports::{Clock, Freshness, PortError, trial::TrialPod as _},
 };
+
+/// The scheduler reports each node's first failed filter, and evaluates pod affinity after the selectors,
+/// taints, resources and volumes. So a node that fails with this text would accept the server.
+const ACCEPTS: &str = "pod affinity";
+
+/// A server whose replacement requests more.
+pub(super) struct Growth {
+    pub(super) pod: PodName,
+    pub(super) node: String,
+    pub(super) increase: Amounts,
+    pub(super) total: Amounts,
+}
 
 impl<C: Clock + 'static> KubeTrial<'_, C> {
     /// Call this after the trial, with a time limit, and then call `Kube::end_trial`.
@@ -20,52 +39,134 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
         let Some(node) = self.design.node.as_ref().filter(|_| is_open) else {
             return Ok(None);
         };
-        let claims = self.unchecked_claims(node).await?;
-        if claims.is_empty() {
+        let (claims, volumes) = self.bound_claims(&self.like).await?;
+        if claims.is_empty() || self.may_read(node, &volumes).await {
             return Ok(None);
         }
-        self.create_from(
-            &self
-                .change
-                .manifests
-                .clone()
-                .map(|it| unschedulable(it, &claims)),
-            Purpose::Server,
-        )
-        .await?;
-        while let Some(pod) = self.observe().await?.filter(|it| it.node.is_none()) {
-            if let Some(why) = pod.unschedulable {
-                return Ok(rules_out_every_node(&why).then(|| Displacement {
-                    pod: self.like.clone(),
+        let pods = self.change.manifests.clone();
+        let why = self
+            .ask(pods.map(|it| unschedulable(it, &claims)), Purpose::Server)
+            .await?;
+        Ok(rules_out_every_node(&why).then(|| Displacement {
+            pod: self.like.clone(),
+            why,
+        }))
+    }
+
+    /// Like `displacement`, for the resources. The server's own node needs room only for the increase.
+    pub(crate) async fn lack_of_room(&self) -> Result<Option<Displacement>, PortError> {
+        for growth in &self.growths {
+            let pod = |amounts, claims| {
+                requesting(
+                    unschedulable(self.change.manifests[0].clone(), claims),
+                    amounts,
+                )
+            };
+            // A LimitRange can refuse a small increase.
+            let here =
+                [&growth.increase, &growth.total].map(|it| on_node(pod(it, &[]), &growth.node));
+            let why = self.ask(here, Purpose::Scheduler).await?;
+            if why.contains(ACCEPTS)
+                || why.contains("Too many pods") && !why.contains("Insufficient")
+            {
+                continue;
+            }
+            let (claims, _) = self.bound_claims(&growth.pod).await?;
+            let anywhere = requesting(
+                unschedulable(self.change.manifests[0].clone(), &claims),
+                &growth.total,
+            );
+            let why = self
+                .ask([anywhere.clone(), anywhere], Purpose::Scheduler)
+                .await?;
+            if !why.contains(ACCEPTS) {
+                return Ok(Some(Displacement {
+                    pod: growth.pod.clone(),
                     why,
                 }));
             }
-            self.kube.clock.sleep(Duration::from_millis(250)).await;
         }
         Ok(None)
     }
 
-    /// The server's bound claims, or none if preflight could check their volumes.
-    async fn unchecked_claims(&self, node: &String) -> Result<Vec<String>, PortError> {
-        let kube = self.kube;
-        let pods = kube.pods(Freshness::Watched).await?;
-        let server = pods.iter().find(|it| it.name_any() == self.like.as_str());
-        let (claims, _) = kube
+    /// Returns why the scheduler rejects the pod.
+    async fn ask(&self, pods: [Value; 2], purpose: Purpose) -> Result<String, PortError> {
+        self.kube.end_trial().await;
+        self.create_from(&pods, purpose).await?;
+        while let Some(pod) = self.observe().await?.filter(|it| it.node.is_none()) {
+            if let Some(why) = pod.unschedulable {
+                return Ok(why);
+            }
+            self.kube.clock.sleep(Duration::from_millis(250)).await;
+        }
+        Err(PortError::Other(format!(
+            "pod {} got no answer from the scheduler",
+            self.design.pod
+        )))
+    }
+
+    /// The names of a server's bound claims, and of their volumes.
+    async fn bound_claims(&self, pod: &PodName) -> Result<(Vec<String>, Vec<String>), PortError> {
+        let pods = self.kube.pods(Freshness::Watched).await?;
+        let server = pods.iter().find(|it| it.name_any() == pod.as_str());
+        let (claims, _) = (self.kube)
             .list::<PersistentVolumeClaim>("persistentvolumeclaims", "")
             .await?;
         let bound = claims.iter().filter_map(|it| {
-            let volume = it.spec.as_ref()?.volume_name.as_ref()?;
-            mounts(server?, &it.name_any()).then(|| (it.name_any(), ("persistentvolumes", volume)))
+            let volume = it.spec.as_ref()?.volume_name.clone()?;
+            mounts(server?, &it.name_any()).then(|| (it.name_any(), volume))
         });
-        let (claims, volumes): (Vec<_>, Vec<_>) = bound.unzip();
+        Ok(bound.unzip())
+    }
+
+    /// Whether preflight could check the node and the volumes itself.
+    async fn may_read(&self, node: &String, volumes: &[String]) -> bool {
+        let volumes = volumes.iter().map(|it| ("persistentvolumes", it));
         for (kind, name) in [("nodes", node)].into_iter().chain(volumes) {
-            let read = wire::get::<Value>(&kube.own, kind, &format!("/api/v1/{kind}/{name}")).await;
+            let read =
+                wire::get::<Value>(&self.kube.own, kind, &format!("/api/v1/{kind}/{name}")).await;
             if matches!(read, Err(PortError::Forbidden(_))) {
-                return Ok(claims);
+                return false;
             }
         }
-        Ok(Vec::new())
+        true
     }
+}
+
+fn requesting(mut pod: Value, amounts: &Amounts) -> Value {
+    let resources = &mut pod["spec"]["containers"][0]["resources"];
+    let limits = resources["limits"]
+        .as_object()
+        .cloned()
+        .unwrap_or_else(Map::new);
+    for (resource, amount) in amounts {
+        let quantity = json!(format!("{amount}m"));
+        // No request may exceed its limit, and a quota also counts the limit.
+        if limits.contains_key(resource)
+            || resource.contains('/')
+            || resource.starts_with("hugepages-")
+        {
+            resources["limits"][resource] = quantity.clone();
+        }
+        resources["requests"][resource] = quantity;
+    }
+    pod
+}
+
+fn on_node(mut pod: Value, node: &str) -> Value {
+    let rule = &mut pod["spec"]["affinity"]["nodeAffinity"]
+        ["requiredDuringSchedulingIgnoredDuringExecution"];
+    let mut terms = rule["nodeSelectorTerms"]
+        .as_array()
+        .cloned()
+        .unwrap_or_else(|| vec![json!({})]);
+    for term in &mut terms {
+        let mut fields = term["matchFields"].as_array().cloned().unwrap_or_default();
+        fields.push(json!({ "key": "metadata.name", "operator": "In", "values": [node] }));
+        term["matchFields"] = fields.into();
+    }
+    rule["nodeSelectorTerms"] = terms.into();
+    pod
 }
 
 /// The same pod, which names the claims without mounting them, and needs a neighbor that does not exist.
@@ -90,11 +191,9 @@ fn unschedulable(mut pod: Value, claims: &[String]) -> Value {
     pod
 }
 
-/// The scheduler reports each node's first failed filter, and evaluates pod affinity after the selectors,
-/// taints and volumes. So a node that fails on pod affinity would accept the server.
 fn rules_out_every_node(message: &str) -> bool {
     message.contains("nodes are available")
-        && !message.contains("pod affinity")
+        && !message.contains(ACCEPTS)
         && !is_only_occupied(message)
 }
 

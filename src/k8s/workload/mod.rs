@@ -11,6 +11,7 @@ mod examine;
 pub(super) mod exec;
 pub(super) mod kube_nodes;
 pub(super) mod liveness;
+mod own_job;
 pub(super) mod ownership;
 pub(super) mod pods;
 pub(super) mod port;

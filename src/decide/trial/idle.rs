@@ -1,0 +1,49 @@
+//! When a cluster that has nothing to apply gets a trial.
+
+use std::time::Duration;
+
+use crate::{
+    decide::facts::storage_type,
+    model::{
+        observation::Observation,
+        server_details::{SealSecret, ServerDetails},
+        trial::{Proof, Reason},
+    },
+};
+
+/// A trial downloads a snapshot and starts a pod, which is too much for every run of a timer.
+const HOUR: Duration = Duration::from_secs(3600);
+const DAY: Duration = Duration::from_secs(24 * 3600);
+
+/// The secret that a trial can check. That needs a snapshot.
+pub(crate) fn secret(observed: &Observation, servers: &[ServerDetails]) -> SealSecret {
+    match servers.first().map(|it| it.next.seal_secret()) {
+        _ if storage_type::other_than_raft(observed).is_some() => SealSecret::Declared,
+        // The operator keeps its key in an immutable Secret.
+        Some(SealSecret::WatchedKey) if observed.user_managed().is_none() => SealSecret::Declared,
+        secret => secret.unwrap_or(SealSecret::Declared),
+    }
+}
+
+pub(crate) fn can_change(secret: SealSecret) -> bool {
+    secret != SealSecret::Declared
+}
+
+/// Why trials are needed, and how long each stays valid. A run that `follows_commit` precedes the kubelet's
+/// update of a file, and no other run follows it.
+pub(crate) const fn schedule(
+    secret: SealSecret,
+    proof: Proof,
+    follows_commit: bool,
+) -> Option<(Reason, Duration)> {
+    match (secret, proof) {
+        (SealSecret::HiddenKey | SealSecret::Credential | SealSecret::WatchedKey, _)
+            if follows_commit =>
+        {
+            Some((Reason::UnwatchedSeal, Duration::ZERO))
+        }
+        (SealSecret::HiddenKey | SealSecret::Credential, _) => Some((Reason::UnwatchedSeal, HOUR)),
+        (_, Proof::Start | Proof::Key) => Some((Reason::NextChange, DAY)),
+        (_, Proof::None) => None,
+    }
+}
