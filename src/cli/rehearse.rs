@@ -106,7 +106,7 @@ pub struct RehearseArgs {
     /// Version that the simulated cluster starts on
     #[arg(long, value_name = "VERSION")]
     pub from: Option<Version>,
-    /// Number of voters: 1, 3, 5 or 7, or 2 for a rolling upgrade
+    /// Number of voters: 1, 2, 3, 5 or 7
     #[arg(long, value_name = "N")]
     pub replicas: Option<u32>,
     /// Ordinal of the leader

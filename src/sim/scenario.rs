@@ -96,7 +96,7 @@ pub struct Shape {
     pub version: Version,
     /// The image without its tag.
     pub repository: String,
-    /// Voters: 1, 3, 5 or 7, or 2 for a rolling upgrade.
+    /// Voters: 1, 2, 3, 5 or 7.
     pub replicas: u32,
     /// Ordinal of the leader.
     pub leader: u32,

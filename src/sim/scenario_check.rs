@@ -36,14 +36,10 @@ impl Scenario {
                 );
             }
         }
-        let is_pair = cluster.replicas == 2 && !cluster.is_blue_green();
-        if !is_pair && !matches!(cluster.replicas, 1 | 3 | 5 | 7) {
+        if !matches!(cluster.replicas, 1 | 2 | 3 | 5 | 7) {
             return wrong(
                 "cluster.replicas",
-                format!(
-                    "{} is not 1, 3, 5 or 7, or 2 for a rolling upgrade",
-                    cluster.replicas
-                ),
+                format!("{} is not 1, 2, 3, 5 or 7", cluster.replicas),
             );
         }
         if cluster.leader >= cluster.replicas {

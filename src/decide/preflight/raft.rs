@@ -321,6 +321,12 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
         if (voters, serving) == (2, 2) && downtime::is_unavoidable(preflight.run) {
             return Finding::skipped(ID, "two voters; see workload.downtime");
         }
+        if (voters, serving) == (2, 2)
+            && workload.replicas == 2
+            && preflight.run.kind().changes_membership()
+        {
+            return Finding::skipped(ID, "two voters, and blue/green restarts neither");
+        }
         if serving > needed {
             Finding::pass(
                 ID,
