@@ -180,7 +180,7 @@ fn the_complete_command_of_a_dry_run_is_a_dry_run_and_its_plan_keeps_every_flag(
     );
     assert!(cluster.record().is_none() && !file.exists());
     let run = printed(&cluster, "To run this plan");
-    for word in flags.split(' ').chain(["--accept-one-way"]) {
+    for word in flags.split(' ').chain(["--accept-one-way=2.7"]) {
         assert!(run.split(' ').any(|it| it == word), "{word}: {run}");
     }
     assert_eq!(cluster.paste(&run), DONE);

@@ -416,3 +416,73 @@ fn the_complete_command_of_any_pipeline_accepts_only_one_minor_version() {
         assert_eq!(command.matches("--accept-one-way").count(), 1, "{command}");
     }
 }
+
+const OPERATED: &str = "baoctl upgrade rolling prod -n vault --unattended --as-operator";
+
+fn operated() -> Cluster {
+    let cluster = Cluster::new("name: operated\nto: 2.6.2\ncluster: { version: 2.6.1 }\n");
+    cluster.wait(Duration::from_secs(2));
+    cluster
+}
+
+/// Does what a sync does before the upgrade, and returns the image.
+fn sync(cluster: &mut Cluster, version: &str) -> String {
+    cluster.request_pause();
+    let spec = object(cluster, Kind::OpenBaoCluster, "prod")["spec"].take();
+    let old = spec["version"].as_str().expect("a version");
+    let image = spec["image"]
+        .as_str()
+        .expect("an image")
+        .replace(old, version);
+    let patch = json!({ "spec": { "version": version, "image": image } });
+    cluster.patch((Kind::OpenBaoCluster, "prod"), patch, "argocd-controller");
+    cluster.wait(Duration::from_secs(5));
+    image
+}
+
+#[test]
+fn a_pause_in_the_spec_stays_until_its_person_ends_it() {
+    let mut cluster = operated();
+    let set_paused = |cluster: &Cluster, paused: bool| {
+        let patch = json!({ "spec": { "paused": paused } });
+        cluster.patch((Kind::OpenBaoCluster, "prod"), patch, "kubectl-patch");
+    };
+    set_paused(&cluster, true);
+    fails(&mut cluster, OPERATED, LEFT_ALONE);
+    sync(&mut cluster, "2.6.1");
+    let error = fails(&mut cluster, OPERATED, LEFT_ALONE);
+    assert!(
+        matches!(&printed(&error)[..], [it] if it.contains("\"paused\":false")),
+        "{error:?}"
+    );
+    set_paused(&cluster, false);
+    assert_eq!(restarts(&mut cluster, OPERATED), 0);
+    assert_eq!(cluster.discovered().spec.paused, Some(false));
+
+    set_paused(&cluster, true);
+    sync(&mut cluster, "2.6.2");
+    let error = fails(&mut cluster, OPERATED, LEFT_ALONE);
+    assert!(
+        printed(&error)[0].starts_with("baoctl upgrade vault/prod"),
+        "{error:?}"
+    );
+}
+
+#[test]
+fn a_halt_outlasts_the_operators_reset_of_its_condition() {
+    let mut cluster = operated();
+    let image = sync(&mut cluster, "2.6.2");
+    cluster.world.lock().kubernetes.faults().crashing = [(image, 1)].into();
+    assert_eq!(cluster.paste(OPERATED), HALTED, "{}", cluster.report());
+    sync(&mut cluster, "2.6.2");
+    let status = cluster.discovered().status;
+    assert_eq!(
+        status.condition("Degraded").expect("a condition").status,
+        "False"
+    );
+    let error = fails(&mut cluster, OPERATED, HALTED);
+    assert!(
+        error.message.contains("stays halted, CrashLoop"),
+        "{error:?}"
+    );
+}
