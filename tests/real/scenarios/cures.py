@@ -138,7 +138,8 @@ def _revert_silent_listener(pipeline: Pipeline) -> Baoctl:
     """The run halts, because its new server closes every connection. The revert replaces that pod."""
     cluster = pipeline.cluster
     cluster.helm_upgrade(listeners=_SILENT_LISTENER)
-    halted = pipeline.upgrade(*_CHART, "--no-trial", "--start-timeout=25s").finish(HALTED)
+    waivers = ("--no-trial", "--ignore-check=config.changes")
+    halted = pipeline.upgrade(*_CHART, *waivers, "--start-timeout=25s").finish(HALTED)
     check(cluster.node(0).health() is None, f"the server responds: {halted.result}")
     before = pod_uids(cluster)
     cluster.helm_upgrade(listeners="")

@@ -85,6 +85,9 @@ class Release:
         self.values.update(values)
         self.helm("upgrade", "--install", "baoctl", str(_CHART), "--values=-")
 
+    def create_login(self) -> None:
+        self.paste(_documented("bao auth enable"))
+
     def paste(self, lines: str, expect: int = 0) -> str:
         """Run commands on the user's own machine, and return what they print."""
         values = self.cluster.values
@@ -161,7 +164,7 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
         if trigger != "cronjob":
             release.values["trigger"] = trigger
         release.tick(3, says="auth.login")
-        release.paste(_documented("bao auth enable"))
+        release.create_login()
         printed = Baoctl(ctx, "rbac", *ON, "--kind", "statefulset", output="json").finish().result["items"][0]
         role = json.loads(release.kubectl("get", "role", "baoctl-prod", "-o", "json").stdout)
         check(role["rules"] == printed["rules"], f"the chart's Role has {role['rules']}")
@@ -184,7 +187,7 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
 
 def _wrong_access(release: Release) -> None:
     release.tick(3, says="auth.login")
-    release.paste(_documented("bao auth enable"))
+    release.create_login()
     no_ca = {"secret": "prod-tls", "key": "none"}
     for values, says in (({"auth": {"role": "typo"}}, "typo"), ({"ca": no_ca}, "the value ca sets --ca-cert")):
         before = dict(release.values)
@@ -279,7 +282,7 @@ def shamir(ctx: Context) -> Entry:
     """A merge at night seals no server, and a new installation gets no advice to repair it."""
     with Release(ctx, replicas=1, shamir=True) as release:
         cluster = release.cluster
-        release.paste(_documented("bao auth enable"))
+        release.create_login()
         release.tick()
         cluster.helm_upgrade(image_of(TO))
         message = release.tick(3, says="already applied")
@@ -309,7 +312,7 @@ def variable_key(ctx: Context) -> Entry:
     """A wrong key in a variable fails within an hour. Once it is restored, the next run replaces the sealed server."""
     with Release(ctx, replicas=1, seal_variable="SEAL_KEY") as release:
         cluster, key = release.cluster, release.cluster.object("secrets", "prod-seal")["data"]
-        release.paste(_documented("bao auth enable"))
+        release.create_login()
         release.tick()
         (marker,) = release.snapshots.glob("baoctl/.key-tried/*")
         tried_at = marker.stat().st_mtime
@@ -351,7 +354,7 @@ def from_registry(ctx: Context) -> Entry:
         try:
             release.kubectl("patch", "cronjob", "baoctl", "-p", json.dumps({"spec": {"suspend": True}}))
             release.open_claim()
-            release.paste(_documented("bao auth enable"))
+            release.create_login()
             release.cluster.helm_upgrade(image_of(TO))
             release.tick(restarts=1)
             image = release.kubectl("get", "job", "baoctl-run-0", "-o", "jsonpath={..image}").stdout

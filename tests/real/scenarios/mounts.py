@@ -20,7 +20,7 @@ def _run(ctx: Context, cluster: ChartCluster, token: str, *words: str) -> Baoctl
     return Baoctl(ctx, *words, *ON, *access(ctx, cluster), environment={"BAO_TOKEN": token})
 
 
-def _sealable_namespace(cluster: ChartCluster, name: str) -> str:
+def sealable_namespace(cluster: ChartCluster, name: str) -> str:
     """Create and unseal a namespace with its own seal, and return its key."""
     seal = 'seal "shamir" {\n shares = 1\n threshold = 1\n}'
     key: str = cluster.admin("POST", f"sys/namespaces/{name}", {"seal": seal}).data["key_shares"][0]
@@ -61,7 +61,7 @@ def nested_ldap(ctx: Context) -> Entry:
 def namespace_on_one_server(ctx: Context) -> Entry:
     """The restart of the only server seals the namespace, which preflight, the result and status report."""
     cluster = pending(ctx, replicas=1, budget=False)
-    key = _sealable_namespace(cluster, "bank")
+    key = sealable_namespace(cluster, "bank")
     token = least_privilege_token(ctx, cluster)
     run = _run(ctx, cluster, token, "upgrade", "rolling", "--yes", "--allow-downtime").finish()
     check(verdicts(run, "bao.namespace-seals") == {"warn"}, f"preflight did not warn: {run.result['findings']}")
@@ -76,7 +76,7 @@ def namespace_on_one_server(ctx: Context) -> Entry:
 def namespace_on_three_servers(ctx: Context) -> Entry:
     """The run waits until each new server has the namespace's key, so no key holder is needed."""
     cluster = pending(ctx)
-    _sealable_namespace(cluster, "bank")
+    sealable_namespace(cluster, "bank")
     token = least_privilege_token(ctx, cluster)
     run = _run(ctx, cluster, token, "upgrade", "rolling", "--yes").finish()
     check("bank/" not in json.dumps(run.result.get("warnings")), f"the warnings: {run.result.get('warnings')}")
@@ -89,7 +89,7 @@ def namespace_during_the_run(ctx: Context) -> Entry:
     cluster = pending(ctx)
     run = _run(ctx, cluster, least_privilege_token(ctx, cluster), "upgrade", "rolling", "--yes")
     until(lambda: any(it.leaving for it in cluster.nodes()), 60, "the first pod is replaced", every=0.05)
-    _sealable_namespace(cluster, "bank")
+    sealable_namespace(cluster, "bank")
     cluster.admin("POST", "sys/namespaces/bank/seal")
     warnings = run.finish().result.get("warnings")
     check("unseal them: bank/" in json.dumps(warnings), f"the warnings: {warnings}")

@@ -53,7 +53,7 @@ class _Reported(NamedTuple):
 
 
 @contextlib.contextmanager
-def _operated(
+def operated_cluster(
     ctx: Context, is_real: bool, version: str = FROM, to: str = TO, self_init: bool = True, **shape: Any
 ) -> Iterator[OpenBaoCluster]:
     """Yield a cluster that was never upgraded, with its operator and the admission lock."""
@@ -74,7 +74,7 @@ def _start(ctx: Context, cluster: OpenBaoCluster, command: str, *flags: str, out
     return Baoctl(ctx, *command.split(), cluster.name, "-n", cluster.namespace, *flags, output=output)
 
 
-def _check_finished(cluster: OpenBaoCluster) -> None:
+def check_finished(cluster: OpenBaoCluster) -> None:
     check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
     idle = _Reported("Running", "False", False, "Idle", [])
     until(lambda: _Reported.of(cluster.resource()) == idle, 30, "the status reports no upgrade")
@@ -91,7 +91,7 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
     ResourceWatch(cluster, lambda it: history.append((time.monotonic() - began, _Reported.of(it))), stopped).start()
     try:
         yield
-        _check_finished(cluster)
+        check_finished(cluster)
     finally:
         stopped.set()
         (ctx.workdir / "status.txt").write_text("".join(f"{at:7.3f} {it}\n" for at, it in history))
@@ -107,7 +107,7 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
 
 def rolling_status(ctx: Context, is_real: bool) -> Entry:
     """The run is killed at its first pod, resumed, paused at its second pod, and resumed again."""
-    with _operated(ctx, is_real) as cluster, _shown_as_upgrading(ctx, cluster):
+    with operated_cluster(ctx, is_real) as cluster, _shown_as_upgrading(ctx, cluster):
         role = _start(ctx, cluster, "rbac", "--as-operator", "--subject", "user:on-call", output="json").finish()
         ctx.stack.apply(*role.result["items"])
         limited = ctx.stack.kubeconfig_for("on-call")
@@ -133,10 +133,11 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
 
 
 def blue_green_status(ctx: Context, is_real: bool) -> Entry:
-    with _operated(ctx, is_real, blue_green=True) as cluster, _shown_as_upgrading(ctx, cluster):
+    """With two servers, no voter is spare, and none is restarted."""
+    with operated_cluster(ctx, is_real, blue_green=True, replicas=2) as cluster, _shown_as_upgrading(ctx, cluster):
         run = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED).finish()
         cluster.until_gone(cluster.shape.pods())
-    return entry(FROM, TO, [run])
+    return entry(FROM, TO, [run], replicas=2)
 
 
 def _raise_only_version(cluster: OpenBaoCluster, is_real: bool) -> None:
@@ -159,14 +160,14 @@ def _raise_only_version(cluster: OpenBaoCluster, is_real: bool) -> None:
 def printed_take_over(ctx: Context, is_real: bool) -> Entry:
     folder, environment = shell(ctx)
     terminal = partial(Dialogue, ctx, folder, environment)
-    with _operated(ctx, is_real, replicas=1) as cluster:
+    with operated_cluster(ctx, is_real, replicas=1) as cluster:
         _raise_only_version(cluster, is_real)
         status = terminal(f"baoctl status -n {cluster.namespace}").finish()
         printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
         check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
         run = terminal(f"{printed.pop()} --yes -v").finish()
         check(run.index("operator paused") < run.rindex("operation lock"), f"the lock came before the pause: {run}")
-        _check_finished(cluster)
+        check_finished(cluster)
     return entry(FROM, TO, replicas=1, exit_code=0)
 
 
@@ -177,24 +178,24 @@ def _follow_guide(ctx: Context, cluster: OpenBaoCluster, required: dict[str, str
     dialogue.answer("[y/N]", "y")
     dialogue.finish(0, tuple(cluster.secrets()))
     check(not (missing := required.keys() & dialogue.unasked), f"the guide did not ask {missing}")
-    _check_finished(cluster)
+    check_finished(cluster)
     return entry(FROM, TO, replicas=1, exit_code=0, questions=dialogue.questions)
 
 
 def guided_take_over(ctx: Context, is_real: bool) -> Entry:
-    with _operated(ctx, is_real, replicas=1) as cluster:
+    with operated_cluster(ctx, is_real, replicas=1) as cluster:
         _raise_only_version(cluster, is_real)
         return _follow_guide(ctx, cluster, {"Take over": "y"})
 
 
 def first_token(ctx: Context, is_real: bool) -> Entry:
-    with _operated(ctx, is_real, replicas=1, self_init=False) as cluster:
+    with operated_cluster(ctx, is_real, replicas=1, self_init=False) as cluster:
         return _follow_guide(ctx, cluster, {"Upgrade to:": TO, "Token for": cluster.token()})
 
 
 def first_trial(ctx: Context, is_real: bool) -> Entry:
     without_ldap = "2.7.2"
-    with _operated(ctx, is_real, TO, without_ldap, replicas=1) as cluster:
+    with operated_cluster(ctx, is_real, TO, without_ldap, replicas=1) as cluster:
         cluster.admin("POST", "sys/auth/corp", {"type": "ldap"})
         flags = ("--to", without_ldap, "--as-operator", "--allow-downtime", "--accept-one-way", "--allow-no-snapshot")
         run = _start(ctx, cluster, "preflight", "--trial", *flags, output="json").finish(_REFUSED)
