@@ -11,10 +11,10 @@ use crate::{
     model::{
         change::{Aspect, Change, Shown},
         destination::{Address, Destination, Purpose},
-        finding::Verdict::{self, Fail, Pass, Warn},
+        finding::Verdict::{self, Fail, Pass, Unknown, Warn},
         trial::{
-            Assignment, Control, Coverage, Data, DeadMount, Design, Mounts, Outcome, Reach, Reason,
-            Route, Stage, Symptom, TrialMode, Witness,
+            Assignment, Control, Coverage, Data, DeadMount, Design, Mounts, Outcome, Proof, Reach,
+            Reason, Route, Stage, Symptom, TrialMode, Witness,
         },
         version_data::VersionData,
         workload::ContainerState,
@@ -458,5 +458,33 @@ fn a_spare_server_does_not_excuse_a_seal_that_rejects_every_new_pod() {
         let outcome =
             verdict::judge_shared_failure(symptom(error), Witness::Unknown, &design, &assignment);
         assert_eq!(matches!(outcome, Outcome::Failed(_)), fails, "{error}");
+    }
+}
+
+#[test]
+fn a_trial_that_lacks_its_proof_stops_the_command() {
+    let not_run = Outcome::NotRun("denied".to_owned());
+    let not_loaded = passed(Data::NotLoaded("no token".to_owned()));
+    for (outcome, expected) in [
+        (not_run, [Warn, Unknown, Unknown]),
+        (not_loaded, [Warn, Warn, Unknown]),
+        (passed(Data::Loaded(Mounts::default())), [Pass; 3]),
+    ] {
+        let found = [Proof::None, Proof::Start, Proof::Key].map(|proof| {
+            let assignment = Assignment {
+                proof,
+                ..Assignment::new(Reason::FewVoters)
+            };
+            verdicts(&outcome, &Design::default(), &assignment)[0]
+        });
+        assert_eq!(found, expected, "{outcome:?}");
+    }
+}
+
+#[test]
+fn the_change_is_not_blamed_for_the_memory_that_a_quota_withholds() {
+    for (code, is_excused) in [(137, true), (1, false)] {
+        let outcome = verdict::with_less_memory(Outcome::Failed(log::exit(Stage::Lead, code, &[])));
+        assert_eq!(matches!(outcome, Outcome::NotRun(_)), is_excused, "{code}");
     }
 }
