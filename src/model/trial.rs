@@ -45,7 +45,7 @@ pub(crate) enum Reason {
     UnknownVersion,
     NewAuditDevice,
     ChangedKey,
-    /// No restart is due, but the seal's secret can have changed unnoticed.
+    /// The seal's secret can have changed unnoticed.
     UnwatchedSeal,
     /// No restart is due, but the next one needs a trial.
     NextChange,

@@ -88,7 +88,7 @@ impl Reading {
         next_work(aim, self.facts())
     }
 
-    fn facts(&self) -> Facts<'_> {
+    pub(crate) fn facts(&self) -> Facts<'_> {
         Facts {
             beginning: self.first.beginning(),
             evidence: &self.evidence,

@@ -174,7 +174,7 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
         stop: invocation.stop,
         begun: invocation.begun,
         verifier: Cell::new(invocation.verifier),
-        has_second_commit: Cell::new(false),
+        refusal_code: Cell::new(ExitCode::PreflightFailed),
     };
     let work = Box::pin(async move {
         let code = match Box::pin(upgrade.until_done(&mut show)).await {
@@ -193,9 +193,10 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
                 why.exit_code()
             }
         };
-        // That code says that nothing was changed.
-        let is_halfway = code == ExitCode::PreflightFailed && upgrade.has_second_commit.get();
-        show.close(session, if is_halfway { ExitCode::Halted } else { code })
+        match code {
+            ExitCode::PreflightFailed => show.close(session, upgrade.refusal_code.get()),
+            code => show.close(session, code),
+        }
     });
     session.leaving_no_token(work).await
 }
@@ -210,7 +211,8 @@ struct Upgrade<'a, T, C> {
     stop: Stop,
     begun: Arc<Notify>,
     verifier: Cell<Option<Verifier>>,
-    has_second_commit: Cell<bool>,
+    /// The exit code of a failed check. The usual one says that no run is left halfway.
+    refusal_code: Cell<ExitCode>,
 }
 
 /// What follows a run.

@@ -50,7 +50,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             Next::Choose => Next::Choose,
         };
         if next == Next::Choose {
-            self.has_second_commit.set(true);
+            self.refusal_code.set(ExitCode::Halted);
             show.replaced = show.result.pods.iter().map(|it| it.pod.clone()).collect();
             show.replaced.sort();
             show.replaced.dedup();

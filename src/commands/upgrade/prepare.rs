@@ -28,6 +28,7 @@ use crate::{
         run_choice::{
             is_fully_ready,
             policy::{Consent, Success},
+            unattended,
             work::{Aim, Purpose, Refused, Run, Work},
         },
     },
@@ -92,6 +93,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             let read = show.during(Box::pin(read)).await;
             read.map_err(|it| failed("read the data's version", it))?;
             work = reading.next_work(aim);
+        }
+        if !unattended::to_retry(&self.policy, reading.facts()).is_empty() {
+            self.refusal_code.set(ExitCode::HaltedAtRisk);
         }
         match (work, &session.no_trust) {
             // The checks of a run report a missing CA, together with any other failure.

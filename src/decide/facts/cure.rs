@@ -16,6 +16,7 @@ use crate::model::{
     node::Health,
     observation::Observation,
     record_supplement::RecordSupplement,
+    server_details::{SealSecret, ServerDetails},
     workload::{ContainerState, Pod, Workload},
 };
 
@@ -85,6 +86,31 @@ fn idle_pods(observed: &Observation) -> impl Iterator<Item = &Pod> {
 pub(crate) fn suspects(observed: &Observation) -> impl Iterator<Item = &Pod> {
     idle_pods(observed)
         .filter(|it| is_down(it, observed) || !it.terminating && awaits_keys(it, observed))
+}
+
+/// The new pods of an unfinished run that have never unsealed themselves. If the seal's Secret has been
+/// restored since, only another pod gets it.
+pub(crate) fn lacking_secret<'a>(
+    observed: &'a Observation,
+    servers: &[ServerDetails],
+) -> Vec<&'a Pod> {
+    let has_secret = servers
+        .iter()
+        .any(|it| it.next.seal_secret() != SealSecret::Declared);
+    let set = (observed.user_managed().and(observed.recorded_run()))
+        .and(observed.voters.known())
+        .filter(|_| has_secret);
+    let pods = set.into_iter().flat_map(|set| {
+        set.pods
+            .iter()
+            .filter(|it| it.revision == set.update_revision)
+    });
+    pods.filter(|pod| {
+        health(pod, observed).is_some_and(|it| it.initialized && it.sealed && it.keys.is_none())
+            && is_down(pod, observed)
+            && !was_ready(pod)
+    })
+    .collect()
 }
 
 /// The cluster without the record of an unfinished cure. The next cure is chosen from the servers alone,

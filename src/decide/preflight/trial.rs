@@ -4,6 +4,7 @@ use super::{Preflight, Supplement, audit, missing_flags::needs_consent, seal, wi
 use crate::{
     decide::{
         facts::{cure, downtime},
+        run_choice::policy::Success,
         safety::mounts,
         trial,
     },
@@ -33,6 +34,8 @@ pub(crate) fn assignment(
         .cures
         .iter()
         .any(|it| cure::has_served_on_other_template(it, observed));
+    let retries_seal = supplement.success == Success::Verified
+        && !cure::lacking_secret(observed, &supplement.servers).is_empty();
     let mode = match supplement.trial {
         TrialMode::IfNeeded if may_recover && !run.waivers.contains(&trial::waiver()) => {
             TrialMode::Forced
@@ -48,6 +51,7 @@ pub(crate) fn assignment(
             .then_some(Reason::Irreversible)
             .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
             .or(supplement.has_changed_key.then_some(Reason::ChangedKey))
+            .or(retries_seal.then_some(Reason::UnwatchedSeal))
             .or(changes_setting(preflight, supplement).then_some(Reason::ChangedSetting)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);

@@ -10,8 +10,9 @@ use super::{
 pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused> {
     let (beginning, is_verified) = (&facts.beginning, aim.policy.success == Success::Verified);
     let cure = cure::choose(aim, facts);
+    let sealed = unattended::to_retry(aim.policy, facts);
     if is_verified {
-        let has_new_attempt = matches!(&cure, Ok(Some(run)) if !run.resumed);
+        let has_new_attempt = !sealed.is_empty() || matches!(&cure, Ok(Some(run)) if !run.resumed);
         unattended::admit(aim.policy, facts, has_new_attempt)?;
     }
     let choose = |goal: &Goal| aim.choose(goal, beginning);
@@ -28,6 +29,7 @@ pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused>
     let mut work = if_performable(aim, work, beginning)?;
     if is_verified && let Work::Run(run) = &mut work {
         run.take_alternative();
+        unattended::replace_again(&mut run.record, sealed, beginning.observed);
         if unattended::only_waits(run, beginning.observed) {
             let cluster = beginning.cluster;
             let why = format!(

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{
     Beginning, Refusal,
-    policy::Policy,
+    policy::{Policy, Success},
     work::{Facts, Refused, Run},
 };
 use crate::{
@@ -92,6 +92,33 @@ pub(super) fn admit(
     ) {
         Some(refusal) if !has_new_attempt => Err(Refused::StillHalted(refusal)),
         _ => Ok(()),
+    }
+}
+
+/// The UIDs of the sealed pods that a halted run replaces again, once a trial has shown that their
+/// successors can unseal.
+pub(crate) fn to_retry(policy: &Policy, facts: Facts<'_>) -> Vec<String> {
+    let is_due = policy.success == Success::Verified
+        && facts.stored.last_halt.is_some()
+        && facts.stored.cures.is_empty();
+    let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.details());
+    pods.iter()
+        .filter(|_| is_due)
+        .map(|it| it.pod.uid.clone())
+        .collect()
+}
+
+pub(super) fn replace_again(run: &mut RunRecord, uids: Vec<String>, observed: &Observation) {
+    if !uids.is_empty() {
+        // Each attempt would otherwise make the record longer.
+        let exists = |uid: &String| {
+            observed
+                .workloads()
+                .flat_map(|it| &it.pods)
+                .any(|it| it.pod.uid == *uid)
+        };
+        run.restarts.retain(|it| exists(it) && !uids.contains(it));
+        run.restarts.extend(uids);
     }
 }
 

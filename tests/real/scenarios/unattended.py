@@ -219,7 +219,7 @@ def halt(ctx: Context) -> Entry:
             key = _overwrite_key(release)
             cluster.helm_upgrade(image_of(TO), labels=(("commit", commit),))
             release.tick(6, says="fails to unseal", restarts=1)
-            release.tick(6, says="stays halted")
+            release.tick(6, says=_WRONG_KEY)
             _set_key(release, key)
             if has_recovered:
                 release.kubectl("delete", "pod", next(it.name for it in cluster.nodes() if not it.ready))
