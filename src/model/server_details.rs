@@ -183,7 +183,7 @@ pub(crate) enum Demand {
     Certificate,
     /// `proxy_protocol_behavior = "deny_unauthorized"`
     ProxyAddress,
-    /// `x_forwarded_for_authorized_addrs`, which by default rejects a request without that header.
+    /// `x_forwarded_for_reject_not_present`
     ForwardedFor,
 }
 

@@ -343,7 +343,6 @@ fn api_listener(body: &Body) -> Option<ApiListener> {
 }
 
 fn demands(body: &Body) -> Vec<Demand> {
-    const NOT_PRESENT: &str = "x_forwarded_for_reject_not_present";
     let admits_all = body
         .get("proxy_protocol_authorized_addrs")
         .is_some_and(|it| it.to_string().contains("/0"));
@@ -360,7 +359,7 @@ fn demands(body: &Body) -> Vec<Demand> {
         (
             Demand::ForwardedFor,
             body.contains_key("x_forwarded_for_authorized_addrs")
-                && (!body.contains_key(NOT_PRESENT) || is_true(body, NOT_PRESENT)),
+                && is_true(body, "x_forwarded_for_reject_not_present"),
         ),
     ];
     all.into_iter().filter(|it| it.1).map(|it| it.0).collect()

@@ -195,8 +195,8 @@ fn a_template_that_arrives_during_the_run_is_applied_unless_it_is_refused() {
 fn a_listener_that_would_lock_baoctl_out_is_refused() {
     const PROXY: &str = "proxy_protocol_behavior = \"deny_unauthorized\"";
     const FORWARDED: &str = "x_forwarded_for_authorized_addrs = \"10.0.0.0/8\"";
-    let tolerant = format!("{FORWARDED}\nx_forwarded_for_reject_not_present = false");
-    for (setting, is_refused) in [(PROXY, true), (FORWARDED, true), (&*tolerant, false)] {
+    let strict = format!("{FORWARDED}\nx_forwarded_for_reject_not_present = true");
+    for (setting, is_refused) in [(PROXY, true), (FORWARDED, false), (&*strict, true)] {
         let mut cluster = pipeline(3, "");
         let mut map = object(&cluster, Kind::ConfigMap, "prod-config")["data"].take();
         for text in map.as_object_mut().expect("files").values_mut() {
