@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Each refusal names only one policy or quota.
-const ADJUSTMENTS: usize = 8;
+const ADJUSTMENTS: usize = 12;
 /// The least amounts, in thousandths, with which a server starts in time.
 const LEAST: [(&str, i64); 3] = [
     ("cpu", 50),
@@ -67,16 +67,22 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
         let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
         let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
         let (mut attempt, mut has_less_memory) = (0, false);
+        let mut needs_priority = purpose == Purpose::Scheduler;
         loop {
             attempt += 1;
-            let sent = wire::create::<Pod>(&kube.own, &what, &path, &pod, WriteMode::DryRun).await;
-            let error = match sent.map(|it| {
-                it.spec
-                    .and_then(|it| manifest::forbidden_addition(&pod, &it))
-            }) {
+            let mut body = pod.clone();
+            // With its priority, a pod that requests anything could preempt another.
+            if !needs_priority && has_requests(&body) {
+                body["spec"]["priorityClassName"] = Value::Null;
+            }
+            let sent = wire::create::<Pod>(&kube.own, &what, &path, &body, WriteMode::DryRun).await;
+            let addition = |it: Pod| manifest::forbidden_addition(&body, &it.spec?);
+            let error = match sent.map(addition) {
                 Ok(None) => {
-                    self.has_less_memory.set(has_less_memory);
-                    return Ok(pod);
+                    if !self.runs_control.get() {
+                        self.has_less_memory.set(has_less_memory);
+                    }
+                    return Ok(body);
                 }
                 Ok(Some(addition)) => {
                     return Err(PortError::Invalid(format!(
@@ -97,6 +103,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 lower(&mut pod, it.resource, it.left, purpose);
                 has_less_memory |= it.resource == "limits.memory";
             }
+            raise_to_minimum(&mut pod, &text);
             // Other annotations can give a pod the server's address, or a sidecar.
             for (key, value) in self
                 .change
@@ -109,17 +116,73 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                     *annotation = json!(value);
                 }
             }
+            // A policy's message can be any text, so these two are only tried.
+            if pod == before && matches!(error, PortError::Denied { .. } | PortError::Invalid(_)) {
+                add_probes(&mut pod);
+            }
             if pod == before {
-                return Err(error);
+                if needs_priority || pod["spec"]["priorityClassName"].is_null() {
+                    return Err(error);
+                }
+                needs_priority = true;
             }
         }
+    }
+}
+
+fn amount(quantity: &Value) -> Option<i64> {
+    quantity.as_str().and_then(thousandths)
+}
+
+fn for_each_container(pod: &mut Value, mut change: impl FnMut(&mut Value)) {
+    for field in ["containers", "initContainers"] {
+        for container in pod["spec"][field].as_array_mut().into_iter().flatten() {
+            change(&mut container["resources"]);
+        }
+    }
+}
+
+fn has_requests(pod: &Value) -> bool {
+    let lists = ["containers", "initContainers"].map(|it| pod["spec"][it].as_array());
+    let containers = lists.into_iter().flatten().flatten();
+    let requests = containers.filter_map(|it| it["resources"]["requests"].as_object());
+    requests
+        .flat_map(|it| it.values())
+        .any(|it| amount(it) > Some(0))
+}
+
+/// Reads a LimitRange's `minimum cpu usage per Container is 10m, but request is 0`.
+fn raise_to_minimum(pod: &mut Value, error: &str) {
+    let minimums = error.split("minimum ").skip(1).filter_map(|it| {
+        let (resource, rest) = it.split_once(" usage per ")?;
+        let quantity = rest.split_once(" is ")?.1.split([',', ' ']).next()?;
+        Some((resource, json!(quantity.trim_end_matches('.'))))
+    });
+    for (resource, least) in minimums {
+        for_each_container(pod, |resources| {
+            for kind in ["requests", "limits"] {
+                if amount(&resources[kind][resource]).is_some_and(|it| Some(it) < amount(&least)) {
+                    resources[kind][resource] = least.clone();
+                }
+            }
+        });
+    }
+}
+
+/// These test nothing. Some policies also require that they differ.
+fn add_probes(pod: &mut Value) {
+    for (kind, script) in [("livenessProbe", "true"), ("readinessProbe", "exit 0")] {
+        pod["spec"]["containers"][0][kind] = json!({
+            "exec": { "command": ["/bin/sh", "-c", script] },
+            "periodSeconds": 60,
+            "timeoutSeconds": 30,
+        });
     }
 }
 
 /// Gives each container at most the `left` amount of a quota's resource, if a server can start with that.
 fn lower(pod: &mut Value, quota: &str, left: i64, purpose: Purpose) {
     let (kind, resource) = quota.split_once('.').unwrap_or(("requests", quota));
-    let amount = |it: &Value| it.as_str().and_then(thousandths);
     if !LEAST.iter().any(|it| it.0 == resource && it.1 <= left) {
         return;
     }
@@ -127,22 +190,18 @@ fn lower(pod: &mut Value, quota: &str, left: i64, purpose: Purpose) {
         "cpu" => format!("{left}m"),
         _ => (left / 1000).to_string(),
     });
-    for field in ["containers", "initContainers"] {
-        for container in pod["spec"][field].as_array_mut().into_iter().flatten() {
-            let resources = &mut container["resources"];
-            let requests_more = amount(&resources["requests"][resource]) > Some(left);
-            if requests_more && purpose == Purpose::Scheduler {
-                continue;
+    for_each_container(pod, |resources| {
+        if amount(&resources["requests"][resource]) > Some(left) {
+            if purpose == Purpose::Scheduler {
+                return;
             }
-            if requests_more {
-                resources["requests"][resource] = quantity.clone();
-            }
-            // A LimitRange supplies an amount that the template lacks.
-            if amount(&resources[kind][resource]).is_none_or(|it| it > left) {
-                resources[kind][resource] = quantity.clone();
-            }
+            resources["requests"][resource] = quantity.clone();
         }
-    }
+        // A LimitRange supplies an amount that the template lacks.
+        if amount(&resources[kind][resource]).is_none_or(|it| it > left) {
+            resources[kind][resource] = quantity.clone();
+        }
+    });
 }
 
 #[cfg(test)]
@@ -153,6 +212,23 @@ mod tests {
         let mut pod = json!({ "spec": { "containers": [{ "resources": resources }] } });
         lower(&mut pod, quota, left, purpose);
         pod["spec"]["containers"][0]["resources"].take()
+    }
+
+    #[test]
+    fn a_pod_requests_only_the_minimum_of_a_limit_range() {
+        let resources =
+            json!({ "requests": { "cpu": "0", "memory": "0" }, "limits": { "cpu": "1" } });
+        let mut pod = json!({ "spec": { "containers": [{ "resources": resources }] } });
+        assert!(!has_requests(&pod));
+        raise_to_minimum(
+            &mut pod,
+            "pods \"p\" is forbidden: [minimum cpu usage per Container is 10m, but request is 0, \
+             minimum memory usage per Pod is 32Mi, but request is 0]",
+        );
+        let expected =
+            json!({ "requests": { "cpu": "10m", "memory": "32Mi" }, "limits": { "cpu": "1" } });
+        assert_eq!(pod["spec"]["containers"][0]["resources"], expected);
+        assert!(has_requests(&pod));
     }
 
     #[test]

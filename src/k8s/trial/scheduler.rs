@@ -62,7 +62,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                     amounts,
                 )
             };
-            // A LimitRange can refuse a small increase.
+            // A policy can refuse the increase alone.
             let here =
                 [&growth.increase, &growth.total].map(|it| on_node(pod(it, &[]), &growth.node));
             let why = self.ask(here, Purpose::Scheduler).await?;
@@ -170,10 +170,10 @@ fn on_node(mut pod: Value, node: &str) -> Value {
 }
 
 /// The same pod, which names the claims without mounting them, and needs a neighbor that does not exist.
+/// No preemption can help it, so it evicts nothing.
 fn unschedulable(mut pod: Value, claims: &[String]) -> Value {
     let spec = &mut pod["spec"];
     spec["initContainers"] = json!([]);
-    spec["priorityClassName"] = Value::Null;
     spec["affinity"]["podAffinity"] = json!({
         "requiredDuringSchedulingIgnoredDuringExecution": [{
             "labelSelector": { "matchLabels": { "baoctl.openbao.org/no-such-pod": "true" } },

@@ -88,6 +88,9 @@ def policies(ctx: Context) -> Entry:
             release.tick(3, says="cannot become leader")
             cluster.helm_upgrade(image_of(TO), extra_config="")
             release.tick(restarts=1)
+        has_probe = "has(object.spec.containers[0].readinessProbe) || object.spec.containers[0].name == 'baoctl'"
+        with _policy(release, "probes", has_probe):
+            release.tick()
         with _policy(release, "only-owned-pods", "has(object.metadata.ownerReferences)"):
             check("extraArgs sets --no-trial" in release.tick(3, says=_NO_TRIAL), "the waiver is not named")
             cluster.helm_upgrade(extra_config='log_level = "debug"')
@@ -99,15 +102,18 @@ def policies(ctx: Context) -> Entry:
 
 def quota(ctx: Context) -> Entry:
     """The trial fits a tight quota. Without any room, a wrong key in a variable is no success."""
-    limits: dict[str, Any] = {"requests": {"cpu": "50m"}, "limits": {"cpu": "1"}}
+    limits: dict[str, Any] = {"requests": {"cpu": "50m"}, "limits": {"cpu": "1", "memory": "512Mi"}}
     with Release(ctx, replicas=1, resources=limits, seal_variable="SEAL_KEY") as release:
         cluster = release.cluster
-        release.install(resources={"limits": {"cpu": "500m"}})
+        release.install(resources={"limits": {"cpu": "500m", "memory": "128Mi"}})
         release.create_login()
         _quota(release, {"limits.cpu": "2"})
         cluster.helm_upgrade(extra_config=BAD_AUDIT_DEVICE)
         release.tick(3, says="cannot become leader")
-        cluster.helm_upgrade(image_of(TO), extra_config="", resources={**limits, "requests": {"cpu": "100m"}})
+        _quota(release, {"limits.cpu": "2", "limits.memory": "768Mi"})
+        cluster.helm_upgrade(extra_config="", resources={**limits, "limits": {"cpu": "1", "memory": "16Mi"}})
+        release.tick(3, says="its memory limit")
+        cluster.helm_upgrade(image_of(TO), resources={**limits, "requests": {"cpu": "100m"}})
         release.tick(restarts=1)
         key = _overwrite_key(release)
         _quota(release, {"limits.cpu": "1500m"})
@@ -127,6 +133,9 @@ def requests(ctx: Context) -> Entry:
         release.create_login()
         cluster.helm_upgrade(resources={"requests": {"cpu": "100"}})
         release.tick(3, says="Insufficient cpu")
+        rule = {"type": "Container", "min": {"cpu": "10m", "memory": "32Mi"}}
+        metadata = {"name": "least", "namespace": NAMESPACE}
+        ctx.stack.apply({"apiVersion": "v1", "kind": "LimitRange", "metadata": metadata, "spec": {"limits": [rule]}})
         size = release.kubectl("get", "nodes", "-o", "jsonpath={.items[0].status.allocatable.memory}").stdout
         for share in (0.6, 0.7, 0.1):
             memory = f"{int(int(size.removesuffix('Ki')) * share)}Ki"
