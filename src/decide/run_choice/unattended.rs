@@ -51,6 +51,7 @@ pub(crate) fn is_settling(observed: &Observation) -> bool {
         return false;
     };
     let needs_help = |pod: &Pod| cure::is_down(pod, observed) || cure::awaits_keys(pod, observed);
+    let is_electing = set.replicas > 1 && leadership::leader(observed).is_err();
     let is_joining = |pod: &Pod| {
         let since = match pod.container {
             ContainerState::Running { since } => since,
@@ -62,7 +63,7 @@ pub(crate) fn is_settling(observed: &Observation) -> bool {
             .and_then(|it| it.peer(&pod.pod.name));
         let lacks_vote =
             peer.is_some_and(|it| !it.voter) && !members::is_spare(&pod.pod.name, observed);
-        (!pod.ready || lacks_vote)
+        (!pod.ready || lacks_vote || is_electing)
             && since.is_some_and(|it| observed.at.duration_since(it) < SETTLES)
     };
     !set.pods.iter().any(needs_help)

@@ -125,7 +125,15 @@ pub(crate) fn findings(
 
 /// Refuses to stop a server on a guess.
 fn unproven(outcome: &Outcome, assignment: &Assignment) -> Option<Finding> {
+    let is_idle = matches!(
+        assignment.reason,
+        Reason::UnwatchedSeal | Reason::NextChange
+    );
     let what = match (outcome, assignment.proof) {
+        // This is how the scheduler reports a drain, which ends without a commit.
+        (Outcome::NotRun(why), _) if is_idle && why.contains("node(s) were unschedulable") => {
+            return None;
+        }
         (Outcome::NotRun(why), Proof::Start | Proof::Key) => format!("run: {why}"),
         (
             Outcome::Passed(Coverage {
