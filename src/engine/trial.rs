@@ -284,6 +284,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                         .await;
                     let error = log::last_messages(&lines.unwrap_or_default()).join(" ");
                     match &mut outcome {
+                        Outcome::NotRun(_) if error.is_empty() => {}
                         Outcome::NotRun(why) => *why = format!("{why} ({error})"),
                         Outcome::Failed(symptom) => symptom.evidence.push(error),
                         Outcome::Passed(_) | Outcome::Outdated(_) => {}

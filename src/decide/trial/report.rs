@@ -159,12 +159,10 @@ fn unproven(outcome: &Outcome, assignment: &Assignment) -> Option<Finding> {
 
 /// Refuses to stop a server that no node accepts, if none is spare.
 pub(crate) fn displaced(Displacement { pod, why }: &Displacement) -> Finding {
-    let message = format!(
-        "no node accepts the replacement of {pod} with its volumes; the scheduler reports: {why}"
-    );
+    let message = format!("no node accepts the replacement of {pod}; the scheduler reports: {why}");
     Finding::fail(ID, message).remedy(
         "Correct the pod template, or end the node's maintenance. If an autoscaler will add a \
-         node for these volumes, pass --no-trial",
+         node for it, pass --no-trial",
     )
 }
 
@@ -178,7 +176,7 @@ pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
         paths.join(", ")
     );
     Finding::fail(ID, message).remedy(format!(
-        "Add the device in a separate change, before or after this upgrade. If you know that it \
+        "Add the device in a separate change, after any volume that it needs. If you know that it \
          works, pass --ignore-check {ID}"
     ))
 }

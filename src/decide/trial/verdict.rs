@@ -84,7 +84,9 @@ pub(crate) fn of_connection(
     let why = match (server, difference(design, route)) {
         (Witness::Lacks, _) | (Witness::Unknown, None) => return None,
         (_, Some(why)) => why,
-        (Witness::Has, None) => "a running server can",
+        (Witness::Has, None) => {
+            "a running server can, so also allow pods with the label baoctl.openbao.org/trial"
+        }
         (Witness::NotAsked, None) => {
             "the seal's settings are unchanged, so either the service is down or only the servers \
              may reach it"
