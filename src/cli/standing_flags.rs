@@ -100,13 +100,13 @@ mod tests {
 
     #[test]
     fn a_version_after_a_space_is_not_taken_for_a_cluster() {
-        let parse = |line: &str| Parsed::of(&Vec::from_iter(line.split(' ').map(Into::into)));
+        let parse = |line: &str| Parsed::of(&line.split(' ').map(Into::into).collect::<Vec<_>>());
         for line in [
             "baoctl upgrade rolling --accept-one-way 2.7",
             "baoctl upgrade --accept-one-way 2.7",
             "baoctl preflight prod --accept-one-way 2.7.2",
         ] {
-            let error = parse(line).err().expect(line).to_string();
+            let error = parse(line).expect_err(line).to_string();
             assert!(error.contains("write --accept-one-way=2.7\n"), "{error}");
         }
         assert!(parse("baoctl upgrade rolling --accept-one-way prod").is_ok());

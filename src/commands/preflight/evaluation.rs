@@ -357,16 +357,23 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             let failure = Box::pin(unseal_test::check_connection(session, &survey.observed)).await;
             update(&mut findings, Vec::from_iter(failure));
         }
-        let mut proof = trial::proof(&preflight, &supplement, &findings);
+        let trial = Box::pin(self.assign_trial(&preflight, &supplement, &findings)).await;
+        (findings, supplement.restart, trial, changes)
+    }
+
+    async fn assign_trial(
+        &self,
+        preflight: &Preflight<'_>,
+        supplement: &Supplement,
+        findings: &[Finding],
+    ) -> Option<Assignment> {
+        let mut proof = trial::proof(preflight, supplement, findings);
         // A Role from `rbac --no-trial` is a waiver.
-        if proof != Proof::None && is_denied(&session.kubernetes).await {
+        if proof != Proof::None && is_denied(&self.session.kubernetes).await {
             proof = Proof::None;
         }
-        let trial = match supplement.restart {
-            Restart::None => None,
-            _ => trial::assignment(&preflight, &supplement, proof).ok(),
-        };
-        (findings, supplement.restart, trial, changes)
+        let assignment = trial::assignment(preflight, supplement, proof).ok();
+        assignment.filter(|_| supplement.restart != Restart::None)
     }
 
     fn rollout<'r>(&'r self, run: &'r RunRecord, workload: &'r Workload) -> Rollout<'r> {

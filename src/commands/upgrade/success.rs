@@ -117,7 +117,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 .map(Work::from)
             {
                 Ok(Work::Run(run)) => {
-                    proof = Box::pin(self.check_next_change(run, reading)).await?
+                    proof = Box::pin(self.check_next_change(run, reading)).await?;
                 }
                 Err(refusal) if unapplied.is_none() => return Err(refusal.into()),
                 _ => {}

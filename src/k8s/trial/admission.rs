@@ -208,7 +208,7 @@ fn lower(pod: &mut Value, quota: &str, left: i64, purpose: Purpose) {
 mod tests {
     use super::*;
 
-    fn lowered(resources: Value, quota: &str, left: i64, purpose: Purpose) -> Value {
+    fn lowered(resources: &Value, quota: &str, left: i64, purpose: Purpose) -> Value {
         let mut pod = json!({ "spec": { "containers": [{ "resources": resources }] } });
         lower(&mut pod, quota, left, purpose);
         pod["spec"]["containers"][0]["resources"].take()
@@ -267,12 +267,17 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                lowered(given, quota, left, purpose),
+                lowered(&given, quota, left, purpose),
                 expected,
                 "{quota} {left}"
             );
         }
-        let of_limit_range = lowered(json!({}), "limits.memory", 100_000_000_000, Purpose::Server);
+        let of_limit_range = lowered(
+            &json!({}),
+            "limits.memory",
+            100_000_000_000,
+            Purpose::Server,
+        );
         assert_eq!(of_limit_range["limits"]["memory"], "100000000");
     }
 }

@@ -18,7 +18,6 @@ use super::{
     labels::{self, Labels},
     manifest::{Placement, Requests, Selection},
     network,
-    scheduler::Growth,
     volumes::RealVolumes,
 };
 use crate::{
@@ -92,14 +91,10 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         candidate: Candidate<'_>,
     ) -> Result<KubeTrial<'_, C>, PortError> {
-        let (
-            cluster,
-            Rollout {
-                workload,
-                image,
-                proposed,
-            },
-        ) = (candidate.cluster, candidate.rollout);
+        let Candidate {
+            cluster, rollout, ..
+        } = candidate;
+        let (workload, proposed) = (rollout.workload, rollout.proposed);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
         let current = current.await?.ok_or_else(missing)?;
@@ -120,7 +115,10 @@ impl<C: Clock + 'static> Kube<C> {
             .await?;
         let files = needed_files(&details.next, &inputs);
         let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
-        let image = image.or(server.image.as_deref()).unwrap_or_default();
+        let image = rollout
+            .image
+            .or(server.image.as_deref())
+            .unwrap_or_default();
         let placement = Placement {
             name: &trial::pod_name(&cluster.reference),
             cluster: &cluster.reference.name,
@@ -130,11 +128,8 @@ impl<C: Clock + 'static> Kube<C> {
             node: like.and_then(|it| it.node.as_deref()),
         };
         let change = self.variant(&selection, &placement, inputs);
-        let is_new = |it: &&AuditDevice| {
-            candidate
-                .new_devices
-                .is_some_and(|new| new.contains(&it.path))
-        };
+        let new_paths = candidate.new_devices;
+        let is_new = |it: &&AuditDevice| new_paths.is_some_and(|new| new.contains(&it.path));
         let new_devices: Vec<&AuditDevice> = details.next.audit.iter().filter(is_new).collect();
         let sinks = new_devices.iter().filter(|it| it.is_sink());
         let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
@@ -153,7 +148,7 @@ impl<C: Clock + 'static> Kube<C> {
         let api_devices = api_devices(&details, candidate.audit_table);
         let mut control = None;
         if let Some(running) = running {
-            let compared = Box::pin(self.compare(&current, candidate.rollout, running)).await?;
+            let compared = Box::pin(self.compare(&current, rollout, running)).await?;
             add_changes(
                 &mut design,
                 &compared,
@@ -170,21 +165,7 @@ impl<C: Clock + 'static> Kube<C> {
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
-        let mut growths = Vec::new();
-        for pod in pods.iter().filter(|_| workload.replicas <= 2) {
-            let name = PodName(pod.name_any());
-            let server = workload.outdated().find(|it| it.pod.name == name);
-            if let Some(node) = server.and_then(|it| it.node.clone()) {
-                let compared = Box::pin(self.compare(&current, candidate.rollout, pod)).await?;
-                let growth = |(increase, total)| Growth {
-                    pod: name,
-                    node,
-                    increase,
-                    total,
-                };
-                growths.extend(compared.growth()?.map(growth));
-            }
-        }
+        let growths = Box::pin(self.growths(&current, rollout)).await?;
         let (pods, labels) = (
             (running.map(AsRef::as_ref), template),
             selection.labels(placement.cluster, placement.labels),

@@ -3,14 +3,16 @@
 
 use std::time::Duration;
 
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolumeClaim};
 use kube::ResourceExt as _;
 use serde_json::{Map, Value, json};
 
 use super::{KubeTrial, admission::Purpose};
 use crate::{
     k8s::{
+        adapter::Kube,
         client::wire,
+        replacement::Rollout,
         workload::quotas::{Amounts, mounts},
     },
     model::{
@@ -26,10 +28,36 @@ const ACCEPTS: &str = "pod affinity";
 
 /// A server whose replacement requests more.
 pub(super) struct Growth {
-    pub(super) pod: PodName,
-    pub(super) node: String,
-    pub(super) increase: Amounts,
-    pub(super) total: Amounts,
+    pod: PodName,
+    node: String,
+    increase: Amounts,
+    total: Amounts,
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Returns none if a server is spare.
+    pub(super) async fn growths(
+        &self,
+        live: &StatefulSet,
+        rollout: Rollout<'_>,
+    ) -> Result<Vec<Growth>, PortError> {
+        let (workload, mut growths) = (rollout.workload, Vec::new());
+        let pods = self.pods(Freshness::Watched).await?;
+        for server in workload.outdated().filter(|_| workload.replicas <= 2) {
+            let pod = server.pod.name.clone();
+            let running = pods.iter().find(|it| it.name_any() == pod.as_str());
+            if let Some((running, node)) = running.zip(server.node.clone()) {
+                let compared = Box::pin(self.compare(live, rollout, running)).await?;
+                growths.extend(compared.growth()?.map(|(increase, total)| Growth {
+                    pod,
+                    node,
+                    increase,
+                    total,
+                }));
+            }
+        }
+        Ok(growths)
+    }
 }
 
 impl<C: Clock + 'static> KubeTrial<'_, C> {
