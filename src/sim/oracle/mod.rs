@@ -119,6 +119,8 @@ pub struct Oracle {
     declared: bool,
     /// Whether the run sets its target in the pod template instead of `spec.version`.
     by_template: bool,
+    /// Whether `spec.version` has been the target. In a take-over, another user has written it.
+    has_seen_target: bool,
     /// When `spec.version` changed from the target to another version.
     otherwise_declared: Option<SimTime>,
     /// The start of the current period in which no server reports itself as active.
@@ -205,8 +207,8 @@ impl Oracle {
         self.follow_members(view, now);
         self.follow_leader(view, now);
         if view.declared == self.target {
-            self.otherwise_declared = None;
-        } else if self.declared {
+            (self.has_seen_target, self.otherwise_declared) = (true, None);
+        } else if self.declared || self.has_seen_target {
             self.otherwise_declared.get_or_insert(now);
         }
         self.released.retain(|pod, uid| {

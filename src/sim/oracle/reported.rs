@@ -19,7 +19,7 @@ impl Oracle {
         version.clone_into(&mut self.tag);
         self.back = true;
         self.declared = false;
-        self.otherwise_declared = None;
+        (self.has_seen_target, self.otherwise_declared) = (false, None);
     }
 
     /// Records that the run now upgrades to `version` and the image tag `tag`, for example because
