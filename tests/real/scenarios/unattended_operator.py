@@ -10,10 +10,13 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, Stage, check, entry, image_of
+from .dialogue import Dialogue
 from .operated import FROM, TO, Entry
 from .operator_paths import check_finished, operated_cluster
 from .rest import pod_uids
+from .terminal import shell
 
+_NEXT = "2.7.2"
 _FLAGS = ("--unattended", "--as-operator", "--allow-downtime")
 
 
@@ -36,6 +39,25 @@ def no_login(ctx: Context, is_real: bool) -> Entry:
     return entry(FROM, FROM, exit_code=3, replicas=1)
 
 
+def _upgrade_during_maintenance(ctx: Context, cluster: OpenBaoCluster) -> None:
+    """Run both commands that a sync prints if a commit waits for the end of the maintenance."""
+    cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
+    ctx.stack.ensure_image(image_of(_NEXT))
+    steps = _sync(ctx, cluster, _NEXT, 7).result["error"]["nextSteps"]
+    upgrade, unpause = (it["command"]["args"] for it in steps)
+    folder, environment = shell(ctx)
+    dialogue = Dialogue(ctx, folder, environment, shlex.join(["baoctl", *upgrade]))
+    answers = {"Impersonate the operator?": "y", "Accept the downtime?": "y", "Snapshot file:": ""}
+    dialogue.answer_when_asked(answers)
+    dialogue.answer(f"[type {_NEXT} to accept]", _NEXT)
+    dialogue.finish(0, tuple(cluster.secrets()))
+    check(set(cluster.versions().values()) == {_NEXT} and _is_paused(cluster), "the guide has ended the maintenance")
+    ctx.stack.kubectl(*unpause)
+    pods = pod_uids(cluster)
+    _sync(ctx, cluster, _NEXT, 0)
+    check(pod_uids(cluster) == pods and not _is_paused(cluster), "the next sync has changed the cluster")
+
+
 def maintenance(ctx: Context, is_real: bool) -> Entry:
     """A person's `spec.paused` outlasts idle syncs and a commit. Afterwards, that commit is applied."""
     with operated_cluster(ctx, is_real, replicas=1) as cluster:
@@ -49,6 +71,7 @@ def maintenance(ctx: Context, is_real: bool) -> Entry:
         ctx.stack.kubectl(*step["command"]["args"])
         run = _sync(ctx, cluster, TO, 0)
         check_finished(cluster)
+        _upgrade_during_maintenance(ctx, cluster)
     return entry(FROM, TO, [run], replicas=1)
 
 
