@@ -1,14 +1,4 @@
 rules:
-  # to read the OpenBaoCluster
-  - apiGroups: [openbao.org]
-    resources: [openbaoclusters]
-    resourceNames: [CLUSTER]
-    verbs: [get]
-  # to read the OpenBaoCluster
-  - apiGroups: [kubebao.org]
-    resources: [openbaoclusters]
-    resourceNames: [CLUSTER]
-    verbs: [get]
   # to read the StatefulSets
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -73,6 +63,10 @@ rules:
   # to check the quota for a new pod
   - apiGroups: [""]
     resources: [resourcequotas]
+    verbs: [list]
+  # to show why baoctl's CronJob starts no run
+  - apiGroups: [batch]
+    resources: [cronjobs]
     verbs: [list]
   # to try a change on a throwaway server; omit with --no-trial
   - apiGroups: [""]

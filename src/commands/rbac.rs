@@ -333,6 +333,9 @@ impl Account {
         if has_trial || is_chart && purpose == Purpose::Status {
             grants.allow_comparison();
         }
+        if is_chart && purpose != Purpose::Pause {
+            grants.allow_cron_jobs();
+        }
         if has_trial && self.trial != TrialArgs::Waived {
             grants.allow_trial(cluster.1);
             if is_chart {

@@ -16,6 +16,7 @@ mod names;
 mod operator;
 mod repair;
 mod replacement;
+mod result_store;
 mod run_record;
 mod server_config;
 mod support;

@@ -3,8 +3,8 @@
 use serde::{Serialize, Serializer};
 
 use super::{
-    cluster_health::ClusterHealth, log_cause::LogCause, names::PodName, next_step::NextStep,
-    raft::Membership, version::Version,
+    cluster_health::ClusterHealth, last_result::LastResult, log_cause::LogCause, names::PodName,
+    next_step::NextStep, raft::Membership, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -21,6 +21,9 @@ pub(crate) struct Assessment {
     /// baoctl could not check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) notes: Vec<String>,
+    /// The result of the last `upgrade rolling --unattended`, if one has run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) last_result: Option<LastResult>,
     /// What to do before a drain or a restart. Scripts take a next step for an unfinished upgrade, so only
     /// text has this one.
     #[serde(skip)]
@@ -408,6 +411,9 @@ problems! {
     WrongLabel "wrong-label" Warning true,
         "The label `openbao-active` of a pod contradicts its server, so the active Service sends clients to a standby, or to no server.",
         "Correct the label. If it becomes wrong again, check `service_registration` and the pod's permission to patch itself.";
+    RunnerFailing "runner-failing" Warning true,
+        "The CronJob or Job of an [unattended run](unattended.md#the-last-result) starts no run, cannot finish, or has failed without storing a result. Only `status` reports this.",
+        "Correct the cause that the evidence shows, usually in the values of [baoctl's chart](../guides/gitops.md#in-a-companys-namespace).";
     NonVoter "non-voter" Warning true,
         "A server of the voters' StatefulSet has no vote, and is not a permanent non-voter beside three voters.",
         "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";

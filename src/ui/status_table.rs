@@ -6,6 +6,7 @@ use crate::model::{
     assessment::{Assessment, Problem, ProblemId},
     blue_green_run::Until,
     cluster_health::ClusterHealth,
+    last_result::LastResult,
     names::PodName,
     record::RunRecord,
     repair::Repair,
@@ -54,6 +55,7 @@ pub(crate) fn assessed(
         .map(|it| ("note", Tone::Notice, it.clone()));
     for (name, tone, value) in facts(look, status, problems)
         .into_iter()
+        .chain(assessment.last_result.as_ref().map(last_result))
         .chain(others)
         .chain(notes)
     {
@@ -83,7 +85,39 @@ pub(crate) fn assessed(
         }
         Steps::of(&problem.next_steps, []).write(out, look, "  ", "    ")?;
     }
+    if let Some(LastResult {
+        reason: Some(reason),
+        next_steps,
+        is_outdated,
+        ..
+    }) = &assessment.last_result
+    {
+        writeln!(
+            out,
+            "\n{}:",
+            look.paint(Tone::Strong, "Last unattended run")
+        )?;
+        writeln!(out, "{}", look.line("  ", Tone::Bad, reason))?;
+        if *is_outdated {
+            let text = "The template, the configuration or a pod has changed since, so that run's \
+                        advice is omitted. The next run checks again";
+            writeln!(out, "{}", look.line("  ", Tone::Notice, text))?;
+        }
+        Steps::of(next_steps, []).write(out, look, "  ", "    ")?;
+    }
     Steps::of(&status.next_steps, &status.next).section(out, look, "Next")
+}
+
+fn last_result(result: &LastResult) -> (&'static str, Tone, String) {
+    let (tone, text) = match result.exit_code.number() {
+        0 => (Tone::Normal, "succeeded".to_owned()),
+        code => (Tone::Bad, format!("failed with exit code {code}")),
+    };
+    let text = format!(
+        "the last run {text} (the result since {})",
+        moment(result.since)
+    );
+    ("unattended", tone, text)
 }
 
 #[expect(clippy::too_many_lines, reason = "one entry for each line")]

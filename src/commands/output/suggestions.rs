@@ -1,6 +1,8 @@
 //! Adds the user's flags to the commands that baoctl suggests. Pasted without them, a command could
 //! reach another cluster or run as another user.
 
+use std::path::Path;
+
 use crate::{
     cli::{target::TargetArgs, typed::Typed},
     commands::connect::session::Session,
@@ -93,6 +95,13 @@ impl Suggestions {
         if (self.own.iter()).any(|own| command.args.starts_with(&own.args)) {
             command = self.typed.keep(command);
         }
+        // The path comes from the record of a run, which may have started in a pod.
+        let mut from_flag = command.args.iter_mut().skip_while(|it| *it != "--snapshot");
+        if let Some(path) = from_flag.nth(1).filter(|_| !self.typed.has("--snapshot"))
+            && is_on_another_machine(Path::new(path))
+        {
+            "./".clone_into(path);
+        }
         let command = self.typed.carry(command);
         #[cfg(test)]
         crate::cli::typed::tests::assert_parses(&command);
@@ -184,6 +193,9 @@ impl Suggestions {
         for problem in &mut assessment.problems {
             problem.next_steps = self.steps(&problem.next_steps);
         }
+        if let Some(result) = &mut assessment.last_result {
+            result.next_steps = self.steps(&result.next_steps);
+        }
         assessment
     }
 
@@ -235,6 +247,10 @@ impl Suggestions {
         };
         steps.iter().map(step).collect()
     }
+}
+
+fn is_on_another_machine(file: &Path) -> bool {
+    file.is_absolute() && file.parent().is_some_and(|it| !it.exists())
 }
 
 #[cfg(test)]

@@ -1,14 +1,20 @@
 //! Checks the pending change of a server without Raft, which only its user restarts.
 
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+
 use super::{Extras, refusal::refusal, report};
 use crate::{
     bao::Transport,
     cli::trial::TrialArgs,
     commands::{connect::session::Session, output::suggestions::Suggestions, request::Request},
-    decide::preflight::restart_offer,
+    decide::{
+        preflight::restart_offer,
+        run_choice::{policy::Consent, unattended::Commit},
+    },
     error::Error,
-    model::{check_id, finding::Finding, next_step::NextStep},
-    ports::Clock,
+    model::{check_id, finding::Finding, next_step::NextStep, observation::Observation},
+    ports::{Clock, within},
     ui::document::Document,
 };
 
@@ -44,12 +50,13 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
 pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     request: &Request,
+    observed: &Observation,
     warning: Option<NextStep>,
 ) -> Result<Option<Error>, Error> {
     let mut findings = check(session, request, false).await?;
     // A trial creates a pod, which needs consent.
     if restart_offer(&findings).is_some() && request.change.run.yes && !request.dry_run {
-        findings = check(session, request, true).await?;
+        findings = Box::pin(try_unless_recent(session, request, observed)).await?;
     }
     findings.sort_by_key(|it| it.id == check_id::WORKLOAD_STORAGE);
     let suggestions = Suggestions::default().within(session);
@@ -58,4 +65,57 @@ pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static
     }
     let is_faulty = restart_offer(&findings).is_none();
     Ok(refusal(&findings).map(|it| it.steps(warning.filter(|_| is_faulty))))
+}
+
+/// The checks that have failed in the last trial of an unattended command.
+#[derive(Serialize, Deserialize)]
+struct LastTrial {
+    commit: Commit,
+    at: Timestamp,
+    findings: Vec<Finding>,
+}
+
+impl LastTrial {
+    const ANNOTATION: &str = "baoctl.openbao.org/last-trial";
+
+    /// A fault can be outside the commit, such as a missing Secret, so a failed trial is repeated sooner.
+    fn is_recent(&self, now: Timestamp) -> bool {
+        let hours = restart_offer(&self.findings).map_or(1, |_| 24);
+        now.duration_since(self.at) < SignedDuration::from_hours(hours)
+    }
+}
+
+/// A timer finds the same commit until a person applies it. The trial's result only chooses the advice.
+async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    request: &Request,
+    observed: &Observation,
+) -> Result<Vec<Finding>, Error> {
+    let (kube, clock) = (&session.kubernetes.kube, &session.kubernetes.clock);
+    let is_repeated = request.policy().consent == Consent::Standing
+        && request.change.supplement.trial != TrialArgs::Waived;
+    let Some(commit) = Commit::of(observed, &kube.server_details()).filter(|_| is_repeated) else {
+        return check(session, request, true).await;
+    };
+    let limit = session.kubernetes.request_timeout;
+    let stored = kube.stored_result::<LastTrial>(LastTrial::ANNOTATION);
+    if let Ok(Some(last)) = within(clock, limit, stored).await
+        && last.commit == commit
+        && last.is_recent(clock.wall())
+    {
+        return Ok(last.findings);
+    }
+    let mut findings = check(session, request, true).await?;
+    findings.retain(|it| it.verdict.stops());
+    let at = clock.wall();
+    let last = LastTrial {
+        commit,
+        at,
+        findings,
+    };
+    let store = kube.store_result(LastTrial::ANNOTATION, &last, |_| false);
+    if let Err(error) = within(clock, limit, store).await {
+        tracing::debug!(%error, "could not store the trial's result");
+    }
+    Ok(last.findings)
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod admission;
 pub(super) mod all_namespaces;
+mod unattended;
 mod watch;
 
 use std::time::Duration;
@@ -138,6 +139,7 @@ pub(super) async fn run(
     }
     let once = async {
         let mut report = observe().await;
+        Box::pin(unattended::report(&session, &mut report)).await;
         if supplement.status.check {
             report.check();
         }
@@ -156,7 +158,11 @@ pub(super) async fn run(
             .filter(|_| screen.format == Format::Human)
         {
             status.advise([vec![step], status.next_steps.clone()].concat());
-        } else if screen.format == Format::Human && code == ExitCode::Ok && !has_problem {
+        } else if screen.format == Format::Human
+            && code == ExitCode::Ok
+            && !has_problem
+            && assessment.last_result.is_none()
+        {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
         let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));

@@ -1,9 +1,10 @@
 //! `baoctl upgrade` and `baoctl resume`. Fleets and rehearsals also call [`execute`].
 
 mod after_stop;
+mod chart_values;
 mod confirm;
 mod last_checks;
-mod last_lines;
+mod last_result;
 mod namespaces;
 mod perform;
 mod plan;
@@ -11,7 +12,7 @@ mod prepare;
 mod refused;
 mod success;
 
-use std::{cell::Cell, pin::pin, sync::Arc};
+use std::{cell::Cell, pin::pin, rc::Rc, sync::Arc};
 
 use futures::future::{Either, select};
 use tokio::sync::Notify;
@@ -41,15 +42,17 @@ use crate::{
 /// How many runs can follow the first, for cures and for further commits.
 const FURTHER_RUNS: u32 = 3;
 
-/// Runs a request on a real cluster. No one reads the log of a standing command, so its last lines repeat
-/// why it has failed.
+/// Runs a request on a real cluster. No one reads the log of a standing command, so it also stores its result.
 pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
     let is_standing = request.policy().consent == Consent::Standing;
+    let mut kube = None;
     let ended = Box::pin(async {
         let kubernetes = for_upgrade::open(&Destinations::default(), &request).await?;
+        kube = Some(Rc::clone(&kubernetes.kube));
         // A person pastes the printed commands, and has neither the pod's files nor its account.
         if is_standing && kubernetes.in_cluster {
-            request.typed = request.typed.clone().portable();
+            // The chart passes `--kind` only because its Role cannot read an OpenBaoCluster.
+            request.typed = request.typed.clone().portable().without("--kind");
         }
         if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
             return Ok(Ended::with(code));
@@ -59,7 +62,7 @@ pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
         on_screen(&request, &session, Audience::Anyone).await
     });
     match ended.await {
-        ended if is_standing => Ok(last_lines::print(&request, ended)),
+        ended if is_standing => Ok(Box::pin(last_result::report(&request, kube, ended)).await),
         ended => ended.map(|it| it.code),
     }
 }

@@ -118,7 +118,14 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             Refused::WithoutRaft(refusal, run) => {
                 let warning = next_restart(&reading.evidence.pending, observed, &run, false);
-                match Box::pin(standalone::refuse(self.session, self.request, warning)).await {
+                match Box::pin(standalone::refuse(
+                    self.session,
+                    self.request,
+                    observed,
+                    warning,
+                ))
+                .await
+                {
                     Ok(None) => refusal.into(),
                     Ok(Some(error)) | Err(error) => error,
                 }

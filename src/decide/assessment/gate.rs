@@ -71,6 +71,8 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [&'static str]) {
         P::NonVoter => (Passes, &[check_id::RAFT_VOTERS_ARE_PODS]),
         P::RolloutUnchecked | P::RolloutHeld => (Passes, &[check_id::CHART_STRATEGY]),
         P::NamespaceSealed => (Passes, &[check_id::BAO_NAMESPACE_SEALS]),
+        // Only `status` looks for it.
+        P::RunnerFailing => (Passes, &[check_id::KUBE_PERMISSIONS]),
         P::WrongLabel => (Passes, &[check_id::SERVICE_SELECTORS]),
     }
 }

@@ -16,6 +16,7 @@ mod requests;
 mod restarts;
 mod rollout;
 mod routing;
+mod runner;
 mod seal;
 mod servers;
 mod storage;
@@ -32,6 +33,7 @@ pub(crate) use self::{
     no_leader::is_lost,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
+    runner::runner_problem,
     servers::{Context, lagging, shows_symptom},
     unconfirmed::withdraw_outage,
 };
@@ -116,6 +118,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         && cluster_ids::recorded(observed).is_none_or(is_recorded);
     let id = cluster_ids::groups(own).into_keys().next();
     let mut assessment = Assessment {
+        last_result: None,
         notes: placement::majority(&servers, context)
             .into_iter()
             .chain(unchecked(context))

@@ -46,9 +46,16 @@ pub(crate) fn move_servers<'a>(
              node. Then reschedule the {servers}"
         )
     };
-    let description = format!("{description}. Remove this taint from a node that returns");
+    (!nodes.is_empty()).then(|| taint(&description, nodes))
+}
+
+/// Kubernetes then removes the pods of these nodes, and detaches their volumes.
+pub(crate) fn taint<'a>(description: &str, nodes: impl IntoIterator<Item = &'a str>) -> NextStep {
     let command = Command::new(Command::KUBECTL, "taint nodes")
-        .args(&nodes)
+        .args(nodes)
         .arg("node.kubernetes.io/out-of-service=nodeshutdown:NoExecute");
-    (!nodes.is_empty()).then(|| NextStep::run(description, command))
+    NextStep::run(
+        format!("{description}. Remove this taint from a node that returns"),
+        command,
+    )
 }

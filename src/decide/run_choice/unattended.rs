@@ -1,6 +1,7 @@
 //! What `--unattended` leaves alone, and what it requires before it reports success.
 
 use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{
@@ -310,7 +311,8 @@ pub(super) fn only_waits(run: &Run, observed: &Observation) -> bool {
 }
 
 /// What Git declares for the servers of a chart cluster.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Commit {
     revision: String,
     config_written_at: Option<Timestamp>,

@@ -17,6 +17,7 @@ pub(super) mod pods;
 pub(super) mod port;
 pub(super) mod quotas;
 mod revisions;
+mod runner;
 pub(super) mod services;
 pub(super) mod statefulset_writes;
 pub(super) mod statefulsets;

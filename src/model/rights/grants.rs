@@ -199,6 +199,17 @@ impl Grants {
         }
     }
 
+    /// Adds the read with which `status` finds the CronJob of baoctl's chart.
+    pub(crate) fn allow_cron_jobs(&mut self) {
+        self.roles[0].rules.push(Rule {
+            group: "batch",
+            resource: "cronjobs",
+            objects: Vec::new(),
+            verbs: vec!["list"],
+            why: vec!["to show why baoctl's CronJob starts no run"],
+        });
+    }
+
     /// Adds the permissions for a trial, except those that the Role has.
     pub(crate) fn allow_trial(&mut self, cluster: &ClusterRef) {
         const WHY: &str = "to try a change on a throwaway server; omit with --no-trial";

@@ -151,7 +151,9 @@ fn the_rbac_example_matches_the_output_of_baoctl_rbac() {
 fn the_role_of_the_chart_matches_the_output_of_baoctl_rbac() {
     let output = baoctl("rbac the-cluster -n vault --kind statefulset");
     let role = String::from_utf8(output.stdout).expect("UTF-8");
-    let rules = &role[role.find("rules:").expect("a Role")..];
+    // A namespace's administrator cannot grant the earlier rules, which are for OpenBaoClusters.
+    let first = role.find("  # to read the StatefulSets").expect("a Role");
+    let rules = format!("rules:\n{}", &role[first..]);
     generated(
         "examples/chart/rules.yaml",
         rules.replace("the-cluster", "CLUSTER").as_bytes(),

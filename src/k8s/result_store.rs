@@ -1,0 +1,122 @@
+//! Keeps what unattended commands have found in annotations of the Lease `baoctl-<cluster>.result`. Every
+//! released Role can write a Lease, and a write to this one cannot conflict with the holder of the lock.
+
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    coordination::v1::Lease,
+    core::v1::{ConfigMap, Pod},
+};
+use kube::{ResourceExt as _, api::ListParams, core::Selector};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+use super::{adapter::Kube, client::wire};
+use crate::{
+    model::{last_result::Objects, sanitize::sanitized},
+    ports::{Clock, PortError, WriteMode},
+};
+
+const LONGEST_TEXT: usize = 2000;
+
+impl<C: Clock + 'static> Kube<C> {
+    fn result_name(&self) -> String {
+        format!("{}.result", self.lease_name())
+    }
+
+    async fn result_lease(&self) -> Result<Option<Lease>, PortError> {
+        let name = self.result_name();
+        let path = format!("{}/{name}", self.leases_path());
+        wire::get(&self.own, &format!("lease {name}"), &path).await
+    }
+
+    /// An annotation that cannot be parsed counts as missing, so the next command replaces it.
+    pub(crate) async fn stored_result<T: DeserializeOwned>(
+        &self,
+        annotation: &str,
+    ) -> Result<Option<T>, PortError> {
+        let lease = self.result_lease().await?;
+        Ok(lease.and_then(|it| parsed(it.annotations().get(annotation)?)))
+    }
+
+    /// Returns `None` if the cluster has no StatefulSet and ConfigMap of its own name, or they cannot be read.
+    pub(crate) async fn objects_of_result(&self) -> Option<Objects> {
+        let name = &self.reference.name;
+        let set = self.api::<StatefulSet>().get(name).await.ok()?;
+        let config = self.api::<ConfigMap>().get(&format!("{name}-config")).await;
+        let selector = Selector::try_from(set.spec?.selector).ok()?;
+        let own = ListParams::default().labels_from(&selector);
+        let pods = self.api::<Pod>().list(&own).await.ok()?;
+        Some(Objects {
+            generation: set.metadata.generation?,
+            config_version: config.ok()?.resource_version()?,
+            pod_uids: pods.into_iter().filter_map(|it| it.metadata.uid).collect(),
+        })
+    }
+
+    /// Writes nothing if `is_current` accepts the stored value.
+    pub(crate) async fn store_result<T: Serialize + DeserializeOwned>(
+        &self,
+        annotation: &str,
+        value: &T,
+        is_current: impl FnOnce(&T) -> bool,
+    ) -> Result<(), PortError> {
+        let (name, stored) = (self.result_name(), self.result_lease().await?);
+        let earlier = stored
+            .as_ref()
+            .and_then(|it| parsed(it.annotations().get(annotation)?));
+        if earlier.as_ref().is_some_and(is_current) {
+            return Ok(());
+        }
+        let is_new = stored.is_none();
+        let mut lease = stored.unwrap_or_default();
+        lease.metadata.name = Some(name.clone());
+        lease.metadata.managed_fields = None;
+        let owner = "app.kubernetes.io/managed-by".to_owned();
+        lease.labels_mut().insert(owner, "baoctl".to_owned());
+        let text = json!(value).to_string();
+        lease.annotations_mut().insert(annotation.to_owned(), text);
+        let (what, all, body) = (format!("lease {name}"), self.leases_path(), json!(lease));
+        let _: Lease = if is_new {
+            wire::create(&self.own, &what, &all, &body, WriteMode::Real).await?
+        } else {
+            let path = format!("{all}/{name}");
+            wire::replace(&self.own, &what, &path, &body, WriteMode::Real).await?
+        };
+        Ok(())
+    }
+}
+
+fn parsed<T: DeserializeOwned>(text: &str) -> Option<T> {
+    let mut value = serde_json::from_str(text).ok()?;
+    sanitize(&mut value);
+    serde_json::from_value(value).ok()
+}
+
+fn sanitize(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = sanitized(text, LONGEST_TEXT),
+        Value::Array(items) => items.iter_mut().for_each(sanitize),
+        Value::Object(fields) => fields.values_mut().for_each(sanitize),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{exit_code::ExitCode, last_result::StoredResult};
+
+    #[test]
+    fn a_stored_result_is_read_without_control_characters_and_unknown_fields() {
+        let text = r#"{"since":"2027-01-04T03:00:00Z","exitCode":3,"reason":"a\u001b[2Jb","later":1,
+            "nextSteps":[{"description":"To fix it","command":{"program":"baoctl","args":["x\ny"]}}]}"#;
+        let result = parsed::<StoredResult>(text).expect("a result").result;
+        assert_eq!(result.exit_code, ExitCode::PreflightFailed);
+        assert_eq!(result.reason.as_deref(), Some("a\u{fffd}[2Jb"));
+        let step = result.next_steps[0].to_string();
+        assert_eq!(step, "To fix it: baoctl 'x\u{fffd}y'");
+        for text in ["", "[]", r#"{"since":"now","exitCode":3}"#] {
+            assert_eq!(parsed::<StoredResult>(text), None);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The result of the last unattended command. It is kept in the cluster, because Flux and Argo CD keep no reason.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{exit_code::ExitCode, next_step::NextStep};
+
+/// The result of the last `upgrade rolling --unattended`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct LastResult {
+    /// When a run first had this result. Later runs with the same result write nothing.
+    pub(crate) since: Timestamp,
+    /// The exit code of the run.
+    pub(crate) exit_code: ExitCode,
+    /// Why the run has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reason: Option<String>,
+    /// What the run has advised.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) next_steps: Vec<NextStep>,
+    /// Whether the StatefulSet, its configuration or its pods have changed since the run failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_outdated: bool,
+}
+
+/// The result as it is stored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredResult {
+    #[serde(flatten)]
+    pub(crate) result: LastResult,
+    /// What a run that failed has left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) objects: Option<Objects>,
+}
+
+/// The objects that the advice of a run is about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Objects {
+    /// That of the StatefulSet.
+    pub(crate) generation: i64,
+    pub(crate) config_version: String,
+    pub(crate) pod_uids: BTreeSet<String>,
+}
+
+pub(crate) const SYNC_AGAIN: &str = "Unless you fix this with a commit, also sync the Application \
+                                     again. Until then, Argo CD shows a failed sync, and does not \
+                                     self-heal";
+
+impl StoredResult {
+    pub(crate) const ANNOTATION: &str = "baoctl.openbao.org/last-result";
+
+    pub(crate) fn repeats(&self, earlier: &Self) -> bool {
+        let mut earlier = earlier.clone();
+        earlier.result.since = self.result.since;
+        *self == earlier
+    }
+
+    /// Advice for other objects can be harmful, such as a restart that no trial has preceded.
+    pub(crate) fn for_objects(self, now: Option<&Objects>) -> LastResult {
+        let mut result = self.result;
+        result.is_outdated = self
+            .objects
+            .as_ref()
+            .zip(now)
+            .is_some_and(|it| it.0 != it.1);
+        if result.is_outdated {
+            result.next_steps.retain(|it| it.description == SYNC_AGAIN);
+        }
+        result
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STORED: &str = r#"{"since":"2027-01-04T18:16:05Z","exitCode":3,"reason":"file storage",
+        "nextSteps":[{"description":"Restart","command":{"program":"kubectl","args":["delete","pod","prod-0"]}}],
+        "objects":{"generation":2,"configVersion":"412","podUids":["a"]}}"#;
+
+    fn stored(from: &str, to: &str) -> StoredResult {
+        serde_json::from_str(&STORED.replace(from, to)).expect("a result")
+    }
+
+    #[test]
+    fn only_another_time_repeats_a_result() {
+        let first = stored("", "");
+        assert!(stored("18:16", "18:21").repeats(&first));
+        for (from, to) in [
+            (":3,", ":5,"),
+            ("file", "no"),
+            ("prod-0", "prod-1"),
+            ("412", "413"),
+        ] {
+            assert!(!stored(from, to).repeats(&first), "{to}");
+        }
+    }
+
+    #[test]
+    fn advice_is_omitted_once_its_objects_have_changed() {
+        let steps =
+            |now: Option<Objects>| stored("", "").for_objects(now.as_ref()).next_steps.len();
+        assert_eq!(steps(stored("", "").objects), 1);
+        assert_eq!(steps(None), 1, "nothing is known to have changed");
+        for (from, to) in [(":2,", ":3,"), ("412", "413"), (r#"["a"]"#, r#"["b"]"#)] {
+            assert_eq!(steps(stored(from, to).objects), 0, "{to}");
+        }
+    }
+}
