@@ -22,6 +22,8 @@ pub(crate) enum LogCause {
     SealPlugin,
     /// The server exits because of another plugin.
     PluginSetup,
+    /// The server's version lacks the configured type of storage.
+    UnknownStorage,
     /// The server exits during startup for another known reason.
     Startup,
     Panic,

@@ -72,7 +72,7 @@ impl Context<'_> {
         )
     }
 
-    fn reload(self, action: &str, pods: &[PodName]) -> NextStep {
+    pub(crate) fn reload(self, action: &str, pods: &[PodName]) -> NextStep {
         let reload = Command::for_each_pod(pods, |pod| {
             self.kubectl("exec")
                 .arg(pod)

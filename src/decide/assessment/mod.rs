@@ -145,6 +145,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     requests::add_restart(&mut assessment, context);
     repair::add_remedies(&mut assessment, own, &evidence.inventory);
     storage::add_migration(&mut assessment, own, other_storage, &evidence.inventory);
+    context.advise_initialization(&mut assessment);
     if other_storage.is_none() && split.as_ref().is_some_and(|it| !it.is_certain) {
         clusters::take_no_side(&mut assessment, observed);
     }

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 
 use super::{servers::Context, unconfirmed};
 use crate::{
-    decide::facts::{held_back, members, server_log, unreached},
+    decide::facts::{absent_servers, held_back, members, server_log, unreached},
     model::{
         assessment::{Assessment, Problem, ProblemId, Server},
         command::Command,
@@ -59,14 +59,10 @@ impl Context<'_> {
             return Some(problem.steps([NextStep::note(first)]));
         }
         if self.was_never_initialized() {
-            return Some(
-                Problem::new(ProblemId::NoLeader, "no server is initialized").steps([
-                    NextStep::note(
-                        "If the cluster is new, initialize its first server with `bao operator \
-                         init`, and unseal it",
-                    ),
-                ]),
-            );
+            return Some(Problem::new(
+                ProblemId::NoLeader,
+                "no server is initialized",
+            ));
         }
         // A blue/green upgrade creates and removes its own servers, and an unreadable record could be one.
         let cluster = (self.observed.cluster.known())
@@ -104,6 +100,26 @@ impl Context<'_> {
                 self.no_election(problem, quorum, recovery(description).filter(|_| has_lost))
             }
         })
+    }
+
+    /// Puts the initialization before any other advice for a new release.
+    pub(super) fn advise_initialization(self, assessment: &mut Assessment) {
+        // The claims of other servers show that an earlier release had data.
+        let has_claims =
+            |set| !absent_servers::with_volumes(set, &self.evidence.inventory).is_empty();
+        if !self.was_never_initialized() || self.observed.voters.known().is_some_and(has_claims) {
+            return;
+        }
+        let step = "If the cluster is new, initialize its first server with `bao operator init`, \
+                    and unseal it";
+        let mut step = Some(NextStep::note(step));
+        for problem in &mut assessment.problems {
+            match problem.id {
+                ProblemId::NoLeader => problem.next_steps.clear(),
+                ProblemId::Empty => drop(problem.next_steps.splice(0..0, step.take())),
+                _ => {}
+            }
+        }
     }
 
     /// Whether a release that has not changed since its installation has no data that a repair could find.

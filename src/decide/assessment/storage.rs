@@ -81,8 +81,16 @@ pub(super) fn add_migration(
             problem.next_steps.splice(0..0, first.clone());
             continue;
         }
+        if matches!(storage, Some("file" | "pebbledb"))
+            && problem.cause() == Some(LogCause::UnknownStorage)
+        {
+            let revert = "Revert the change of the chart or its values. The data is intact";
+            problem.next_steps.insert(0, NextStep::note(revert));
+        }
         let description = match problem.id {
-            ProblemId::StartFailing if storage == Some("file") => {
+            ProblemId::StartFailing
+                if storage == Some("file") && problem.cause() == Some(LogCause::UnknownStorage) =>
+            {
                 "OpenBao 2.7 cannot start with file storage, but leaves the data intact. To move \
                  it to Raft"
             }

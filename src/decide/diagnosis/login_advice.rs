@@ -29,6 +29,59 @@ pub(crate) fn steps(failure: &LoginFailure) -> Vec<NextStep> {
     steps
 }
 
+/// The steps for a pod of an unattended command, which has no token to pass instead. `user` is its name in
+/// Kubernetes.
+pub(crate) fn for_own_account(failure: &LoginFailure, user: &str) -> Option<Vec<NextStep>> {
+    let (namespace, account) = user
+        .strip_prefix("system:serviceaccount:")?
+        .split_once(':')?;
+    let LoginFailure::Refused { cause, attempt, .. } = failure else {
+        return None;
+    };
+    let LoginAttempt { path, role, .. } = attempt;
+    let enable =
+        Command::new("bao", "auth enable").arg(format!("-path={}", path.strip_prefix("auth/")?));
+    let configure = Command::new("bao", "write").arg(format!("{path}/config"));
+    let set_up = [
+        (
+            "To enable the auth method, run as an administrator",
+            enable.arg("kubernetes"),
+        ),
+        (
+            "To configure the method",
+            configure.arg("kubernetes_host=https://kubernetes.default.svc"),
+        ),
+        (
+            "To create baoctl's policy, with an administrator's token",
+            Command::new("sh", "-c")
+                .arg("baoctl rbac --openbao-policy | bao policy write baoctl -"),
+        ),
+        (
+            "To create its role",
+            Command::new("bao", "write")
+                .arg(format!("{path}/role/{role}"))
+                .arg(format!("bound_service_account_names={account}"))
+                .arg(format!("bound_service_account_namespaces={namespace}"))
+                .words("token_policies=baoctl token_ttl=1h"),
+        ),
+    ];
+    let (first, other) = match cause {
+        Refusal::NoMount => (
+            0,
+            "If the method has another path, pass --auth-mount instead",
+        ),
+        Refusal::NoRole => (2, "If the role has another name, pass --auth-role instead"),
+        Refusal::OtherAccount => (
+            3,
+            "If other clients use that role, pass another with --auth-role instead",
+        ),
+        _ => return Some(after_refusal(*cause, attempt)),
+    };
+    let set_up = set_up.into_iter().skip(first);
+    let set_up = set_up.map(|(description, command)| NextStep::run(description, command));
+    Some(set_up.chain([NextStep::note(other)]).collect())
+}
+
 fn after_refusal(cause: Refusal, LoginAttempt { path, role, .. }: &LoginAttempt) -> Vec<NextStep> {
     let read_role = Command::new("bao", "read").arg(format!("{path}/role/{role}"));
     let read_config = Command::new("bao", "read").arg(format!("{path}/config"));

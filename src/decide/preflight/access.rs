@@ -1,18 +1,24 @@
 //! Checks of the Kubernetes API: connectivity, clock skew, the user's permissions, and admission of
 //! the planned writes.
 
+use crate::decide::run_choice::policy::Success;
 use crate::model::{
     check_id,
     fact::Fact,
     finding::Finding,
     intent::Order,
     next_step::NextStep,
+    rights::HOLDS_ROLLOUT,
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, evaluate_fact, print_role, services, workload};
+use super::{Preflight, Supplement, evaluate_fact, print_role, services, workload};
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    findings: &mut Vec<Finding>,
+) {
     let survey = preflight.survey;
     findings.push(evaluate_fact(
         check_id::KUBE_REACHABLE,
@@ -34,8 +40,26 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             format!("the clock skew is unknown: {why}"),
         ),
     });
-    findings.push(permissions(preflight));
-    findings.push(admission(preflight));
+    // Between two runs of a timer, nothing holds the rollout, so the permission would not help.
+    let mut denied = survey
+        .permissions
+        .iter()
+        .filter(|it| it.1.known() == Some(&false));
+    if supplement.success == Success::Verified && denied.any(|it| it.0.why == HOLDS_ROLLOUT) {
+        let message = "the StatefulSet uses RollingUpdate, so Kubernetes replaces the pods before \
+                       baoctl can check a change, and baoctl may not hold that rollout";
+        findings.push(Finding::fail(check_id::KUBE_PERMISSIONS, message).remedy(
+            "Set server.updateStrategyType to OnDelete in the values of the OpenBao chart, in a \
+             commit of its own. That restarts no server",
+        ));
+        findings.push(Finding::skipped(
+            check_id::KUBE_ADMISSION,
+            "a permission is missing",
+        ));
+    } else {
+        findings.push(permissions(preflight));
+        findings.push(admission(preflight));
+    }
 }
 
 fn permissions(preflight: &Preflight<'_>) -> Finding {

@@ -205,7 +205,7 @@ fn check_assessed(
     let trial = trial::assignment(preflight, supplement, Proof::None);
     let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
     let mut findings = Vec::new();
-    access::check(preflight, &mut findings);
+    access::check(preflight, supplement, &mut findings);
     token::check(preflight, supplement, &mut findings);
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
@@ -227,6 +227,7 @@ fn check_assessed(
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &problems, evidence, &mut findings);
+    nodes::advise_connection(preflight, supplement, evidence, &mut findings);
     findings.push(seal::service(
         preflight,
         supplement.seal_log.as_ref(),

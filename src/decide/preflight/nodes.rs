@@ -2,13 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Problems, per_pod, without_login};
+use super::{Preflight, Problems, Supplement, per_pod, without_login};
 use crate::{
-    decide::{facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK},
+    decide::{
+        assessment::Context, facts::versions::is, run_choice::policy::Success,
+        safety::leader_candidates::STANDBY_READS_CHECK,
+    },
     model::{
         assessment::ProblemId,
         check_id,
         command::Command,
+        connection_failure::ConnectionFailure,
+        endpoint::Route,
         evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -77,6 +82,50 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
              source address of a port-forward",
         ),
         _ => finding,
+    }
+}
+
+/// Adds the usual causes if no Ready server responds to an unattended command, whose flags have worked before
+/// or come from baoctl's chart.
+pub(super) fn advise_connection(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    evidence: &Evidence,
+    findings: &mut [Finding],
+) {
+    let observed = &preflight.survey.observed;
+    let silent = observed.nodes.iter().filter_map(|(pod, node)| {
+        let why = node.health.unknown()?;
+        observed
+            .pod(pod)?
+            .ready
+            .then(|| (pod.clone(), ConnectionFailure::in_error(why)))
+    });
+    let (pods, causes): (Vec<PodName>, Vec<_>) = silent.unzip();
+    if supplement.success != Success::Verified || pods.is_empty() {
+        return;
+    }
+    let step = if causes
+        .iter()
+        .all(|it| *it == Some(ConnectionFailure::InvalidCertificate))
+    {
+        let action = "If a renewal has replaced the CA, the servers still present their old \
+                      certificate. Reload it";
+        Context { observed, evidence }.reload(action, &pods)
+    } else if supplement.caller.route == Route::Direct
+        && pods.len() == observed.nodes.len()
+        && causes.iter().all(Option::is_none)
+    {
+        NextStep::note(
+            "The pods are Ready, so a NetworkPolicy or a mesh may block this connection. To go \
+             through the API server instead, pass --connect port-forward",
+        )
+    } else {
+        return;
+    };
+    let is_silence = |it: &&mut Finding| it.id == check_id::BAO_UNSEALED && it.verdict.stops();
+    if let Some(finding) = findings.iter_mut().find(is_silence) {
+        *finding = finding.clone().steps([step]);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Preflight, Supplement, evaluate_fact, without_login};
 use crate::{
-    decide::{diagnosis::login_advice, facts::leadership},
+    decide::{diagnosis::login_advice, facts::leadership, run_choice::policy::Success},
     model::{
         check_id,
         command::Command,
@@ -59,7 +59,13 @@ fn login(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
             } else {
                 Finding::fail
             };
-            finding(ID, format!("{FAILED}: {failure}")).steps(login_advice::steps(failure))
+            let is_unattended = supplement.success == Success::Verified
+                && preflight.survey.observed.user_managed().is_some();
+            let finding = finding(ID, format!("{FAILED}: {failure}"));
+            match login_advice::for_own_account(failure, &preflight.run.user) {
+                Some(steps) if is_unattended => return finding.steps(steps),
+                _ => finding.steps(login_advice::steps(failure)),
+            }
         }
     };
     if supplement.lacks_plain_http_consent {

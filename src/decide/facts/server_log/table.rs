@@ -4,7 +4,7 @@ use super::{NEWER_HAS_LED, REGISTRATION_ERROR, UNREACHABLE};
 use crate::model::log_cause::LogCause::{
     self, AuditSetup, AuditWriteFailed, Blocked, BrokenVolume, CorruptData, Locked,
     MissingDirectory, PluginRegistration, PluginSetup, SealKeyMissing, SealPlugin, SealSetup,
-    SetupFailed, Startup, StepDownQueued, TooOldToLead, UnsealFailed,
+    SetupFailed, Startup, StepDownQueued, TooOldToLead, UnknownStorage, UnsealFailed,
 };
 
 /// The errors whose first line contains one of `markers`.
@@ -57,7 +57,7 @@ pub(super) const FAMILIES: &[Family] = &[
         (&[], Startup, "its core cannot be initialized"),
     ] },
     Family { markers: &["unknown storage type", "Unknown storage type"], is_fatal: true, rows: &[
-        (&[], Startup, "this version does not support the configured storage type"),
+        (&[], UnknownStorage, "this version does not support the configured storage type"),
     ] },
     Family { markers: &["error initializing storage", "Error initializing storage"], is_fatal: true, rows: &[
         (&["invalid database"], CorruptData, CORRUPT),
