@@ -20,11 +20,14 @@ ca:
 auth:
   mount: kubernetes
   role: baoctl
+  # Set this if the role requires an audience.
+  audience: ""
 # A cluster of one or two servers is down while a server restarts. If false, its changes wait for you.
 allowDowntime: true
 # Set this only if a program enters the unseal keys. Otherwise, a Shamir server is never restarted.
 hasUnsealer: false
-# Keeps an image beyond maxVersion out of the StatefulSet. It needs permission to create cluster-scoped objects.
+# Keeps an image beyond maxVersion, and chart 0.30 with file storage, away from the servers. It needs permission to
+# create cluster-scoped objects.
 admissionPolicy: true
 # The ConfigMaps and Secrets of further -config files, which baoctl must be able to read.
 configSources:
@@ -40,10 +43,29 @@ snapshots:
   storageClass: ""
 # Further flags of `baoctl upgrade rolling`.
 extraArgs: []
+extraEnv: []
+# For example, for the files of --client-cert and --client-key.
+extraVolumes: []
+extraVolumeMounts: []
+# For a namespace with default-deny policies. baoctl then needs to reach only the API server.
+networkPolicy:
+  enabled: false
+  # A policy cannot select the API server by its labels. Add its port, or the control plane of your mesh.
+  egress:
+    - ports: [{ port: 443, protocol: TCP }, { port: 6443, protocol: TCP }]
+    - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
 
 # The name of this chart's objects. Change it for a second cluster in the namespace.
 name: baoctl
+# An umbrella chart shares these with the OpenBao chart.
+global:
+  namespace: ""
+  imagePullSecrets: []
 imagePullSecrets: []
+# The labels of every object and pod.
+commonLabels: {}
+priorityClassName: ""
+affinity: {}
 nodeSelector: {}
 tolerations: []
 podLabels: {}
@@ -55,4 +77,5 @@ resources:
     cpu: 50m
     memory: 64Mi
   limits:
+    cpu: 500m
     memory: 256Mi

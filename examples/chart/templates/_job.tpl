@@ -1,18 +1,27 @@
-{{/* The pod template. Its argument is a list of the chart's values and baoctl's arguments. */}}
+{{/* The pod template. Its argument is a list of the chart's context and baoctl's arguments. */}}
 {{- define "baoctl.pod" -}}
-{{- $values := first . -}}
+{{- $chart := first . -}}
+{{- $values := $chart.Values -}}
+{{- /* A sidecar that is not native keeps the Job running. These annotations only matter if a mesh injects one. */ -}}
+{{- $native := dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" -}}
 metadata:
-  labels: {{ merge (dict "app.kubernetes.io/name" $values.name) $values.podLabels | toJson }}
-  annotations: {{ toJson $values.podAnnotations }}
+  labels: {{ merge (include "baoctl.selector" $chart | fromJson) ($values.podLabels | default dict) (include "baoctl.podLabels" $chart | fromJson) | toJson }}
+  annotations: {{ merge (dict) ($values.podAnnotations | default dict) $native | toJson }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ quote $values.name }}
   automountServiceAccountToken: true
   # After SIGTERM, baoctl waits for the server that it is replacing.
   terminationGracePeriodSeconds: 900
-  imagePullSecrets: {{ toJson $values.imagePullSecrets }}
+  imagePullSecrets: {{ include "baoctl.imagePullSecrets" $chart }}
   nodeSelector: {{ toJson $values.nodeSelector }}
   tolerations: {{ toJson $values.tolerations }}
+  {{- with $values.affinity }}
+  affinity: {{ toJson . }}
+  {{- end }}
+  {{- with $values.priorityClassName }}
+  priorityClassName: {{ quote . }}
+  {{- end }}
   securityContext:
     runAsNonRoot: true
     seccompProfile: { type: RuntimeDefault }
@@ -31,9 +40,12 @@ spec:
       env:
         # Idle runs soon displace the log of an upgrade. Its recording stays in baoctl/runs.
         - { name: XDG_STATE_HOME, value: /snapshots }
+        {{- range $values.extraEnv }}
+        - {{ toJson . }}
+        {{- end }}
       # Neither Flux nor Argo CD shows a log.
       terminationMessagePolicy: FallbackToLogsOnError
-      resources: {{ toJson $values.resources }}
+      resources: {{ include "baoctl.resources" $chart }}
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
@@ -41,6 +53,12 @@ spec:
       volumeMounts:
         - { name: snapshots, mountPath: /snapshots }
         - { name: ca, mountPath: /ca, readOnly: true }
+        {{- if $values.auth.audience }}
+        - { name: login, mountPath: /login, readOnly: true }
+        {{- end }}
+        {{- range $values.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
   volumes:
     - name: snapshots
       persistentVolumeClaim: { claimName: {{ printf "%s-snapshots" $values.name | quote }} }
@@ -54,15 +72,25 @@ spec:
       {{- else }}
       emptyDir: {}
       {{- end }}
+    {{- with $values.auth.audience }}
+    - name: login
+      projected:
+        sources: [{ serviceAccountToken: { audience: {{ quote . }}, path: token, expirationSeconds: 3600 } }]
+    {{- end }}
+    {{- range $values.extraVolumes }}
+    - {{ toJson . }}
+    {{- end }}
 {{- end }}
 
 {{/* The spec of the Job that applies the changes. */}}
 {{- define "baoctl.job" -}}
-{{- $args := list "upgrade" "rolling" .Values.cluster (print "--namespace=" .Release.Namespace) "--unattended" "--snapshot=/snapshots/" }}
+{{- $args := list "upgrade" "rolling" .Values.cluster (print "--namespace=" (include "baoctl.namespace" .)) "--kind=statefulset" "--unattended" "--snapshot=/snapshots/" }}
 {{- $args = append $args (printf "--timeout=%dm" (int64 .Values.timeoutMinutes)) }}
 {{- $args = append $args (print "--accept-one-way=" .Values.maxVersion) }}
 {{- $args = concat $args (list (print "--auth-mount=" .Values.auth.mount) (print "--auth-role=" .Values.auth.role)) }}
 {{- $args = append $args (empty .Values.ca.secret | ternary "--allow-plain-http" "--ca-cert=/ca/ca.crt") }}
+{{- if .Values.auth.audience }}{{ $args = append $args "--jwt-file=/login/token" }}{{ end }}
+{{- if .Values.networkPolicy.enabled }}{{ $args = append $args "--connect=port-forward" }}{{ end }}
 {{- with .Values.ca.serverName }}{{ $args = append $args (print "--tls-server-name=" .) }}{{ end }}
 {{- if .Values.allowDowntime }}{{ $args = append $args "--allow-downtime" }}{{ end }}
 {{- if .Values.hasUnsealer }}{{ $args = append $args "--wait-for-unseal" }}{{ end -}}
@@ -77,5 +105,5 @@ podFailurePolicy:
     - action: FailJob
       onExitCodes: { containerName: baoctl, operator: NotIn, values: [9, 10, 137, 143] }
 template:
-  {{- include "baoctl.pod" (list .Values (concat $args .Values.extraArgs)) | nindent 2 }}
+  {{- include "baoctl.pod" (list . (concat $args .Values.extraArgs)) | nindent 2 }}
 {{- end }}

@@ -3,7 +3,8 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ quote .Values.name }}
-  namespace: {{ quote .Release.Namespace }}
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
   annotations:
     # Argo CD starts no sync for a change that affects only a hook.
     baoctl.openbao.org/job-checksum: {{ include "baoctl.job" . | sha256sum | quote }}
@@ -13,7 +14,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ quote $role }}
-  namespace: {{ quote .Release.Namespace }}
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
 {{ .Files.Get "rules.yaml" | replace "CLUSTER" .Values.cluster }}
   {{- range $resource, $names := dict "configmaps" .Values.configSources.configMaps "secrets" .Values.configSources.secrets }}
   {{- if $names }}
@@ -29,7 +31,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ quote $role }}
-  namespace: {{ quote .Release.Namespace }}
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -37,4 +40,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ quote .Values.name }}
-    namespace: {{ quote .Release.Namespace }}
+    namespace: {{ include "baoctl.namespace" . | quote }}

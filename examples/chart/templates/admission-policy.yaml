@@ -1,11 +1,13 @@
 {{- if .Values.admissionPolicy }}
-{{- $name := printf "%s.%s" .Values.name .Release.Namespace }}
+{{- $namespace := include "baoctl.namespace" . }}
+{{- $name := printf "%s.%s" .Values.name $namespace }}
 {{- $max := semver .Values.maxVersion }}
 # baoctl can refuse an upgrade, but any pod that restarts gets the StatefulSet's image.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ quote $name }}
+  labels: {{ include "baoctl.labels" . }}
 spec:
   failurePolicy: Ignore
   # This block spells out its defaults, so that Argo CD sees no difference to the live object.
@@ -14,7 +16,7 @@ spec:
     objectSelector: {}
     namespaceSelector:
       matchLabels:
-        kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+        kubernetes.io/metadata.name: {{ quote $namespace }}
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
@@ -23,13 +25,7 @@ spec:
         operations: [CREATE, UPDATE]
         scope: Namespaced
   variables:
-    # The minor version of the new image, and then that of the old one. It is 0 if the tag shows none.
-    - name: versions
-      expression: >-
-        (oldObject == null ? [object] : [object, oldObject])
-        .map(set, set.spec.template.spec.containers.filter(it, it.name == 'openbao')[0].image)
-        .map(image, image.split('@')[0].find(':v?[0-9]+[.][0-9]+[^/]*$').findAll('[0-9]+'))
-        .map(numbers, size(numbers) < 2 ? 0 : int(numbers[0]) * 1000 + int(numbers[1]))
+    {{- include "baoctl.versions" . | nindent 4 }}
   validations:
     # A StatefulSet that is already beyond the limit can still be corrected or reverted.
     - expression: >-
@@ -39,11 +35,13 @@ spec:
         An upgrade beyond OpenBao {{ .Values.maxVersion }} can be irreversible. Revert this change, or accept it by
         raising maxVersion in baoctl's chart. The next retry then succeeds. If there is none, sync again in Argo CD,
         or run flux reconcile helmrelease --reset.
+        {{- if semverCompare "<2.7" $max.String }} A server with file storage needs baoctl migrate first.{{ end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ quote $name }}
+  labels: {{ include "baoctl.labels" . }}
 spec:
   policyName: {{ quote $name }}
   validationActions: [Deny]

@@ -2,10 +2,9 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ printf "%s-snapshots" .Values.name | quote }}
-  namespace: {{ quote .Release.Namespace }}
-  annotations:
-    helm.sh/resource-policy: keep
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
+  annotations: {{- include "baoctl.kept" . | nindent 4 }}
 spec:
   accessModes: [ReadWriteOnce]
   {{- with .Values.snapshots.storageClass }}
@@ -15,7 +14,7 @@ spec:
     requests:
       storage: {{ quote .Values.snapshots.size }}
 {{- if eq .Values.trigger "cronjob" }}
-{{- $pod := include "baoctl.pod" (list .Values (list "version")) }}
+{{- $pod := include "baoctl.pod" (list . (list "version")) }}
 ---
 # Helm waits for the claim, and a WaitForFirstConsumer claim waits for a pod. A hook would run before the
 # claim exists, or after that wait. A Job is immutable, so another pod gives it another name.
@@ -23,8 +22,8 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ printf "%s-bind-%s" .Values.name (sha256sum $pod | trunc 8) | quote }}
-  namespace: {{ quote .Release.Namespace }}
-  labels: { app.kubernetes.io/name: {{ quote .Values.name }} }
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
 spec:
   template:
     {{- $pod | nindent 4 }}

@@ -3,7 +3,8 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ quote .Values.name }}
-  namespace: {{ quote .Release.Namespace }}
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
   annotations:
     # Argo CD creates this Job just after it has applied the StatefulSet. In another phase or wave, the
     # sync would wait for healthy pods, and so block the commit that corrects them.
@@ -16,7 +17,8 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ quote .Values.name }}
-  namespace: {{ quote .Release.Namespace }}
+  namespace: {{ include "baoctl.namespace" . | quote }}
+  labels: {{ include "baoctl.labels" . }}
 spec:
   schedule: {{ quote .Values.schedule }}
   concurrencyPolicy: Forbid
@@ -24,7 +26,9 @@ spec:
   startingDeadlineSeconds: 20
   jobTemplate:
     metadata:
-      labels: { app.kubernetes.io/name: {{ quote .Values.name }} }
+      labels: {{ include "baoctl.labels" . }}
     spec:
+      # The stock alert KubeJobFailed fires for a failed Job after 15 minutes, even if later ones succeed.
+      ttlSecondsAfterFinished: 600
       {{- include "baoctl.job" . | nindent 6 }}
 {{- end }}
