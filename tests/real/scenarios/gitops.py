@@ -1,4 +1,4 @@
-"""baoctl's chart, set up with the manual's commands. Only exit codes and termination messages are read."""
+"""baoctl's chart, set up with the manual's commands. Only exit codes, termination messages and `status` are read."""
 
 from __future__ import annotations
 
@@ -44,9 +44,10 @@ def _documented(word: str) -> str:
 class Release:
     """A release of baoctl's chart, and the shell of its user."""
 
-    def __init__(self, ctx: Context, **cluster: Any) -> None:
+    def __init__(self, ctx: Context, cluster: ChartCluster | None = None, **values: Any) -> None:
         self.ctx, self.kubectl, self.runs = ctx, partial(ctx.stack.kubectl, "-n", NAMESPACE), itertools.count()
-        self.cluster: ChartCluster = installed(ctx, http_readiness=True, chart_version="0.29.2", **cluster)
+        self.cluster = cluster or installed(ctx, http_readiness=True, chart_version="0.29.2", **values)
+        self.installer = ctx.stack.kubeconfig
         ctx.stack.ensure_images(baoctl_image.REFERENCE, image_of("2.7.2"))
         self.values: dict[str, Any] = {
             "cluster": "prod",
@@ -57,6 +58,10 @@ class Release:
         }
         self.environment = shell(ctx)[1]
         images.extract_bao(FROM, ctx.workdir / "bin/bao")
+        role = Baoctl(
+            ctx, "rbac", *ON, "--for", "status", "--subject", "user:viewer", "--kind", "statefulset", output="json"
+        )
+        ctx.stack.apply(*role.finish().result["items"])
 
     def __enter__(self) -> Release:
         self.install()
@@ -76,19 +81,17 @@ class Release:
         self.helm("uninstall", "baoctl")
 
     def helm(self, *words: str, **values: Any) -> str:
-        stack = self.ctx.stack
-        return helm.run(
-            stack.kubeconfig, stack.workdir, *words, "-n", NAMESPACE, stdin=json.dumps({**self.values, **values})
-        )
+        text = json.dumps({**self.values, **values})
+        return helm.run(self.installer, self.ctx.stack.workdir, *words, "-n", NAMESPACE, stdin=text)
 
-    def install(self, **values: Any) -> None:
+    def install(self, **values: Any) -> str:
         self.values.update(values)
-        self.helm("upgrade", "--install", "baoctl", str(_CHART), "--values=-")
+        return self.helm("upgrade", "--install", "baoctl", str(_CHART), "--values=-")
 
     def create_login(self) -> None:
         self.paste(_documented("bao auth enable"))
 
-    def paste(self, lines: str, expect: int = 0) -> str:
+    def paste(self, lines: str, expect: int | tuple[int, ...] = 0) -> str:
         """Run commands on the user's own machine, and return what they print."""
         values = self.cluster.values
         environment = {
@@ -108,23 +111,45 @@ class Release:
             text=True,
             timeout=300,
         )
-        check(done.returncode == expect, f"`{lines}` exits {done.returncode}: {done.stdout[-3000:]}")
+        codes = (expect,) if isinstance(expect, int) else expect
+        check(done.returncode in codes, f"`{lines}` exits {done.returncode}: {done.stdout[-3000:]}")
         return done.stdout
 
-    def tick(self, expect: int = 0, *, says: str = "", restarts: int = 0) -> str:
-        """Run the CronJob once, or the hook as Argo CD would. Return the termination message."""
-        pods, name = set(pod_uids(self.cluster).values()), f"baoctl-run-{next(self.runs)}"
-        if self.values.get("trigger") == "argocd":
-            name = "baoctl"
-            self.kubectl("delete", "job", name, "--ignore-not-found", "--cascade=foreground")
-            self.kubectl(
-                "create",
-                "-f",
-                "-",
-                input=self.helm("template", "baoctl", str(_CHART), "-s", "templates/trigger.yaml", "--values=-"),
-            )
-        else:
+    def status(self, says: str = "", *, seconds: float = 0, lacks: str = "") -> str:
+        """Return the text of `status` once it has `says`. Its user has only the printed Role, and no token."""
+        environment = {**self.environment, "KUBECONFIG": str(self.ctx.stack.kubeconfig_for("viewer", ()))}
+        deadline = time.monotonic() + seconds
+        while True:
+            done = subprocess.run(["baoctl", "status", *ON], env=environment, capture_output=True, text=True)
+            text = done.stdout + done.stderr
+            if says in text or time.monotonic() > deadline:
+                break
+            time.sleep(2)
+        with (self.ctx.workdir / "runs.log").open("a") as file:
+            file.write(f"== status: exit code {done.returncode}\n{text}")
+        check(says in text and not (lacks and lacks in text), f"status should say {says!r}, not {lacks!r}: {text}")
+        return text
+
+    def follow(self, text: str, *descriptions: str) -> None:
+        """Run the commands below these descriptions. Each is a part of its line."""
+        for description in descriptions:
+            (command, *_) = re.findall(rf"{re.escape(description)}.*:\n +(.*)", text)
+            self.paste(command)
+
+    def start(self) -> str:
+        """Run the CronJob once, or the hook as Argo CD would. Return the name of the Job."""
+        name = f"baoctl-run-{next(self.runs)}"
+        if self.values.get("trigger") != "argocd":
             self.kubectl("create", "job", name, "--from=cronjob/baoctl")
+            return name
+        self.kubectl("delete", "job", "baoctl", "--ignore-not-found", "--cascade=foreground")
+        hook = self.helm("template", "baoctl", str(_CHART), "-s", "templates/trigger.yaml", "--values=-")
+        self.kubectl("create", "-f", "-", input=hook)
+        return "baoctl"
+
+    def tick(self, expect: int = 0, *, says: str = "", restarts: int = 0) -> str:
+        """Start a run, and return its termination message."""
+        pods, name = set(pod_uids(self.cluster).values()), self.start()
 
         def ended() -> dict[str, Any] | None:
             found = json.loads(self.kubectl("get", "pods", "-l", f"job-name={name}", "-o", "json").stdout)["items"]
@@ -144,7 +169,13 @@ class Release:
         commands = re.findall(r"^ +(baoctl .*)", message, re.MULTILINE)
         check(not re.search("/snapshots|/ca/|--auth-role", str(commands)), f"a command needs the pod: {message}")
         check(bool(commands) == bool(expect) and message.rstrip().endswith("".join(commands[-1:])), message)
+        result = json.loads(self.stored()["annotations"]["baoctl.openbao.org/last-result"])
+        check(result["exitCode"] == expect and result.get("reason", "")[:80] in message, f"the Lease has {result}")
         return message
+
+    def stored(self) -> dict[str, Any]:
+        """Return the metadata of the Lease that has the result."""
+        return dict(json.loads(self.kubectl("get", "lease", "baoctl-prod.result", "-o", "json").stdout)["metadata"])
 
     def saved(self) -> list[str]:
         return sorted(it.name for it in self.snapshots.glob("*.snap"))
@@ -164,14 +195,20 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
         if trigger != "cronjob":
             release.values["trigger"] = trigger
         release.tick(3, says="auth.login")
-        release.create_login()
+        advice = release.status("failed with exit code 3", lacks="--token-file")
+        check(("sync the Application again" in advice) == (trigger == "argocd"), advice)
+        release.follow(advice, "To enable the auth", "To configure the method", "baoctl's policy", "To create its role")
         printed = Baoctl(ctx, "rbac", *ON, "--kind", "statefulset", output="json").finish().result["items"][0]
         role = json.loads(release.kubectl("get", "role", "baoctl-prod", "-o", "json").stdout)
-        check(role["rules"] == printed["rules"], f"the chart's Role has {role['rules']}")
+        rules = [it for it in printed["rules"] if it["resources"] != ["openbaoclusters"]]
+        check(role["rules"] == rules, f"the chart's Role has {role['rules']}")
         cluster.helm_upgrade(image_of(TO))
         release.tick(restarts=cluster.values.replicas)
         check_applied(cluster)
+        stored = release.stored()
         release.tick()
+        check(release.stored() == stored, "the same result was written again")
+        release.status("the last run succeeded", lacks="runner-failing")
         recordings = list(release.snapshots.glob("baoctl/runs/*"))
         check(len(release.saved()) == len(recordings) == 1, f"the claim has {release.saved()} and {recordings}")
         for image, is_denied in (
@@ -208,7 +245,7 @@ def _bad_commit(release: Release) -> None:
     release.kubectl("delete", "pod", "prod-0")
     until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 120, "prod-0 crashes")
     release.tick(3, says="prod-0")
-    check("log format" in release.paste(_documented("jsonpath")), "the manual's command lacks the cause")
+    check("log format" in release.paste(_documented("baoctl status"), (0, 10)), "the manual's command lacks the cause")
     cluster.helm_upgrade(log_format="")
     release.tick(restarts=1)
     release.install(allowDowntime=False)
@@ -270,7 +307,7 @@ def nights(ctx: Context) -> Entry:
         jobs = partial(release.kubectl, "get", "jobs", "-l", "app.kubernetes.io/name=baoctl", "-o", "name")
         until(lambda: re.search(r"baoctl-\d+", jobs().stdout), 90, "a timed run cannot start", every=2)
         release.install(image=baoctl_image.REFERENCE)
-        release.paste(_documented("delete jobs"))
+        release.follow(release.status("delete the Job", seconds=60), "delete the Job")
         status = partial(release.kubectl, "get", "cronjob", "baoctl", "-o", "jsonpath={.status}")
         until(
             lambda: len(set(re.findall("lastS[a-z]+Time", status().stdout))) == 2, 120, "a timed run succeeds", every=2
@@ -287,6 +324,10 @@ def shamir(ctx: Context) -> Entry:
         cluster.helm_upgrade(image_of(TO))
         message = release.tick(3, says="already applied")
         check(message.rstrip().endswith("  baoctl upgrade vault/prod --allow-plain-http"), message)
+        stored = release.stored()
+        release.tick(3)
+        check(release.stored() == stored, "the same result was written again")
+        release.status(message.splitlines()[-1].strip())
         with KeyHolder(cluster, after=2):
             dialogue = Dialogue(ctx, ctx.workdir, {**release.environment, **token(cluster)}, message.splitlines()[-1])
             dialogue.answer("Create a temporary token?", "y")
@@ -300,11 +341,13 @@ def shamir(ctx: Context) -> Entry:
             release.tick(restarts=1)
         check_applied(cluster)
         # This deletes every claim in the namespace.
-        cluster.reinstall(replicas=3)
+        cluster.reinstall(replicas=1)
         release.install()
         release.open_claim()
         message = release.tick(3, says="bao operator init")
         check("repair" not in message and "not initialized" in message.rpartition("failed: ")[2], message)
+        for text in (message, release.status("not initialized")):
+            check("baoctl migrate" not in text.partition("bao operator init")[0], text)
     return entry(FROM, TO, exit_code=0, replicas=1)
 
 

@@ -12,7 +12,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver,
                cures, egress, everyday, everyday_standalone, everyday_surroundings,
-               gitops, released_rights, replacement, reverts, staying_up, trial_control, untested_changes,
+               gitops, gitops_namespace, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes,
                unattended, unattended_operator,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, write_gap)
@@ -22,7 +22,8 @@ def all_scenarios():
     """Every scenario: those that measure first, then the long ones."""
     return [*rolling.SCENARIOS, *by_hand.SCENARIOS, *killed.SCENARIOS, *everyday.SCENARIOS,
             *reverts.SCENARIOS, *cures.SCENARIOS, *everyday_standalone.SCENARIOS, *everyday_surroundings.SCENARIOS,
-            *gitops.SCENARIOS, *unattended.SCENARIOS, *unattended_operator.SCENARIOS,
+            *gitops.SCENARIOS, *gitops_namespace.SCENARIOS, *gitops_storage.SCENARIOS,
+            *unattended.SCENARIOS, *unattended_operator.SCENARIOS,
             *interrupted.SCENARIOS, *shapes.SCENARIOS,
             *restore.SCENARIOS, *snapshots.SCENARIOS, *broken.SCENARIOS, *pod_trouble.SCENARIOS, *going_back.SCENARIOS,
             *candidates.SCENARIOS, *pinned.SCENARIOS, *disturbed.SCENARIOS, *rights.SCENARIOS,

@@ -6,7 +6,7 @@ import contextlib
 import os
 import secrets
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -27,15 +27,15 @@ _TEAM = {"team": "platform"}
 
 
 @contextlib.contextmanager
-def _policy(release: Release, name: str, expression: str) -> Iterator[None]:
-    """Deny the namespace's new pods for which the expression is false."""
+def policy(release: Release, name: str, expression: str, resources: Sequence[str] = ("pods",)) -> Iterator[None]:
+    """Deny the namespace's new objects for which the expression is false. That must include a plain pod."""
     common = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": name}}
-    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
-    policy = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": expression}]}
+    rule = {"apiGroups": ["", "batch"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": resources}
+    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": expression}]}
     selector = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}}
     binding = {"policyName": name, "validationActions": ["Deny"], "matchResources": selector}
     release.ctx.stack.apply(
-        {**common, "kind": "ValidatingAdmissionPolicy", "spec": policy},
+        {**common, "kind": "ValidatingAdmissionPolicy", "spec": spec},
         {**common, "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
     )
 
@@ -50,7 +50,7 @@ def _policy(release: Release, name: str, expression: str) -> Iterator[None]:
     until(lambda: not is_enforced(), 30, f"{name} is gone")
 
 
-def _quota(release: Release, hard: dict[str, str]) -> None:
+def set_quota(release: Release, hard: dict[str, str]) -> None:
     metadata = {"name": "tight", "namespace": NAMESPACE}
     release.ctx.stack.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": hard}})
     status = partial(release.cluster.object, "resourcequotas", "tight")
@@ -80,7 +80,7 @@ def policies(ctx: Context) -> Entry:
         release.install(podLabels=_TEAM)
         release.create_login()
         labels = "object.metadata.?labels.orValue({})"
-        with _policy(
+        with policy(
             release, "labels", f"{labels}[?'team'].orValue('') == 'platform' && 'app.kubernetes.io/name' in {labels}"
         ):
             release.tick()
@@ -89,9 +89,9 @@ def policies(ctx: Context) -> Entry:
             cluster.helm_upgrade(image_of(TO), extra_config="")
             release.tick(restarts=1)
         has_probe = "has(object.spec.containers[0].readinessProbe) || object.spec.containers[0].name == 'baoctl'"
-        with _policy(release, "probes", has_probe):
+        with policy(release, "probes", has_probe):
             release.tick()
-        with _policy(release, "only-owned-pods", "has(object.metadata.ownerReferences)"):
+        with policy(release, "only-owned-pods", "has(object.metadata.ownerReferences)"):
             check("extraArgs sets --no-trial" in release.tick(3, says=_NO_TRIAL), "the waiver is not named")
             cluster.helm_upgrade(extra_config='log_level = "debug"')
             release.tick(3, says="only-owned-pods")
@@ -107,18 +107,18 @@ def quota(ctx: Context) -> Entry:
         cluster = release.cluster
         release.install(resources={"limits": {"cpu": "500m", "memory": "128Mi"}})
         release.create_login()
-        _quota(release, {"limits.cpu": "2"})
+        set_quota(release, {"limits.cpu": "2"})
         cluster.helm_upgrade(extra_config=BAD_AUDIT_DEVICE)
         release.tick(3, says="cannot become leader")
-        _quota(release, {"limits.cpu": "2", "limits.memory": "768Mi"})
+        set_quota(release, {"limits.cpu": "2", "limits.memory": "768Mi"})
         cluster.helm_upgrade(extra_config="", resources={**limits, "limits": {"cpu": "1", "memory": "16Mi"}})
         release.tick(3, says="its memory limit")
         cluster.helm_upgrade(image_of(TO), resources={**limits, "requests": {"cpu": "100m"}})
         release.tick(restarts=1)
         key = _overwrite_key(release)
-        _quota(release, {"limits.cpu": "1500m"})
+        set_quota(release, {"limits.cpu": "1500m"})
         release.tick(3, says="exceeded quota")
-        _quota(release, {"limits.cpu": "2"})
+        set_quota(release, {"limits.cpu": "2"})
         release.tick(3, says=_WRONG_KEY)
         _set_key(release, key)
         release.tick()
@@ -178,6 +178,7 @@ def transit_token(ctx: Context) -> Entry:
             release.tick(3, says="permission denied")
             release.cluster.helm_upgrade(seal=seal.replace("test-only", second))
             command = release.tick(5, says="SnapshotFailed").splitlines()[-1]
+            release.status("--snapshot ./", lacks="--snapshot /snapshots")
             release.paste(f"{command} --yes")
             release.tick()
             check_applied(release.cluster)

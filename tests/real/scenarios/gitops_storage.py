@@ -1,0 +1,103 @@
+"""baoctl's chart keeps chart 0.30 away from a server with `file` storage, and lets its migration through."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import replace
+
+from fixture.chart import ChartCluster
+from fixture.chart_values import standalone_config
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack.errors import StackError
+from stack.scenarios_run import Context
+
+from .base import Scenario, Stage, check, image_of
+from .chart_case import Entry
+from .drill_case import NEWER, VERSION
+from .gitops import Release
+from .migrate_case import Migration
+
+
+def _check_denied(cluster: ChartCluster, config: str, denials: int) -> None:
+    """Bump the chart with this configuration, and revert that unless Helm has changed either object."""
+    before, error = cluster.values, ""
+    try:
+        cluster.helm_upgrade(image_of(NEWER), chart_version="0.30.0", standalone_config=config)
+    except StackError as denial:
+        error = str(denial).splitlines()[-1]
+    check(error.count("baoctl migrate") == denials, f"Helm says: {error}")
+    check(NEWER not in str(cluster.object("statefulsets", "prod")["spec"]), "the StatefulSet has 2.7")
+    check("pebbledb" not in str(cluster.object("configmaps", "prod-config")["data"]), "the ConfigMap has pebbledb")
+    cluster.values = replace(before)
+
+
+def _has_trial(release: Release) -> bool:
+    """Run the CronJob with a change that waits for a person, and return whether that has created the trial's pod."""
+    events = ("get", "events", "--field-selector=involvedObject.name=baoctl-prod-trial,reason=Scheduled", "-o", "name")
+    before = release.kubectl(*events).stdout
+    release.tick(3, says="file storage")
+    return release.kubectl(*events).stdout != before
+
+
+def _without_policy(release: Release, case: Migration) -> None:
+    """The ConfigMap of chart 0.30 crashes the server. The run advises the revert, and then the restart."""
+    release.install(admissionPolicy=False)
+    time.sleep(3)
+    case.cluster.helm_upgrade(standalone_config=standalone_config("pebbledb"))
+    case.restart_into_crash()
+    release.tick(3)
+    release.status("Revert the change")
+    case.cluster.helm_upgrade(standalone_config="")
+    release.tick(3)
+    release.follow(release.status("delete pod"), "restart the server")
+    case.serves("file", VERSION)
+    release.install(admissionPolicy=True)
+    time.sleep(3)
+
+
+def file_storage(ctx: Context) -> Entry:
+    """A bump to 0.30 is denied, a patch waits for a person, and the server reaches 2.7 after its migration."""
+    case = Migration(ctx)
+    cluster = case.cluster
+    with Release(ctx, cluster) as release, KeyHolder(cluster):
+        release.create_login()
+        release.tick()
+        _without_policy(release, case)
+        # The API server must still see later changes of the ConfigMap. It updates its policies once a second.
+        release.helm("uninstall", "baoctl")
+        time.sleep(3)
+        for limit in ("2.6", "2.7"):
+            release.install(maxVersion=limit)
+            time.sleep(3)
+            _check_denied(cluster, standalone_config("pebbledb"), 2)
+        release.tick()
+        case.restart()
+        case.serves("file", VERSION)
+        _check_denied(cluster, standalone_config("file"), 1)
+        cluster.helm_upgrade(standalone_config=standalone_config("file") + '\nlog_level = "debug"')
+        check(_has_trial(release), "a new commit had no trial")
+        stored = release.stored()
+        check(not _has_trial(release) and release.stored() == stored, "the same commit was tried again")
+        release.follow(release.status("without a migration"), "without a migration")
+        until(lambda: "debug" in release.kubectl("logs", "prod-0", check=False).stdout, 90, "prod-0 restarts", every=1)
+        case.serves("file", VERSION)
+        release.status("has changed since", lacks="delete pod")
+        release.tick()
+        result = case.complete([["baoctl", *case.words("migrate")]])
+        case.serves("raft", VERSION)
+        case.execute_all(case.return_steps(result))
+        case.serves("file", VERSION)
+        _check_denied(cluster, standalone_config("pebbledb"), 2)
+        cluster.helm_upgrade()
+        case.complete([["baoctl", *case.words("migrate")]])
+        case.serves("raft", VERSION)
+        release.install(hasUnsealer=True)
+        cluster.helm_upgrade(image_of(NEWER), chart_version="0.30.0")
+        release.tick(restarts=1)
+        return case.serves("raft", NEWER)
+
+
+SCENARIOS = [
+    Scenario("gitops-file", Stage.CHART, "a file server meets chart 0.30, and migrates", file_storage, needs_chart=True)
+]
