@@ -90,7 +90,7 @@ spec:
 {{- $args = concat $args (list (print "--auth-mount=" .Values.auth.mount) (print "--auth-role=" .Values.auth.role)) }}
 {{- $args = append $args (empty .Values.ca.secret | ternary "--allow-plain-http" "--ca-cert=/ca/ca.crt") }}
 {{- if .Values.auth.audience }}{{ $args = append $args "--jwt-file=/login/token" }}{{ end }}
-{{- if .Values.networkPolicy.enabled }}{{ $args = append $args "--connect=port-forward" }}{{ end }}
+{{- if (.Values.networkPolicy).enabled }}{{ $args = append $args "--connect=port-forward" }}{{ end }}
 {{- with .Values.ca.serverName }}{{ $args = append $args (print "--tls-server-name=" .) }}{{ end }}
 {{- if .Values.allowDowntime }}{{ $args = append $args "--allow-downtime" }}{{ end }}
 {{- if .Values.hasUnsealer }}{{ $args = append $args "--wait-for-unseal" }}{{ end -}}

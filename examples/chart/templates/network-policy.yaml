@@ -1,4 +1,4 @@
-{{- if .Values.networkPolicy.enabled }}
+{{- if (.Values.networkPolicy).enabled }}
 # With this policy, baoctl reaches the servers through the API server. A rule for their ingress could cut off their clients.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -3,7 +3,6 @@
 {{- /* The policy outlives this release, and must not be in the way of another. */}}
 {{- $name := printf "%s.%s.storage-%s" .Values.name $namespace (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 8) }}
 {{- $config := printf "%s-config" .Values.cluster }}
-{{- $stanza := `(?m)(^|[{,])\s*"?(storage|backend)"?[\s:=\[{]+"?` }}
 # Chart 0.30 has OpenBao 2.7 and pebbledb storage. With either, a server that has file storage restarts without its data.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -36,19 +35,23 @@ spec:
   variables:
     - name: isConfig
       expression: request.kind.kind == 'ConfigMap'
-    - name: config
-      expression: "(variables.isConfig ? dyn(oldObject) : dyn(params)).data"
+    # The storage stanzas of the present configuration, and then those of a new one. A match of a block comment hides its stanzas.
+    - name: storage
+      expression: >-
+        (variables.isConfig ? [dyn(oldObject), dyn(object)] : [dyn(params)])
+        .map(config, config.data.map(key, string(config.data[key])).join('\n'))
+        .map(text, text.findAll(r'(?ms)^\s*/\*.*?\*/|(^|[{,])\s*"?(storage|backend)"?[\s:=\[{]+"?\w+'))
     {{- include "baoctl.versions" . | nindent 4 }}
   validations:
     # A StatefulSet that already has 2.7 can still be corrected or reverted.
     - expression: >-
-        !variables.config.exists(key, variables.config[key].matches(r'{{ $stanza }}file\b')) ||
+        !variables.storage[0].exists(it, it.endsWith('file')) ||
         (variables.isConfig
-          ? !dyn(object).data.exists(key, dyn(object).data[key].matches(r'{{ $stanza }}pebbledb\b'))
+          ? !variables.storage[1].exists(it, it.endsWith('pebbledb'))
           : variables.versions[0] < 2007 || size(variables.versions) == 2 && variables.versions[1] >= 2007)
       message: >-
         This server has its data in file storage, which OpenBao 2.7 and the pebbledb storage of chart 0.30 cannot read.
-        Revert this change, and first move the data to Raft: baoctl migrate {{ .Values.cluster }} -n {{ $namespace }}
+        Do not reinstall the release. Revert this change, and first move the data to Raft: baoctl migrate {{ .Values.cluster }} -n {{ $namespace }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
