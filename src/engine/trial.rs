@@ -12,6 +12,7 @@ use crate::{
     },
     model::{
         destination::Purpose,
+        halt::log_evidence,
         repair::SealKey,
         trial::{
             Assignment, Control, Coverage, Data, Mounts, Outcome, Route, Stage, Symptom, Witness,
@@ -283,10 +284,11 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                         .request(async { Ok(self.pod.init_log(name).await) })
                         .await;
                     let error = log::last_messages(&lines.unwrap_or_default()).join(" ");
+                    let line = log_evidence(Some(name), &error);
                     match &mut outcome {
-                        Outcome::NotRun(_) if error.is_empty() => {}
-                        Outcome::NotRun(why) => *why = format!("{why} ({error})"),
-                        Outcome::Failed(symptom) => symptom.evidence.push(error),
+                        _ if error.is_empty() => {}
+                        Outcome::NotRun(why) => *why = format!("{why}: {line}"),
+                        Outcome::Failed(symptom) => symptom.evidence.push(line),
                         Outcome::Passed(_) | Outcome::Outdated(_) => {}
                     }
                 }

@@ -46,7 +46,9 @@ impl<C: Clock + 'static> Kube<C> {
         let selector = Selector::try_from(set.spec?.selector).ok()?;
         let own = ListParams::default().labels_from(&selector);
         let pods = self.api::<Pod>().list(&own).await.ok()?;
+        let lock = self.stored_lease().await.ok()?.unwrap_or_default();
         Some(Objects {
+            lock_annotations: lock.annotations().keys().cloned().collect(),
             generation: set.metadata.generation?,
             config_version: config.ok()?.resource_version()?,
             pod_uids: pods.into_iter().filter_map(|it| it.metadata.uid).collect(),

@@ -48,6 +48,17 @@ pub(crate) fn is_log_evidence(line: &str) -> bool {
     line.starts_with(OWN_LOG) || line.starts_with(CONTAINER_LOG)
 }
 
+/// The text before any line that [`log_evidence`] wrote for another container than the server's. Such a
+/// container can print a secret in any form.
+pub(crate) fn before_container_log(text: &str) -> &str {
+    let is_label = |(at, _): &(usize, &str)| {
+        let name = text[at + CONTAINER_LOG.len()..].split_once(": ");
+        (*at == 0 || text[..*at].ends_with(": ")) && name.is_some_and(|it| !it.0.contains(' '))
+    };
+    let label = text.match_indices(CONTAINER_LOG).find(is_label);
+    label.map_or(text, |(at, _)| text[..at].trim_end_matches(": "))
+}
+
 /// Formats a pod's state as evidence. The public types store evidence only as text.
 pub(crate) fn pod_evidence(state: &str) -> String {
     format!("{POD_STATE}{state}")

@@ -22,7 +22,7 @@ pub(crate) struct LastResult {
     /// What the run has advised.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) next_steps: Vec<NextStep>,
-    /// Whether the StatefulSet, its configuration or its pods have changed since the run failed.
+    /// Whether the cluster or the Job has changed since, so that the next run can have another result.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_outdated: bool,
 }
@@ -45,11 +45,21 @@ pub(crate) struct Objects {
     pub(crate) generation: i64,
     pub(crate) config_version: String,
     pub(crate) pod_uids: BTreeSet<String>,
+    /// The annotations that baoctl's lock has, such as a pause and the record of a run.
+    #[serde(default)]
+    pub(crate) lock_annotations: BTreeSet<String>,
 }
 
 pub(crate) const SYNC_AGAIN: &str = "Unless you fix this with a commit, also sync the Application \
                                      again. Until then, Argo CD shows a failed sync, and does not \
                                      self-heal";
+
+impl LastResult {
+    pub(crate) fn outdate(&mut self) {
+        self.is_outdated = true;
+        self.next_steps.retain(|it| it.description == SYNC_AGAIN);
+    }
+}
 
 impl StoredResult {
     pub(crate) const ANNOTATION: &str = "baoctl.openbao.org/last-result";
@@ -63,13 +73,13 @@ impl StoredResult {
     /// Advice for other objects can be harmful, such as a restart that no trial has preceded.
     pub(crate) fn for_objects(self, now: Option<&Objects>) -> LastResult {
         let mut result = self.result;
-        result.is_outdated = self
+        if self
             .objects
             .as_ref()
             .zip(now)
-            .is_some_and(|it| it.0 != it.1);
-        if result.is_outdated {
-            result.next_steps.retain(|it| it.description == SYNC_AGAIN);
+            .is_some_and(|it| it.0 != it.1)
+        {
+            result.outdate();
         }
         result
     }
@@ -78,6 +88,7 @@ impl StoredResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::halt::{before_container_log, log_evidence};
 
     const STORED: &str = r#"{"since":"2027-01-04T18:16:05Z","exitCode":3,"reason":"file storage",
         "nextSteps":[{"description":"Restart","command":{"program":"kubectl","args":["delete","pod","prod-0"]}}],
@@ -98,6 +109,22 @@ mod tests {
             ("412", "413"),
         ] {
             assert!(!stored(from, to).repeats(&first), "{to}");
+        }
+    }
+
+    #[test]
+    fn the_output_of_another_container_is_not_stored() {
+        let line = log_evidence(Some("plug"), "+ wget --header 'X-Api: 9f8e'");
+        assert_eq!(before_container_log(&line), "");
+        assert_eq!(
+            before_container_log(&format!("plug exits with code 1: {line}")),
+            "plug exits with code 1"
+        );
+        for text in [
+            "log: unknown storage type",
+            "Read the log of prod-0: it has the cause",
+        ] {
+            assert_eq!(before_container_log(text), text);
         }
     }
 

@@ -18,6 +18,7 @@ pub(crate) struct Runner {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Timer {
     pub(crate) name: String,
+    pub(crate) schedule: String,
     pub(crate) is_suspended: bool,
     /// When it last created a Job.
     pub(crate) scheduled_at: Option<Timestamp>,
@@ -63,6 +64,8 @@ pub(crate) struct JobPod {
 pub(crate) enum PodState {
     /// What the scheduler and the kubelet have reported against its start.
     Pending(Vec<String>),
+    /// Its claim has no volume, for the reason in the warning.
+    Unbound(String, Warning),
     Running,
     /// The node of this name has stopped reporting.
     Unreported(String),

@@ -99,8 +99,7 @@ pub(crate) fn assessed(
         )?;
         writeln!(out, "{}", look.line("  ", Tone::Bad, reason))?;
         if *is_outdated {
-            let text = "The template, the configuration or a pod has changed since, so that run's \
-                        advice is omitted. The next run checks again";
+            let text = "The cluster or the Job has changed since, so that run's advice is omitted";
             writeln!(out, "{}", look.line("  ", Tone::Notice, text))?;
         }
         Steps::of(next_steps, []).write(out, look, "  ", "    ")?;
@@ -110,6 +109,7 @@ pub(crate) fn assessed(
 
 fn last_result(result: &LastResult) -> (&'static str, Tone, String) {
     let (tone, text) = match result.exit_code.number() {
+        0 if result.is_outdated => (Tone::Notice, "succeeded, but is outdated".to_owned()),
         0 => (Tone::Normal, "succeeded".to_owned()),
         code => (Tone::Bad, format!("failed with exit code {code}")),
     };

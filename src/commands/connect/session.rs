@@ -21,11 +21,11 @@ use crate::{
     model::{
         cluster::Cluster, command::Command, endpoint::Caller, exit_code::ExitCode,
         intent::StepDownVia, names::Pool, next_step::NextStep, platform::ApiGroup,
-        pod_client::PodClients, rights::ClusterKind, trial::PassedTrial,
+        pod_client::PodClients, rights::ClusterKind, runner::Runner, trial::PassedTrial,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
-        within,
+        within, within_or,
     },
     ui::Screen,
 };
@@ -257,10 +257,19 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         let reads = (&self.clock, self.first_reads);
         let missing = format!("namespace {namespace} has no cluster {}", reference.name);
         let error = Box::pin(elsewhere::not_found(&self.own, reads, namespace, missing)).await;
-        error.steps(
-            self.api_group
-                .map(|_| NextStep::note("Also check --api-group")),
-        )
+        let runner = self.kube.runner();
+        let runner = within_or(&self.clock, self.request_timeout, runner, |_| {
+            Runner::default()
+        })
+        .await;
+        let chart = "baoctl's chart is installed here for that cluster. Install it in the \
+                     cluster's own namespace";
+        error
+            .steps(runner.timer.map(|_| NextStep::note(chart)))
+            .steps(
+                self.api_group
+                    .map(|_| NextStep::note("Also check --api-group")),
+            )
     }
 
     /// Returns the current user's name, as the API server reports it.

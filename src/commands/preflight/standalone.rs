@@ -13,7 +13,15 @@ use crate::{
         run_choice::{policy::Consent, unattended::Commit},
     },
     error::Error,
-    model::{check_id, finding::Finding, next_step::NextStep, observation::Observation},
+    model::{
+        check_id,
+        command::Command,
+        finding::{Finding, Verdict},
+        halt::before_container_log,
+        names::ClusterRef,
+        next_step::NextStep,
+        observation::Observation,
+    },
     ports::{Clock, within},
     ui::document::Document,
 };
@@ -106,8 +114,8 @@ async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
         return Ok(last.findings);
     }
     let mut findings = check(session, request, true).await?;
-    findings.retain(|it| it.verdict.stops());
-    let at = clock.wall();
+    let at = Timestamp::from_second(clock.wall().as_second()).unwrap_or_default();
+    date_advice(&mut findings, at, &session.cluster.reference);
     let last = LastTrial {
         commit,
         at,
@@ -118,4 +126,29 @@ async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
         tracing::debug!(%error, "could not store the trial's result");
     }
     Ok(last.findings)
+}
+
+/// Keeps only the failed checks, without the output of containers. Their advice says how old the trial is and
+/// what it has shown, because a Secret or an image can change meanwhile.
+fn date_advice(findings: &mut Vec<Finding>, at: Timestamp, cluster: &ClusterRef) {
+    for finding in &mut *findings {
+        finding.message = before_container_log(&finding.message).to_owned();
+    }
+    let is_limit = |it: &&Finding| {
+        !it.verdict.stops()
+            && (it.id == check_id::TRIAL_SERVER
+                || it.id == check_id::CONFIG_UNTESTED && it.verdict == Verdict::Warn)
+    };
+    let limits = findings.iter().filter(is_limit);
+    let limits = limits.map(|it| NextStep::note(format!("{}: {}", it.id, it.message)));
+    let again = NextStep::run(
+        format!("The trial ran at {at}. To repeat it now, after a fix or before a restart"),
+        Command::baoctl("preflight", cluster).arg("--trial"),
+    );
+    let steps: Vec<NextStep> = limits.chain([again]).collect();
+    findings.retain(|it| it.verdict.stops());
+    findings.sort_by_key(|it| it.id == check_id::WORKLOAD_STORAGE);
+    if let Some(first) = findings.first_mut() {
+        first.next_steps.splice(0..0, steps);
+    }
 }

@@ -4,7 +4,13 @@ use super::Report;
 use crate::{
     commands::connect::session::Session,
     decide::assessment::runner_problem,
-    model::{assessment::Problem, last_result::StoredResult, next_step::NextStep, runner::Runner},
+    model::{
+        assessment::Problem,
+        exit_code::ExitCode,
+        last_result::StoredResult,
+        next_step::NextStep,
+        runner::{Runner, Timer},
+    },
     ports::{Clock, of_requests, within, within_or},
 };
 
@@ -24,13 +30,22 @@ pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, repor
     let mut result = stored.map(|it| it.for_objects(objects.as_ref()));
     let (assessment, cluster) = (&mut report.assessment, &session.cluster.reference);
     let problem = runner_problem(&runner, result.as_ref(), cluster, clock.wall());
-    if let (Some(timer), None, None) = (&runner.timer, &result, &problem)
-        && timer.succeeded_at.is_none()
-    {
-        let note = format!("baoctl's CronJob {} has not finished a run yet", timer.name);
-        assessment.notes.push(note);
+    let template = report.status.template.as_ref();
+    let is_pending =
+        template.is_some_and(|it| !it.behind.is_empty() || !it.outdated_config.is_empty());
+    let is_unseen = is_pending
+        && result
+            .as_ref()
+            .is_some_and(|it| it.exit_code == ExitCode::Ok);
+    if problem.is_none() && report.status.run.is_none() {
+        assessment
+            .notes
+            .extend(next_run(&runner, result.is_none(), is_unseen));
     }
     if let Some(result) = &mut result {
+        if is_unseen || problem.is_some() {
+            result.outdate();
+        }
         let shown = assessment.problems.iter().flat_map(Problem::advice);
         let shown: Vec<NextStep> = shown.chain(report.status.next_steps.clone()).collect();
         result.next_steps = assessment.permitted(&result.next_steps);
@@ -39,4 +54,22 @@ pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, repor
     }
     assessment.problems.extend(problem);
     assessment.last_result = result;
+}
+
+/// Says what a user is waiting for, before the first result or after a commit.
+fn next_run(runner: &Runner, is_first: bool, has_unseen_change: bool) -> Option<String> {
+    const UNSEEN: &str = "no unattended run has applied the pending change";
+    match &runner.timer {
+        Some(Timer { name, schedule, .. }) if has_unseen_change => Some(format!(
+            "{UNSEEN}; baoctl's CronJob {name} has the schedule \"{schedule}\""
+        )),
+        Some(timer) if is_first && timer.succeeded_at.is_none() => Some(format!(
+            "baoctl's CronJob {} has not finished a run yet",
+            timer.name
+        )),
+        None if has_unseen_change => {
+            Some(format!("{UNSEEN}, and baoctl found no CronJob that will"))
+        }
+        _ => None,
+    }
 }

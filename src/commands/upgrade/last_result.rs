@@ -16,7 +16,7 @@ use crate::{
     model::{
         command::Command,
         exit_code::ExitCode,
-        halt::HaltReason,
+        halt::{HaltReason, before_container_log},
         last_result::{LastResult, SYNC_AGAIN, StoredResult},
         names::ClusterRef,
         next_step::NextStep,
@@ -67,7 +67,9 @@ pub(super) async fn report(
         let result = LastResult {
             since: jiff::Timestamp::from_second(clock.wall().as_second()).unwrap_or_default(),
             exit_code: ended.code,
-            reason: failure.as_ref().map(|it| it.reason.clone()),
+            reason: failure
+                .as_ref()
+                .map(|it| before_container_log(&it.reason).to_owned()),
             next_steps: failure.iter().flat_map(|it| it.steps(is_in_pod)).collect(),
             is_outdated: false,
         };
@@ -156,9 +158,13 @@ impl Failure {
             .chain(&self.notes);
         all.filter(|it| !it.command.as_ref().is_some_and(is_status))
             .map(|it| NextStep {
-                description: sanitized(&redacted(&it.description), LONGEST_REASON),
+                description: sanitized(
+                    &redacted(before_container_log(&it.description)),
+                    LONGEST_REASON,
+                ),
                 command: it.command.clone(),
             })
+            .filter(|it| !it.description.is_empty())
             .collect()
     }
 }

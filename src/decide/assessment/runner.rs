@@ -97,6 +97,16 @@ fn stuck(job: &Job, cluster: &ClusterRef, now: Timestamp) -> Option<Problem> {
                 .steps([NextStep::note(CORRECT)])
                 .steps(again)
         }
+        PodState::Unbound(claim, warning) if is_overdue(job.created) => problem(format!(
+            "baoctl's pod {name} cannot start, because claim {claim} has no volume"
+        ))
+        .evidence([warning.to_string()])
+        .steps([NextStep::run(
+            "To change the value snapshots.storageClass, delete this empty claim, and then apply \
+             the chart",
+            Command::kubectl(&cluster.namespace, "delete persistentvolumeclaim").arg(claim),
+        )])
+        .steps(again),
         PodState::Unreported(node) => problem(format!(
             "baoctl's pod {name} is on the node {node}, which does not report, so no later run \
              starts"
@@ -128,6 +138,20 @@ fn last_exit(job: &Job) -> Option<&Exit> {
     })
 }
 
+/// Whether the termination message has the stored reason. Both are shortened and lose their whitespace differently.
+fn has_reason(exit: &Exit, result: Option<&LastResult>) -> bool {
+    let letters =
+        |text: &str| -> String { text.chars().filter(|it| it.is_alphanumeric()).collect() };
+    let reason = letters(
+        result
+            .and_then(|it| it.reason.as_deref())
+            .unwrap_or_default(),
+    );
+    let start: String = reason.chars().take(200).collect();
+    // A Job of the user's own may have no termination message.
+    exit.lines.is_empty() || letters(&exit.lines.concat()).contains(&start)
+}
+
 /// A run stores no result if it cannot reach the API server, has a wrong flag, or is killed.
 fn failed_silently(
     runner: &Runner,
@@ -140,13 +164,24 @@ fn failed_silently(
     if let Some(job) = jobs.find(|it| it.end.is_some() || last_exit(it).is_some()) {
         let name = &job.name;
         return match last_exit(job) {
-            Some(exit) if [0, code].contains(&exit.code) || is_later(exit.at) => None,
+            Some(exit)
+                if exit.code == 0
+                    || exit.code == code && has_reason(exit, result)
+                    || is_later(exit.at) =>
+            {
+                None
+            }
             Some(exit) => Some(
                 problem(format!(
                     "baoctl's Job {name} has exited with code {}, and could not store its result",
                     exit.code
                 ))
-                .evidence(exit.lines.clone()),
+                .evidence(exit.lines.clone())
+                .steps(exit.lines.iter().any(|it| it == "OOMKilled").then(|| {
+                    NextStep::note(
+                        "Raise the memory limit in the value resources of baoctl's chart",
+                    )
+                })),
             ),
             None if job.end == Some(JobEnd::Succeeded) || is_later(job.created) => None,
             None => Some(
@@ -193,8 +228,8 @@ mod tests {
         }
     }
 
-    fn failed(code: i32) -> Job {
-        let (lines, sidecars) = (Vec::new(), Vec::new());
+    fn failed(code: i32, reason: &str) -> Job {
+        let (lines, sidecars) = (vec![format!("failed: {reason}")], Vec::new());
         let exit = Exit {
             code,
             at: at(110),
@@ -214,7 +249,7 @@ mod tests {
         let result = LastResult {
             since: at(result.1),
             exit_code: result.0,
-            reason: None,
+            reason: Some("sealed".to_owned()),
             is_outdated: false,
             next_steps: Vec::new(),
         };
@@ -240,11 +275,12 @@ mod tests {
             (vec![pending.clone()], green, 105, ""),
             (vec![pending.clone()], green, 200, "cannot start"),
             (vec![succeeded.clone(), pending], green, 200, ""),
-            (vec![failed(3)], red, 200, ""),
-            (vec![failed(137)], red, 200, "code 137"),
-            (vec![running, failed(2)], green, 200, "code 2"),
-            (vec![failed(2)], (ExitCode::Ok, 150), 200, ""),
-            (vec![succeeded, failed(2)], green, 200, ""),
+            (vec![failed(3, "sealed")], red, 200, ""),
+            (vec![failed(3, "another cause")], red, 200, "code 3"),
+            (vec![failed(137, "")], red, 200, "code 137"),
+            (vec![running, failed(2, "")], green, 200, "code 2"),
+            (vec![failed(2, "")], (ExitCode::Ok, 150), 200, ""),
+            (vec![succeeded, failed(2, "")], green, 200, ""),
             (
                 vec![job(Some(JobEnd::Failed), None)],
                 green,

@@ -115,7 +115,9 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
                 format!("the token's policy is missing these rules: {rules}"),
             );
             return if preflight.run.kind().is_on_chart() || !login.is_repeated {
-                finding.remedy("Add these rules to the token's policy")
+                finding
+                    .remedy("Add these rules to the token's policy")
+                    .steps([super::print_policy()])
             } else {
                 finding
                     .remedy(

@@ -7,7 +7,10 @@ use futures::future::join_all;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     batch::v1::{CronJob, Job, JobSpec},
-    core::v1::{ContainerStateTerminated, ContainerStatus, Pod, PodCondition, PodStatus},
+    core::v1::{
+        ContainerStateTerminated, ContainerStatus, PersistentVolumeClaim, Pod, PodCondition,
+        PodStatus,
+    },
 };
 use kube::{ResourceExt as _, api::ListParams};
 
@@ -59,7 +62,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut runner = Runner::default();
         if let Some(timer) = timer {
             runner.timer = Some(self.timer(timer).await);
-        } else if let Some(other) = other.filter(|_| jobs.is_empty()) {
+        } else if let Some(other) = other.filter(|it| Some(it) != own) {
             let found = self.api::<StatefulSet>().get_opt(&other).await;
             runner.wrong_cluster = matches!(found, Ok(None)).then_some(other);
         }
@@ -72,11 +75,37 @@ impl<C: Clock + 'static> Kube<C> {
         let status = timer.status.clone().unwrap_or_default();
         Timer {
             name: timer.name_any(),
+            schedule: timer
+                .spec
+                .iter()
+                .map(|it| capped(&it.schedule, WIDTH))
+                .collect(),
             is_suspended: timer.spec.iter().any(|it| it.suspend == Some(true)),
             scheduled_at: status.last_schedule_time.map(|it| it.0),
             succeeded_at: status.last_successful_time.map(|it| it.0),
             warnings: self.warnings_about(&timer.uid().unwrap_or_default()).await,
         }
+    }
+
+    async fn unbound_claim(&self, pod: &Pod) -> Option<PodState> {
+        let mut volumes = pod.spec.as_ref()?.volumes.iter().flatten();
+        let name = &volumes
+            .find_map(|it| it.persistent_volume_claim.as_ref())?
+            .claim_name;
+        // The printed Role may only list claims.
+        let named = ListParams::default().fields(&format!("metadata.name={name}"));
+        let claim = self
+            .api::<PersistentVolumeClaim>()
+            .list(&named)
+            .await
+            .ok()?
+            .items
+            .pop()?;
+        let uid = claim
+            .uid()
+            .filter(|_| claim.spec.iter().all(|it| it.volume_name.is_none()))?;
+        let warning = self.warnings_about(&uid).await.into_iter().next()?;
+        Some(PodState::Unbound(name.clone(), warning))
     }
 
     async fn runner_job(&self, job: &Job) -> Option<runner::Job> {
@@ -110,6 +139,7 @@ impl<C: Clock + 'static> Kube<C> {
                 let current = warnings.iter().find(|it| it.reason != "FailedScheduling");
                 let current = current.filter(|_| reasons.is_empty());
                 reasons.extend(current.map(ToString::to_string));
+                state = self.unbound_claim(pod).await.unwrap_or(state);
             }
             let name = pod.name_any();
             read.pods.push(JobPod { name, state });

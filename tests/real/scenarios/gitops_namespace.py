@@ -8,6 +8,7 @@ import shutil
 from functools import partial
 from typing import Any
 
+from fixture.chart_values import PLUGIN_DIRECTORY
 from fixture.lost_nodes import lost_nodes, node_of
 from fixture.pod_webhook import mutating_pods
 from fixture.waiting import until
@@ -117,6 +118,40 @@ def _wrong_values(release: Release) -> None:
     release.install()
 
 
+def _next_mistakes(release: Release) -> None:
+    """An earlier result hides no later fault, and has no output of an init container."""
+    before, cluster = dict(release.values), release.cluster
+    release.install(cluster="bao")
+    release.status("set the value cluster to prod")
+    release.install(cluster="prod", extraArgs=["--token-file=/typo"])
+    release.tick(2)
+    release.install(extraArgs=["--no-trail"])
+    release.start()
+    release.status("--no-trail", seconds=30)
+    release.values = before
+    release.install()
+    release.tick()
+    mount = {"name": "plugins", "mountPath": PLUGIN_DIRECTORY}
+    prints = {"name": "plug", "image": image_of(FROM), "command": ["sh", "-c", "echo $((6 * 7))9f8e; exit 1"]}
+    setting = f'plugin_directory = "{PLUGIN_DIRECTORY}"'
+    cluster.helm_upgrade(
+        plugin_volume=True, init_containers=({**prints, "volumeMounts": [mount]},), extra_config=setting
+    )
+    release.status("no unattended run has applied the pending change")
+    release.tick(3, says="429f8e")
+    release.status("init container plug exits", lacks=_PROBLEM)
+    check("429f8e" not in str(release.stored()), f"the Lease has {release.stored()}")
+    cluster.helm_upgrade(plugin_volume=False, init_containers=(), extra_config="")
+    release.tick()
+
+
+def _wrong_class(release: Release) -> None:
+    release.install(snapshots={"storageClass": "gp3"})
+    release.follow(release.status('"gp3" not found', seconds=60), "delete this empty claim")
+    release.install(snapshots={})
+    release.open_claim()
+
+
 def _inject(spec: dict[str, Any], _creator: str, *, is_native: bool) -> None:
     if spec.get("serviceAccountName") == "baoctl":
         script = "trap exit TERM; sleep 3600 & wait"
@@ -157,10 +192,13 @@ def _no_job(release: Release) -> None:
 
 def broken(ctx: Context) -> Entry:
     """Wrong values, a sidecar, and a CronJob that starts no run."""
-    with Release(ctx, replicas=1) as release:
+    release = Release(ctx, replicas=1)
+    _wrong_class(release)
+    with release:
         release.create_login()
-        release.status("has not finished a run yet")
+        release.status("has not finished a run yet", seconds=30)
         _wrong_values(release)
+        _next_mistakes(release)
         _mesh(release)
         _no_job(release)
     return entry(FROM, FROM, exit_code=0, replicas=1)

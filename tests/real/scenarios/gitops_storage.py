@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from dataclasses import replace
 
@@ -79,7 +80,10 @@ def file_storage(ctx: Context) -> Entry:
         check(_has_trial(release), "a new commit had no trial")
         stored = release.stored()
         check(not _has_trial(release) and release.stored() == stored, "the same commit was tried again")
-        release.follow(release.status("without a migration"), "without a migration")
+        advice = release.status("not tried: the cluster's keys")
+        trial = re.findall(r"The trial ran at.*\n +(.*)", advice)[0]
+        check("became leader" in release.paste(trial, 3), "the printed command has run no trial")
+        release.follow(advice, "without a migration")
         until(lambda: "debug" in release.kubectl("logs", "prod-0", check=False).stdout, 90, "prod-0 restarts", every=1)
         case.serves("file", VERSION)
         release.status("has changed since", lacks="delete pod")
@@ -93,6 +97,8 @@ def file_storage(ctx: Context) -> Entry:
         case.complete([["baoctl", *case.words("migrate")]])
         case.serves("raft", VERSION)
         release.install(hasUnsealer=True)
+        commented = cluster.values.standalone_config + '\n/*\nstorage "file" {}\n*/\n# storage "file" {}'
+        cluster.helm_upgrade(standalone_config=commented)
         cluster.helm_upgrade(image_of(NEWER), chart_version="0.30.0")
         release.tick(restarts=1)
         return case.serves("raft", NEWER)
