@@ -36,7 +36,7 @@ pub(crate) fn runner_problem(
     // A later Job shows that an earlier one blocks nothing.
     let mut unfinished = runner.jobs.iter().take_while(|it| it.end.is_none());
     timer
-        .and_then(|it| starts_no_job(it, cluster))
+        .and_then(|it| starts_no_job(it, &runner.jobs, cluster))
         .or_else(|| unfinished.find_map(|it| stuck(it, cluster, now)))
         .or_else(|| failed_silently(runner, result, cluster))
 }
@@ -49,7 +49,7 @@ fn refusal(warnings: &[Warning]) -> Option<&Warning> {
     warnings.iter().find(|it| it.reason == NOT_CREATED)
 }
 
-fn starts_no_job(timer: &Timer, cluster: &ClusterRef) -> Option<Problem> {
+fn starts_no_job(timer: &Timer, jobs: &[Job], cluster: &ClusterRef) -> Option<Problem> {
     let name = &timer.name;
     if timer.is_suspended {
         let patch = Command::kubectl(&cluster.namespace, "patch cronjob").arg(name);
@@ -57,7 +57,14 @@ fn starts_no_job(timer: &Timer, cluster: &ClusterRef) -> Option<Problem> {
         let message = format!("baoctl's CronJob {name} is suspended, so no change is applied");
         return Some(problem(message).steps([NextStep::run("To resume it", patch)]));
     }
-    let refusal = refusal(&timer.warnings).filter(|it| it.last_seen > timer.scheduled_at)?;
+    // The controller retries for a while, so a Job can be created after its scheduled time.
+    let runs = jobs.iter().filter(|it| it.kind == JobKind::Run);
+    let times = runs
+        .map(|it| it.created)
+        .chain(timer.scheduled_at)
+        .chain(timer.succeeded_at);
+    let last_run = times.max();
+    let refusal = refusal(&timer.warnings).filter(|it| it.last_seen > last_run)?;
     Some(
         problem(format!(
             "baoctl's CronJob {name} could not create its last Job"
@@ -311,6 +318,7 @@ mod tests {
         for (timer, code, says) in [
             (timer(110, None), ExitCode::Ok, ""),
             (timer(110, Some(50)), ExitCode::Ok, ""),
+            (timer(110, Some(105)), ExitCode::Ok, ""),
             (timer(110, Some(400)), ExitCode::Ok, "could not create"),
             (timer(10, None), ExitCode::Ok, "without a result"),
             (timer(10, None), ExitCode::Paused, ""),

@@ -181,6 +181,8 @@ def _no_job(release: Release) -> None:
     release.kubectl("patch", "cronjob", "baoctl", "-p", json.dumps({"spec": {"suspend": True}}))
     release.follow(release.status("is suspended"), "To resume it")
     set_quota(release, {"count/jobs.batch": "0"})
+    # After 25 events about one object, Kubernetes reports only one in five minutes.
+    release.kubectl("delete", "cronjob", "baoctl")
     release.install(schedule="* * * * *")
     release.status("exceeded quota", seconds=90)
     release.paste("baoctl status prod -n vault --check --allow-plain-http", 5)
