@@ -59,11 +59,11 @@ fn starts_no_job(timer: &Timer, jobs: &[Job], cluster: &ClusterRef) -> Option<Pr
     }
     // The controller retries for a while, so a Job can be created after its scheduled time.
     let runs = jobs.iter().filter(|it| it.kind == JobKind::Run);
-    let times = runs
+    let created = runs
         .map(|it| it.created)
         .chain(timer.scheduled_at)
         .chain(timer.succeeded_at);
-    let last_run = times.max();
+    let last_run = created.max();
     let refusal = refusal(&timer.warnings).filter(|it| it.last_seen > last_run)?;
     Some(
         problem(format!(
