@@ -84,7 +84,9 @@ spec:
 
 {{/* The spec of the Job that applies the changes. */}}
 {{- define "baoctl.job" -}}
-{{- $args := list "upgrade" "rolling" .Values.cluster (print "--namespace=" (include "baoctl.namespace" .)) "--kind=statefulset" "--unattended" "--snapshot=/snapshots/" }}
+{{- $args := list "upgrade" "rolling" .Values.cluster (print "--namespace=" (include "baoctl.namespace" .)) "--unattended" "--snapshot=/snapshots/" }}
+{{- /* baoctl rejects this flag if it is repeated. */}}
+{{- if not (regexMatch `"--kind[="]` (toJson .Values.extraArgs)) }}{{ $args = append $args "--kind=statefulset" }}{{ end }}
 {{- $args = append $args (printf "--timeout=%dm" (int64 .Values.timeoutMinutes)) }}
 {{- $args = append $args (print "--accept-one-way=" .Values.maxVersion) }}
 {{- $args = concat $args (list (print "--auth-mount=" .Values.auth.mount) (print "--auth-role=" .Values.auth.role)) }}

@@ -110,8 +110,8 @@ def _wrong_values(release: Release) -> None:
             release.start()
         release.status(says, seconds=60)
         release.values = dict(before)
-    # The released chart had no CPU limit.
-    release.install(resources={"requests": {"cpu": "600m"}})
+    # The released chart had no CPU limit, and did not pass --kind.
+    release.install(resources={"requests": {"cpu": "600m"}}, extraArgs=["--kind=statefulset"])
     release.tick()
     release.status("the last run succeeded", lacks=_PROBLEM)
     release.values = before
