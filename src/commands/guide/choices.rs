@@ -1,5 +1,7 @@
 //! Chooses the cluster and the target version.
 
+use std::cmp::Ordering;
+
 use super::{Guide, Seen, environment::Environment, user::User};
 use crate::{
     cli::guide::GuideCli,
@@ -163,7 +165,8 @@ impl<E: Environment> Guide<'_, E> {
         Ok(self.to.is_some() || is_pending || seen.has_outdated_pods())
     }
 
-    /// The version that a flag names, or else a newer one that the cluster is already set to.
+    /// The version that a flag names, or else the one that the cluster is already set to. An older one counts only if
+    /// the user has waived the check for downgrades.
     fn given_version(&self, seen: &Seen<E>, from: Option<&Version>) -> Option<Version> {
         let by_tag = |image| image_version::by_tag(image, &seen.observed);
         let typed = self
@@ -176,7 +179,13 @@ impl<E: Environment> Guide<'_, E> {
             let declared = seen
                 .template_image()
                 .map_or_else(|| seen.cluster().spec.version.parse().ok(), by_tag)?;
-            (declared.without_vendor_suffix() > *from?).then(|| {
+            let waived = &self.cli.arguments.change.waivers.ignore_check;
+            let is_wanted = match declared.without_vendor_suffix().cmp(from?) {
+                Ordering::Greater => true,
+                Ordering::Equal => false,
+                Ordering::Less => waived.iter().any(|it| it == check_id::VERSION_NO_DOWNGRADE),
+            };
+            is_wanted.then(|| {
                 self.user.say(&format!("It is already set to {declared}."));
                 declared
             })

@@ -136,7 +136,17 @@ fn guided(
     answers: &[(&'static str, &'static str)],
     meanwhile: impl AsyncFnOnce(),
 ) -> (Ended<ExitCode>, String) {
-    let Ok(Parsed::Guide(cli)) = Parsed::of(&["baoctl", "upgrade"].map(OsString::from)) else {
+    guided_by("baoctl upgrade", cluster, answers, meanwhile)
+}
+
+fn guided_by(
+    line: &str,
+    cluster: &Cluster,
+    answers: &[(&'static str, &'static str)],
+    meanwhile: impl AsyncFnOnce(),
+) -> (Ended<ExitCode>, String) {
+    let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+    let Ok(Parsed::Guide(cli)) = Parsed::of(&words) else {
         panic!("not the guide");
     };
     let (script, (_stopper, stop)) = (Script::default(), Stop::new());
@@ -250,6 +260,17 @@ fn a_pending_change_is_recommended_and_keeps_the_version() {
             (cluster.result().pods.len(), cluster.result().to),
             (3, "2.6.1".parse().ok())
         );
+    });
+}
+
+#[test]
+fn a_reverted_patch_release_is_applied_if_the_downgrade_is_waived() {
+    on_a_thread(|| {
+        let mut cluster = cluster("2.6.0", "strategy: chart");
+        let line = "baoctl upgrade --ignore-check version.no-downgrade";
+        let (ended, printed) = guided_by(line, &cluster, &[], async || ());
+        assert_eq!(ended, DONE, "{printed}");
+        assert_eq!(cluster.status().pods[0].version, "2.6.0".parse().ok());
     });
 }
 
