@@ -76,7 +76,7 @@ spec:
           # The release's image in your registry, preferably pinned by digest.
           image: registry.example.com/baoctl:0.7.0
           command: [baoctl]
-          # An irreversible upgrade also requires --accept-one-way, and --snapshot with
+          # An irreversible upgrade also requires --accept-one-way=2.7, and --snapshot with
           # a file on a volume that outlives the pod.
           args:
             - upgrade

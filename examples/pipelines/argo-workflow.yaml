@@ -35,7 +35,7 @@ spec:
   arguments:
     parameters:
       # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-      #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
+      #   --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/prod.snap
       # Save the snapshot on storage that outlives the pod: a run that is resumed within
       # an hour does not take another.
       - name: upgrade

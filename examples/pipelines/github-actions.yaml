@@ -34,7 +34,7 @@ on:
 
 env:
   # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-  #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
+  #   --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/prod.snap
   # Save the snapshot on storage that outlives the runner: a run that is resumed within
   # an hour does not take another.
   UPGRADE: --to 2.7.2

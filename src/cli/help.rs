@@ -141,8 +141,8 @@ Examples:
   Try an upgrade on a simulated cluster:
     baoctl rehearse rolling --to 2.7.2
   Check, then upgrade, in a pipeline:
-    baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot /backup/
-    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot /backup/ --yes
+    baoctl preflight prod -n vault --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/
+    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/ --yes
   Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
     baoctl resume prod -n vault

@@ -304,12 +304,13 @@ pub enum Command {
     /// Show a cluster's health, its problems with their remedies, and any unfinished run
     #[command(display_order = 2, after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
     Status(Box<StatusArgs>),
-    /// Hold a Helm chart's rollout, pause the operator, or stop a running upgrade
+    /// Stop upgrades, hold a Helm chart's rollout, or pause the operator
     ///
-    /// A running upgrade stops at its next safe point, and other users cannot start one. On a Helm
-    /// chart cluster with RollingUpdate, run this before you change the values: Kubernetes then
-    /// replaces no pod until you run the upgrade. On an operator cluster, the operator stops
-    /// reconciling. `baoctl resume` ends the pause.
+    /// A running upgrade stops at its next safe point, and other users cannot start one. Their
+    /// unattended runs, such as those of baoctl's chart, fail with exit code 7. On a Helm chart
+    /// cluster with RollingUpdate, run this before you change the values: Kubernetes then replaces
+    /// no pod until you run the upgrade. On an operator cluster, the operator stops reconciling.
+    /// `baoctl resume` ends the pause.
     #[command(display_order = 4, after_help = help::PAUSE_EXAMPLES, arg = require_hold_flag())]
     Pause(PauseArgs),
     /// Finish an interrupted upgrade, or end a pause

@@ -26,8 +26,10 @@ fn flag(id: &'static str, long: &'static str, help: &'static str) -> Arg {
 impl TrialArgs {
     pub(super) fn flags() -> [Arg; 2] {
         let help = "Try the change on a throwaway server in a temporary pod";
-        let details = "An upgrade does this without the flag if it may be irreversible, adds an \
-                       audit device, or has fewer than three voters.";
+        let details = "An upgrade does this without the flag if it is irreversible, enters an \
+                       unknown minor version, adds an audit device, or follows a change of the \
+                       seal's key file. It also does so for fewer than three voters and, on a \
+                       Helm chart cluster, for changed server settings.";
         [
             flag(FORCE, "trial", help).long_help(format!("{help}\n\n{details}")),
             Self::waiver("Do not try the change on a throwaway server").conflicts_with(FORCE),
