@@ -3,7 +3,7 @@
 # Do not put this file in that directory.
 #
 # Keep other workloads, hooks and sync waves out of this Application, because their health
-# can block the sync. See docs/guides/pipelines.md for failures and limits.
+# can block the sync. See docs/guides/operator.md for failures and limits.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

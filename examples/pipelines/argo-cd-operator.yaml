@@ -6,7 +6,7 @@
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
 #   kubectl create serviceaccount baoctl -n vault
 #   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
-# See docs/guides/pipelines.md for failures and limits.
+# See docs/guides/operator.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: batch/v1

@@ -1,5 +1,5 @@
 //! Reads the files that users provide, with a size limit and in the encodings that editors and
-//! PowerShell write. `docs/reference/input-files.md` lists the limits.
+//! PowerShell write. `docs/development/formats.md` lists the limits.
 
 mod encoding;
 mod pem;

@@ -299,7 +299,7 @@ problems! {
         "If the other voters are healthy, restart its pod. Then fix the device or the volume.";
     DeadEndpoint "dead-endpoint" Critical true,
         "A Service sends clients to a pod on a lost node, or to a former leader that is down.",
-        "[Take the pod out of the Services](#services-and-lost-nodes).";
+        "[Take the pod out of the Services](../guides/repair.md#lost-nodes).";
     StorageChange "storage-change" Critical false,
         "On a chart cluster, a restarted server would use another storage type or directory, and so would not have its data.",
         "Restart no pod. Revert the Helm values, or [migrate](../guides/migrate.md) a standalone server to Raft.";
@@ -322,7 +322,7 @@ problems! {
         "A server has started with another type of seal than its data has.",
         "Revert the seal's stanza, or [continue the migration](../guides/maintenance.md#move-to-auto-unseal) with the command that `status` prints.";
     Restarting "restarting" Error true,
-        "A container starts, but [keeps being stopped](#restarts), for example by its liveness probe or its memory limit.",
+        "A container starts, but keeps being stopped, for example by its liveness probe or its memory limit.",
         "Correct the probe or the limit, and roll that change out without a new version.";
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",

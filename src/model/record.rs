@@ -102,7 +102,7 @@ pub struct RunRecord {
 
 impl RunRecord {
     /// The format version that baoctl writes by default. If earlier baoctl releases would misread a
-    /// new kind of run, give its record a higher version (`docs/reference/compatibility.md`).
+    /// new kind of run, give its record a higher version (`docs/development/formats.md`).
     pub const FORMAT: u32 = 1;
     /// The format version for a blue/green run in which blue's object names have no revision
     /// suffix. baoctl reads no higher version as a run record.

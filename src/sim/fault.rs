@@ -1,4 +1,4 @@
-//! The faults that a scenario can inject. `docs/reference/faults.md` lists them by number.
+//! The faults that a scenario can inject. `docs/development/faults.md` lists them by number.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{crash::Side, duration_text, fault_target::FaultTarget, written_to::WrittenTo};
 
-/// An injectable fault. The F numbers refer to `docs/reference/faults.md`.
+/// An injectable fault. The F numbers refer to `docs/development/faults.md`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub enum Fault {
@@ -286,7 +286,7 @@ impl Fault {
         }
     }
 
-    /// The fault's F numbers in `docs/reference/faults.md`.
+    /// The fault's F numbers in `docs/development/faults.md`.
     #[must_use]
     pub const fn numbers(&self) -> &'static [u8] {
         match self {

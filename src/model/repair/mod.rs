@@ -220,7 +220,7 @@ pub(crate) struct Contents {
     pub(crate) bytes: u64,
 }
 
-/// The record of an unfinished repair. `docs/reference/compatibility.md` lists its formats.
+/// The record of an unfinished repair. `docs/development/formats.md` lists its formats.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Repair {

@@ -1,4 +1,4 @@
-//! The format of a version data file. `docs/reference/version-data.md` describes it.
+//! The format of a version data file. `docs/development/formats.md` describes it.
 
 use std::ops::Deref;
 

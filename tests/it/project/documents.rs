@@ -52,8 +52,9 @@ fn manuals() -> Vec<PathBuf> {
 fn refused(words: &[String]) -> Option<String> {
     let mut words: Vec<OsString> = words.iter().map(OsString::from).collect();
     // The guided upgrade is parsed like this subcommand.
-    if words[1..] == ["upgrade"] {
-        words.push("rolling".into());
+    let is_cluster = |word: &OsString| word.to_string_lossy().contains('/');
+    if words[1] == "upgrade" && words.get(2).is_none_or(is_cluster) {
+        words.insert(2, "rolling".into());
     }
     // The public `Cli` type has no variants for these subcommands, so use clap directly.
     let parsed = if words.get(1).is_some_and(|it| {
@@ -170,6 +171,7 @@ fn the_example_jobs_have_no_unknown_kubernetes_fields() {
 
 #[test]
 fn every_command_line_of_the_documents_is_accepted() {
+    let mut count = 0;
     for file in manuals() {
         let text = read(&file);
         // Collect each line of a code block, and each inline code span, which may wrap across
@@ -197,12 +199,13 @@ fn every_command_line_of_the_documents_is_accepted() {
             .filter(|line| line.starts_with("baoctl ") && !line.contains('…'))
             .filter_map(|line| typed(&line))
             .collect();
-        assert!(!commands.is_empty(), "{} has no command", file.display());
+        count += commands.len();
         for words in commands {
             let problem = refused(&words);
             assert_eq!(problem, None, "{}: {words:?}", file.display());
         }
     }
+    assert!(count > 150, "found only {count} commands");
 }
 
 /// The anchors that GitHub derives from a page's headings.
@@ -216,6 +219,20 @@ fn anchors(page: &str) -> Vec<String> {
         .collect()
 }
 
+/// The file and the anchor of each relative link on a page.
+fn links(page: &Path) -> Vec<(PathBuf, String)> {
+    let text = read(page);
+    let links = text.split("](").skip(1);
+    links
+        .filter_map(|rest| rest.split(')').next())
+        .filter(|link| !link.contains("://"))
+        .map(|link| match link.split_once('#').unwrap_or((link, "")) {
+            ("", anchor) => (page.to_owned(), anchor.to_owned()),
+            (path, anchor) => (page.with_file_name(path), anchor.to_owned()),
+        })
+        .collect()
+}
+
 #[test]
 fn every_relative_link_leads_to_a_file_and_heading() {
     let mut pages = manuals();
@@ -223,44 +240,93 @@ fn every_relative_link_leads_to_a_file_and_heading() {
     pages.extend(files("docs/facts", "md"));
     pages.push(root().join("CHANGELOG.md"));
     for page in pages {
-        let folder = page.parent().expect("a folder");
-        let text = read(&page);
-        let links = text.split("](").skip(1);
-        let links = links.filter_map(|rest| rest.split(')').next());
-        for link in links.filter(|link| !link.contains("://")) {
-            let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let target = if path.is_empty() {
-                page.clone()
-            } else {
-                folder.join(path)
-            };
-            let found = target.exists()
-                && (anchor.is_empty() || anchors(&read(&target)).iter().any(|it| it == anchor));
-            assert!(found, "{}: {link}", page.display());
+        for (target, anchor) in links(&page) {
+            let found =
+                target.exists() && (anchor.is_empty() || anchors(&read(&target)).contains(&anchor));
+            assert!(found, "{}: {}#{anchor}", page.display(), target.display());
         }
     }
 }
 
 #[test]
-fn every_page_is_linked_from_the_readme_or_a_page_that_it_lists() {
-    let readme = read(&root().join("README.md"));
-    let pages = pages();
-    let name = |page: &Path| page.file_name().expect("a name").display().to_string();
-    let (listed, others): (Vec<_>, Vec<_>) = pages
-        .iter()
-        .partition(|page| readme.contains(&format!("/{})", name(page))));
-    let listed: String = listed.into_iter().map(|page| read(page)).collect();
-    for page in others {
-        let name = name(page);
-        assert!(listed.contains(&name), "no link to {name}");
+fn every_page_is_linked_from_its_index() {
+    for (folder, indexes) in [
+        ("docs/guides", &["README.md"][..]),
+        ("docs/reference", &["docs/reference/README.md", "README.md"]),
+        (
+            "docs/development",
+            &[
+                "docs/development/contributing.md",
+                "docs/development/architecture.md",
+            ],
+        ),
+    ] {
+        let linked: Vec<PathBuf> = (indexes.iter())
+            .flat_map(|index| links(&root().join(index)))
+            .filter_map(|(file, _)| file.canonicalize().ok())
+            .collect();
+        for page in files(folder, "md") {
+            let page = page.canonicalize().expect("a file");
+            assert!(linked.contains(&page), "{indexes:?}: {}", page.display());
+        }
+    }
+}
+
+/// The paths that a release prints, or cites in its version data, its schemas or an example that users copy.
+/// Each has the text that its reader looks for.
+const RELEASED_PATHS: &[(&str, &str)] = &[
+    ("docs/facts/openbao.md", "### O44 "),
+    ("docs/gitops.md", "(guides/gitops.md)"),
+    ("docs/guides/gitops.md", "## Snapshots"),
+    ("docs/guides/installation.md", "## Container image"),
+    ("docs/guides/maintenance.md", "### If a migration fails"),
+    ("docs/guides/operator.md", "## Upgrades declared in Git"),
+    ("docs/guides/pipelines.md", "#upgrades-declared-in-git)"),
+    ("docs/guides/runbook.md", "## Recover a baoctl run"),
+    (
+        "docs/guides/snapshots.md",
+        "## Restore a snapshot into a new cluster",
+    ),
+    ("docs/guides/upgrade-to-2.7.md", "Install the plugins"),
+    ("docs/reference/authentication.md", "--service-account"),
+    ("docs/reference/permissions.md", "## Read-only access"),
+    ("docs/reference/problems.md", "## Problem ids"),
+    ("docs/reference/version-data.md", "kind: VersionData"),
+    ("docs/repair.md", "If a volume cannot be reached"),
+    ("docs/runbook.md", "(guides/runbook.md)"),
+    ("docs/schema/fleet.json", "$schema"),
+    ("docs/snapshots.md", "(guides/snapshots.md)"),
+    ("docs/upgrade-to-2.7.md", "(guides/upgrade-to-2.7.md)"),
+    ("docs/version-data.md", "(reference/version-data.md)"),
+];
+
+#[test]
+fn every_path_that_a_release_names_still_leads_to_its_topic() {
+    for (path, text) in RELEASED_PATHS {
+        assert!(read(&root().join(path)).contains(text), "{path}: {text}");
     }
 }
 
 #[test]
-fn the_pages_that_released_binaries_name_exist() {
-    for page in ["repair", "snapshots", "upgrade-to-2.7", "facts/openbao"] {
-        assert!(root().join(format!("docs/{page}.md")).exists(), "{page}");
+fn every_page_that_the_next_release_names_is_listed() {
+    let mut files = below(&root().join("src"), &["rs", "yaml"]);
+    files.extend(below(&root().join("examples"), &["yaml", "tpl", "txt"]));
+    let mut named = 0;
+    for file in files {
+        let text = read(&file);
+        // Users do not see the comments of the Rust source.
+        let lines = text.lines().filter(|it| !it.trim_start().starts_with("//"));
+        let words = lines
+            .filter_map(|line| line.split(" // ").next())
+            .flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && !"/.-".contains(c)));
+        let paths = words.map(|word| word.trim_end_matches('.'));
+        for path in paths.filter(|it| it.starts_with("docs/") && it.contains('.')) {
+            let is_listed = RELEASED_PATHS.iter().any(|(it, _)| *it == path);
+            assert!(is_listed, "{}: {path}", file.display());
+            named += 1;
+        }
     }
+    assert!(named > 20, "found only {named} paths");
 }
 
 /// The contents of a page's code blocks in one language.
@@ -295,7 +361,7 @@ fn the_documented_rehearsals_succeed() {
 
 #[test]
 fn the_documented_scenario_is_valid() {
-    let page = read(&root().join("docs/reference/rehearsals.md"));
+    let page = read(&root().join("docs/development/faults.md"));
     let scenarios = code_blocks(&page, "yaml");
     assert!(!scenarios.is_empty());
     for scenario in scenarios {
@@ -353,7 +419,7 @@ const EXPLAINED: &[(char, &[&str])] = &[
         &["docs/facts/kubernetes.md", "docs/development/invariants.md"],
     ),
     ('H', &["docs/facts/chart.md"]),
-    ('F', &["docs/reference/faults.md"]),
+    ('F', &["docs/development/faults.md"]),
 ];
 
 /// Recursively lists the files in `folder` that have one of the extensions.

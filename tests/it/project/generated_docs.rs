@@ -145,6 +145,8 @@ fn the_pages_show_the_recorded_output() {
     for (page, recording) in [
         ("docs/guides/first-upgrade.md", "upgrade"),
         ("docs/guides/first-upgrade.md", "trial"),
+        ("docs/guides/manual-unsealing.md", "red"),
+        ("docs/guides/manual-unsealing.md", "keys"),
         ("docs/guides/maintenance.md", "seal"),
         ("docs/guides/runbook.md", "status"),
         ("docs/guides/runbook.md", "repair"),

@@ -1,4 +1,4 @@
-"""Runs the separate commands of docs/guides/first-upgrade.md in a terminal, on a release without TLS or auto-unseal."""
+"""Runs the separate commands of docs/guides/helm-chart.md in a terminal, on a release without TLS or auto-unseal."""
 
 from __future__ import annotations
 
@@ -17,13 +17,14 @@ from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import served, token
 from .chart_case import Entry, check_secret, installed, verdicts
 from .chart_rolling_update import check_strategy_restored
+from .gitops import documented
 from .readme import README, commands
 from .rest import pod_uids
 from .restarted import renewed
 from .terminal import Terminal, shell, shown
 
 FROM, TO = "2.6.2", "2.7.2"
-_PAGE = README.parent / "docs/guides/first-upgrade.md"
+_PAGE = README.parent / "docs/guides/helm-chart.md"
 _PLACEHOLDERS = {"openbao/openbao": "CHART", "values.yaml": "VALUES"}
 _CTRL_C, _INTERRUPTED, _PAUSED = "\x03", 130, 7
 
@@ -35,7 +36,7 @@ class _Reader:
         self.ctx, self.directory = ctx, directory
         root_tokens: list[str] = []
         self.cluster = installed(
-            ctx, FROM, TO, release="openbao", shamir=True, update_strategy=strategy, keep_root_token=root_tokens.append
+            ctx, FROM, TO, release="prod", shamir=True, update_strategy=strategy, keep_root_token=root_tokens.append
         )
         images.extract_bao(FROM, directory / "bao")
         leader = self.cluster.node(self.cluster.leader_ordinal())
@@ -45,7 +46,7 @@ class _Reader:
         self.environment["SNAPSHOTS"] = str(directory)
 
     def check_root_token_is_refused(self) -> None:
-        """Check that the page's first step is necessary."""
+        """Check that the page needs its token file."""
         flags = ("--to", TO, "--allow-plain-http")
         run = Baoctl(self.ctx, "preflight", *ON, *flags, output="json", environment=self.login).finish(expect=3)
         check(verdicts(run, "auth.not-root") == {"fail"}, "preflight accepts the root token")
@@ -76,8 +77,9 @@ class _Reader:
 
 def follow_page(ctx: Context, strategy: str = "OnDelete", is_interrupted: bool = False) -> Entry:
     """The page's commands, in their order, upgrade every pod and lose no write."""
-    # The guided scenarios run the first command.
-    _, policy, create_token, preflight, pause, helm, upgrade, status = commands(_PAGE)
+    policy, create_token = documented("bao token create", "reference/authentication").splitlines()
+    preflight, helm, upgrade, status, *_ = commands(_PAGE)
+    pause = documented("baoctl pause", "guides/helm-chart").strip()
     # The scenario's own directory is kept, and must not contain a token.
     with tempfile.TemporaryDirectory() as scratch:
         reader = _Reader(ctx, Path(scratch), strategy)
@@ -131,7 +133,7 @@ SCENARIOS = [
     Scenario(
         "first-upgrade-damaged-snapshot", Stage.REAL, "a resume after the snapshot was truncated", damaged_snapshot
     ),
-    Scenario("first-upgrade", Stage.PACKAGED, "the commands of the page about a first upgrade", follow_page),
+    Scenario("first-upgrade", Stage.PACKAGED, "the manual's commands for a chart cluster", follow_page),
     Scenario(
         "first-upgrade-held",
         Stage.REAL,

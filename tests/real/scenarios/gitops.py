@@ -8,6 +8,7 @@ import os
 import re
 import secrets
 import subprocess
+import textwrap
 import time
 from functools import partial
 from pathlib import Path
@@ -31,14 +32,14 @@ from .rest import pod_uids
 from .terminal import shell
 
 _CHART = REPOSITORY / "examples/chart"
-_MANUAL = (REPOSITORY / "docs/guides/gitops.md").read_text()
 _NEVER = "0 0 29 2 *"
 
 
-def _documented(word: str) -> str:
-    """Return the manual's block of commands that has this word."""
-    (block,) = (it for it in re.findall(r"```console\n(.*?)```", _MANUAL, re.DOTALL) if word in it)
-    return str(block)
+def documented(word: str, page: str = "guides/gitops") -> str:
+    """Return the page's block of commands that has this word."""
+    text = (REPOSITORY / f"docs/{page}.md").read_text()
+    (block,) = (it for it in re.findall(r"```console\n(.*?) *```", text, re.DOTALL) if word in it)
+    return textwrap.dedent(block)
 
 
 class Release:
@@ -89,7 +90,7 @@ class Release:
         return self.helm("upgrade", "--install", "baoctl", str(_CHART), "--values=-")
 
     def create_login(self) -> None:
-        self.paste(_documented("bao auth enable"))
+        self.paste(documented("bao auth enable"))
 
     def paste(self, lines: str, expect: int | tuple[int, ...] = 0) -> str:
         """Run commands on the user's own machine, and return what they print."""
@@ -181,7 +182,7 @@ class Release:
         return sorted(it.name for it in self.snapshots.glob("*.snap"))
 
 
-def _is_denied(cluster: ChartCluster, image: str) -> bool:
+def is_denied(cluster: ChartCluster, image: str) -> bool:
     patch = {"spec": {"template": {"spec": {"containers": [{"name": "openbao", "image": image}]}}}}
     words = ("patch", "statefulset", "prod", "-n", NAMESPACE, "--dry-run=server", "-p", json.dumps(patch))
     return "raising maxVersion" in cluster.stack.kubectl(*words, check=False).stderr
@@ -211,14 +212,14 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
         release.status("the last run succeeded", lacks="runner-failing")
         recordings = list(release.snapshots.glob("baoctl/runs/*"))
         check(len(release.saved()) == len(recordings) == 1, f"the claim has {release.saved()} and {recordings}")
-        for image, is_denied in (
+        for image, expected in (
             ("example.com/openbao:2.7.0", True),
             ("example.com:5000/openbao:v3.0.0-ubi@sha256:" + "0" * 64, True),
             ("10.1.2.3:5000/openbao:2.6.9", False),
             ("example.com:9.9/openbao:latest", False),
             ("example.com/openbao:2.5.0", False),
         ):
-            check(_is_denied(cluster, image) == is_denied, f"the policy misjudges {image}")
+            check(is_denied(cluster, image) == expected, f"the policy misjudges {image}")
     return entry(FROM, TO, exit_code=0, replicas=cluster.values.replicas)
 
 
@@ -245,7 +246,7 @@ def _bad_commit(release: Release) -> None:
     release.kubectl("delete", "pod", "prod-0")
     until(lambda: "CrashLoopBackOff" in str(cluster.object("pods", "prod-0")["status"]), 120, "prod-0 crashes")
     release.tick(3, says="prod-0")
-    check("log format" in release.paste(_documented("baoctl status"), (0, 10)), "the manual's command lacks the cause")
+    check("log format" in release.paste(documented("baoctl status"), (0, 10)), "the manual's command lacks the cause")
     cluster.helm_upgrade(log_format="")
     release.tick(restarts=1)
     release.install(allowDowntime=False)
@@ -266,7 +267,7 @@ def _minor_version(release: Release) -> str:
         check("raising maxVersion" in str(error), str(error))
     release.tick(3, says="only a part of the release")
     release.install(admissionPolicy=False)
-    until(lambda: not _is_denied(cluster, image_of("2.7.2")), 30, "the policy is gone")
+    until(lambda: not is_denied(cluster, image_of("2.7.2")), 30, "the policy is gone")
     cluster.helm_upgrade()
     for _ in range(2):
         status = release.tick(3, says="the value maxVersion").splitlines()[-1]
@@ -283,14 +284,15 @@ def _snapshots(release: Release, snapshot: str) -> None:
     manifest.parent.mkdir(parents=True)
     text = (REPOSITORY / "examples/pipelines" / manifest.name).read_text()
     manifest.write_text(re.sub(r"busybox:\S+", image_of(FROM), text))
-    check(snapshot in release.paste(_documented("snapshot-shell.yaml")), "the snapshot is not listed")
+    check(snapshot in release.paste(documented("snapshot-shell.yaml")), "the snapshot is not listed")
     kept = set(release.saved()) - {snapshot}
     os.utime(release.snapshots / snapshot, (0, time.time() - 100 * 86400))
-    release.paste(_documented("cat SNAPSHOT").replace("SNAPSHOT", snapshot))
+    release.paste(documented("cat SNAPSHOT").replace("SNAPSHOT", snapshot))
     check(set(release.saved()) == kept, f"{release.saved()} are left")
     check("OpenBao 2.6" in release.paste("baoctl snapshot verify prod.snap"), "the snapshot is too late")
     release.paste("git init --quiet repository; cd repository; cp ../prod.snap .")
-    release.paste(f"cd repository; {_documented('baoctl restore').strip()} --yes")
+    restore = documented("prod.snap -n vault\n", "guides/repair").strip()
+    release.paste(f"cd repository; {restore} --yes")
     backups = [it.parent for it in release.ctx.workdir.rglob("prod-before-*.snap")]
     check(backups == [Path(release.environment["HOME"], ".local/state/baoctl/vault")], f"the backup is in {backups}")
     release.cluster.wait()

@@ -1,4 +1,4 @@
-"""Commands that users paste into a shell: the printed unseal command, and the README's pipeline commands."""
+"""Commands that users paste into a shell: the printed unseal command, and the manual's pipeline commands."""
 
 from __future__ import annotations
 
@@ -66,9 +66,10 @@ def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
     return entry(OLDER, FROM, replicas=1, exit_code=0)
 
 
-def _documented(paragraph: str, word: str) -> str:
-    """Return the first command with this word that follows this text in the README."""
-    return next(it for it in readme.console_lines(readme.README.read_text().split(f"**{paragraph}**")[1]) if word in it)
+def _documented(heading: str, word: str) -> str:
+    """Return the first command with this word below this heading of the page about pipelines."""
+    page = (readme.README.parent / "docs/guides/pipelines.md").read_text()
+    return next(it for it in readme.console_lines(page.split(f"## {heading}\n")[1]) if word in it)
 
 
 def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], line: str, **variables: str) -> None:
@@ -110,17 +111,17 @@ def chart_pipeline(ctx: Context) -> Entry:
 
 def downgrade(ctx: Context) -> Entry:
     cluster = installed(ctx, FROM, OLDER, tls=True, http_readiness=True)
-    (line,) = (it for it in readme.commands(readme.README.parent / "docs/guides/helm-chart.md") if "no-downgrade" in it)
+    line = f"{_documented('With the Helm chart', 'baoctl upgrade')} --ignore-check version.no-downgrade"
     cluster.helm_upgrade(image_of(OLDER))
     with served(ctx, cluster, OLDER) as beside:
-        _run_without_terminal(ctx, shell(ctx), f"{line} --yes", **token(cluster))
+        _run_without_terminal(ctx, shell(ctx), line, SNAPSHOTS=".", **token(cluster))
     return entry(FROM, OLDER, [], beside, exit_code=0)
 
 
 def operator_pipeline(ctx: Context) -> Entry:
     cluster, _ = built(ctx, FROM, TO)
     with watched(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, shell(ctx), _documented("With the operator", "upgrade"), SNAPSHOTS=".")
+        _run_without_terminal(ctx, shell(ctx), _documented("With the operator", "baoctl upgrade"), SNAPSHOTS=".")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
@@ -135,8 +136,8 @@ SCENARIOS = [
         partial(unseal_with_tls, is_ca_mounted=False),
     ),
     Scenario("pipeline-downgrade", Stage.PATHS, "the manual's command undoes a patch upgrade", downgrade),
-    Scenario("pipeline-chart", Stage.PATHS, "the README's command for the chart, without a terminal", chart_pipeline),
+    Scenario("pipeline-chart", Stage.PATHS, "the manual's command for the chart, without a terminal", chart_pipeline),
     Scenario(
-        "pipeline-operator", Stage.PATHS, "the README's command for the operator, without a terminal", operator_pipeline
+        "pipeline-operator", Stage.PATHS, "the manual's command for the operator, without a terminal", operator_pipeline
     ),
 ]

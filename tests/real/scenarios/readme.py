@@ -8,7 +8,7 @@ from .terminal import Terminal, shell
 
 README = Path(__file__).resolve().parents[3] / "README.md"
 # The pages whose console blocks run on one operator cluster, in this order.
-_PAGES = ("docs/guides/installation.md", "docs/guides/rolling.md", "README.md", "docs/reference/pause-and-resume.md", "docs/reference/permissions.md")
+_PAGES = ("docs/guides/operator.md", "docs/guides/rolling.md", "README.md", "docs/reference/permissions.md")
 # Other CI steps build and test the repository.
 _ELSEWHERE = ("tests/real/run", "cargo ", "helm ")
 # OpenBao's own client, which this machine does not have.
@@ -34,9 +34,6 @@ def console_lines(text: str) -> list[str]:
 def _operator_commands() -> list[str]:
     """Return each documented command for an operator cluster once, in order."""
     lines = dict.fromkeys(line for page in _PAGES for line in commands(README.parent / page))
-    # The runbook's other commands need an incident.
-    runbook = commands(README.parent / "docs/guides/runbook.md")
-    lines |= dict.fromkeys(line for line in runbook if "--take-over" in line)
     return [line for line in lines if not line.startswith(_ELSEWHERE) and _BAO not in line and not OF_THE_CHART(line)
             and line != _GUIDED]
 
@@ -54,7 +51,7 @@ def _body(ctx):
     folder, environment = shell(ctx)
     environment["SNAPSHOTS"] = str(folder)
     typed = _operator_commands()
-    check(len(typed) >= 14, f"the pages have only {len(typed)} commands")
+    check(len(typed) >= 9, f"the pages have only {len(typed)} commands")
     with watched(ctx, cluster, "2.7.2") as beside:
         for line in typed:
             code, screen = _typed(line, folder, environment)
