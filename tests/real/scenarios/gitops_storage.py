@@ -16,7 +16,7 @@ from stack.scenarios_run import Context
 from .base import Scenario, Stage, check, image_of
 from .chart_case import Entry
 from .drill_case import NEWER, VERSION
-from .gitops import Release
+from .gitops import Release, documented
 from .migrate_case import Migration
 
 
@@ -88,10 +88,13 @@ def file_storage(ctx: Context) -> Entry:
         case.serves("file", VERSION)
         release.status("has changed since", lacks="delete pod")
         release.tick()
+        release.paste(documented("baoctl pause"))
         result = case.complete([["baoctl", *case.words("migrate")]])
         case.serves("raft", VERSION)
         case.execute_all(case.return_steps(result))
         case.serves("file", VERSION)
+        release.tick(7, says="paused by")
+        release.paste(documented("baoctl resume"))
         _check_denied(cluster, standalone_config("pebbledb"), 2)
         cluster.helm_upgrade()
         case.complete([["baoctl", *case.words("migrate")]])

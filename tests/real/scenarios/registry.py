@@ -7,7 +7,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                drills_diagnosis, drills_inventory, drills_migrate, drills_operator, drills_postgresql, drills_storage, first_upgrade,
                drills_network, drills_service, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, guided, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao,
-               large_data, locked, maintenance, manual, migrate, migrate_speed,
+               large_data, locked, maintenance, manual, manual_gitops, migrate, migrate_speed,
                mounts, none_can_lead, operated, operator_paths, operator_role, pasted, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver,
@@ -45,7 +45,7 @@ def all_scenarios():
             *drills.SCENARIOS, *drills_configuration.SCENARIOS, *drills_operator.SCENARIOS, *repair_speed.SCENARIOS,
             *repair_advice.SCENARIOS, *first_upgrade.SCENARIOS, *step_down_job.SCENARIOS,
             *drills_inventory.SCENARIOS, *repair_ordinary.SCENARIOS, *trial_faults.SCENARIOS, *trial_healthy.SCENARIOS,
-            *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *drills_network.SCENARIOS,
+            *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *manual_gitops.SCENARIOS, *drills_network.SCENARIOS,
             *drills_service.SCENARIOS, *egress.SCENARIOS, *replacement.SCENARIOS, *staying_up.SCENARIOS,
             *trial_control.SCENARIOS, *untested_changes.SCENARIOS, *released_rights.SCENARIOS,
             *pasted.SCENARIOS, *operator_paths.SCENARIOS, *maintenance.SCENARIOS]
