@@ -108,7 +108,7 @@ pub(crate) const CHART: &Conventions = &Conventions {
         is_acknowledged: |_| true,
         during_run: "paused: a running upgrade stops at its next safe point until you resume it",
         without_run: "paused: other users cannot start an upgrade until you end the pause",
-        acknowledged: "",
+        acknowledged: ". Other users cannot start an upgrade until you end the pause",
         ended: "the pause has ended",
     },
 };

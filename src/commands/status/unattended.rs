@@ -31,8 +31,8 @@ pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, repor
     let (assessment, cluster) = (&mut report.assessment, &session.cluster.reference);
     let problem = runner_problem(&runner, result.as_ref(), cluster, clock.wall());
     let template = report.status.template.as_ref();
-    let is_pending =
-        template.is_some_and(|it| !it.behind.is_empty() || !it.outdated_config.is_empty());
+    let has_outdated_config = template.is_some_and(|it| !it.outdated_config.is_empty());
+    let is_pending = has_outdated_config || template.is_some_and(|it| !it.behind.is_empty());
     let is_unseen = is_pending
         && result
             .as_ref()
@@ -45,6 +45,15 @@ pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, repor
     if let Some(result) = &mut result {
         if is_unseen || problem.is_some() {
             result.outdate();
+        }
+        // That run has refused this configuration, and knows better what it needs.
+        if has_outdated_config
+            && result.exit_code == ExitCode::PreflightFailed
+            && !result.is_outdated
+            && report.status.run.is_none()
+            && assessment.problems.is_empty()
+        {
+            report.status.advise(Vec::new());
         }
         let shown = assessment.problems.iter().flat_map(Problem::advice);
         let shown: Vec<NextStep> = shown.chain(report.status.next_steps.clone()).collect();

@@ -208,9 +208,13 @@ fn last_step(request: &Request, document: Option<&Document>) -> NextStep {
             status.optional("-n", request.target.namespace.as_ref()),
         );
     };
-    let mut findings = result.into_iter().flat_map(|it| &it.findings);
-    let needs_keys =
-        findings.any(|it| it.verdict.stops() && it.missing_flags == ["--wait-for-unseal"]);
+    let findings = result.into_iter().flat_map(|it| &it.findings);
+    let stops: Vec<_> = findings.filter(|it| it.verdict.stops()).collect();
+    // The key holders would come in vain for a change that no answer makes acceptable.
+    let needs_keys = stops
+        .iter()
+        .any(|it| it.missing_flags == ["--wait-for-unseal"])
+        && stops.iter().all(|it| !it.missing_flags.is_empty());
     // A leader whose seal has lost its credential saves no snapshot, and only the restart replaces that.
     let halt = result.and_then(|it| it.halt.as_ref());
     let halt = halt.filter(|it| it.reason == HaltReason::SnapshotFailed);

@@ -160,7 +160,10 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),
         Some(request) if request.is_for(preflight.invoker.user, preflight.intent.end_pause) => {
-            Finding::warn(ID, format!("paused by {request}; the run ends that pause"))
+            Finding::warn(
+                ID,
+                format!("paused by {request}; your upgrade ends that pause"),
+            )
         }
         Some(request) => Finding::fail(ID, format!("paused by {request}"))
             .remedy(

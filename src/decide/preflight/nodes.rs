@@ -199,9 +199,7 @@ pub(super) fn without_key_holders(preflight: &Preflight<'_>) -> Vec<NextStep> {
             "With the unseal key holders present, run this on a terminal",
             Command::guided_upgrade(&preflight.intent.cluster),
         ),
-        NextStep::note(
-            "Only if an unsealer enters the keys for you, pass --wait-for-unseal instead",
-        ),
+        NextStep::note("Pass --wait-for-unseal only if an unsealer enters the keys for you"),
     ]
 }
 
