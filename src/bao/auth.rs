@@ -220,7 +220,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         &self.clock
     }
 
-    fn chosen(&self) -> &TokenSource<J> {
+    pub(super) fn chosen(&self) -> &TokenSource<J> {
         let spare = self
             .spare
             .as_ref()

@@ -95,6 +95,14 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.tokens.is_root.get()
     }
 
+    /// Why no server gets a token, if that is known before any request.
+    pub(crate) fn why_without_token(&self) -> Option<&str> {
+        match self.tokens.chosen() {
+            TokenSource::Withheld(why) => Some(why),
+            _ => None,
+        }
+    }
+
     /// Allows a snapshot to overwrite an existing file.
     pub fn allow_overwriting(&self) {
         self.overwrites.set(true);

@@ -245,6 +245,11 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                     .to_owned(),
             ));
         }
+        if let Some(why) = self.session.nodes.why_without_token() {
+            return Ok(Some(format!(
+                "No snapshot of the current data is saved: {why}"
+            )));
+        }
         let file = self
             .request
             .backup_file(&self.session.cluster.reference, repair);
