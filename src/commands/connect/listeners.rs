@@ -137,6 +137,20 @@ async fn bundle(
                 return found;
             }
             let found = match endpoints {
+                Ok(it)
+                    if !it.has_tls_server
+                        && !it.running.is_empty()
+                        && it.certificate_file.is_none() =>
+                {
+                    let message =
+                        "the new configuration turns TLS on, but its listener has no tls_cert_file";
+                    return Err(Error::new(ExitCode::Unreachable, message)
+                        .hint(
+                            "Check tls_disable, and correct or revert the change before a pod \
+                             restarts. If the listener uses ACME, pass --ca-cert FILE",
+                        )
+                        .needs(["--ca-cert"]));
+                }
                 Ok(endpoints) => reads.read(clock, || kube.listener_ca(endpoints)).await,
                 Err(error) => Err(error.clone()),
             };

@@ -77,7 +77,16 @@ pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<P
     let step = NextStep::note(format!(
         "Set the image back to {running} in the Helm values now"
     ));
-    Some(Problem::new(ProblemId::PendingDowngrade, message).steps([step]))
+    let older = image_version::by_tag(set.image.as_deref()?, observed);
+    let restore = older.filter(|it| is_one_way(it, &running)).map(|older| {
+        NextStep::note(format!(
+            "{older} cannot use this data. To return to it, restore a snapshot from before the \
+             upgrade with --reinitialize"
+        ))
+    });
+    Some(
+        Problem::new(ProblemId::PendingDowngrade, message).steps([step].into_iter().chain(restore)),
+    )
 }
 
 /// A template with which any restart can make an irreversible upgrade that no run has prepared.
