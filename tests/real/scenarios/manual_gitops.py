@@ -85,6 +85,8 @@ class _User:
 def _patch(user: _User) -> None:
     user.cluster.helm_upgrade(image_of(TO))
     user.release.tick(3)
+    token = documented("bao token create", "reference/authentication")
+    user.with_bao(token + documented("--trial", "guides/manual-unsealing")).finish()
     recorder = Recorder(user.ctx, user.folder, user.environment)
     shown = recorder.show("red", documented("baoctl status").strip(), "")
     with recorder.record("keys", re.findall(r"baoctl upgrade vault/prod.*", shown)[0]) as dialogue:
@@ -96,9 +98,16 @@ def _patch(user: _User) -> None:
 
 def _undo_mistake(user: _User) -> None:
     release, cluster = user.release, user.cluster
-    cluster.helm_upgrade(log_format="text")
+    good = cluster.values
+    cluster.helm_upgrade(extra_config='log_level = "debug"')
     release.tick(3)
-    cluster.helm_upgrade(log_format="")
+    release.status("baoctl upgrade vault/prod", lacks="upgrade rolling")
+    cluster.helm_upgrade(extra_config='log_level = "verbose"')
+    check("baoctl upgrade" not in release.tick(3).splitlines()[-1], "the key holders are called for a mistake")
+    cluster.helm_upgrade(extra_config="", listeners='listener "tcp" {\ntls_disabled = 1\naddress = "[::]:8200"\n}')
+    release.tick(10, says="turns TLS on")
+    release.kubectl("delete", "jobs", "-l", "app.kubernetes.io/name=baoctl", "--cascade=foreground")
+    cluster.helm_upgrade(listeners=good.listeners)
     user.check_green()
     cluster.helm_upgrade(log_format="text")
     release.kubectl("delete", "pod", "prod-0")
@@ -142,6 +151,9 @@ def _undo_minor_version(user: _User) -> None:
     cluster.helm_upgrade(image_of(FROM))
     release.install(maxVersion="2.6")
     release.tick(_PAUSED)
+    release.status("restore a snapshot from before the upgrade")
+    plan = release.paste(f"baoctl restore prod {snapshot} -n vault --reinitialize --dry-run")
+    check("No snapshot of the current data is saved" in plan, f"without --allow-plain-http, the plan is {plan}")
     user.restore(documented("baoctl resume", "guides/repair"), snapshot)
     user.check_green()
 
