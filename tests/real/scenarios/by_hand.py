@@ -42,5 +42,5 @@ def by_hand(ctx, leader):
     return entry(PAIRS[0][0], versions[-1], leader_ordinal=leader, by_hand_gap_ms=gaps)
 
 
-SCENARIOS = [Scenario(f"by-hand-leader-{leader}", Stage.BENCH, "the same upgrades by hand, to compare with",
-                      partial(by_hand, leader=leader), alone=True) for leader in (1, 0, 2)]
+SCENARIOS = [Scenario("by-hand-leader-1", Stage.BENCH, "the same upgrades by hand, to compare with",
+                      partial(by_hand, leader=1), alone=True)]

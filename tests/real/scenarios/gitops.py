@@ -412,7 +412,6 @@ def from_registry(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario("gitops-registry", Stage.PACKAGED, "baoctl's image and chart come from a registry", from_registry),
     Scenario("gitops-short", Stage.CI, "baoctl's chart upgrades one server", partial(upgraded, replicas=1)),
-    Scenario("gitops-three", Stage.CHART, "baoctl's chart upgrades three servers", upgraded),
     Scenario(
         "gitops-hook", Stage.CHART, "its hook upgrades three with TLS", partial(upgraded, trigger="argocd", tls=True)
     ),

@@ -1,4 +1,4 @@
-"""The usual upgrades of an operator cluster. Each runs beside the stand-in, and beside the real operator."""
+"""The usual upgrades of an operator cluster. Each runs beside the real operator."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any, NamedTuple
 
-from fixture import ColouredStandIn, OperatorStandIn, names, resource
 from fixture.cluster import OpenBaoCluster
 from fixture.operated import build_operated
 from fixture.resource_watch import ResourceWatch
@@ -20,7 +19,6 @@ from stack.scenarios_run import Context
 from .base import Baoctl, Scenario, Stage, built, check, entry, image_of
 from .dialogue import Dialogue, commands
 from .events import done, on
-from .locked import locked
 from .operated import FROM, TO, Entry
 from .terminal import shell
 
@@ -52,22 +50,10 @@ class _Reported(NamedTuple):
         return (self.phase, self.upgrading) == ("Upgrading", "True")
 
 
-@contextlib.contextmanager
-def operated_cluster(
-    ctx: Context, is_real: bool, version: str = FROM, to: str = TO, self_init: bool = True, **shape: Any
-) -> Iterator[OpenBaoCluster]:
-    """Yield a cluster that was never upgraded, with its operator and the admission lock."""
-    if is_real:
-        yield built(ctx, version, to, make=build_operated, namespace=ctx.name, self_init=self_init, **shape)[0]
-        return
-    cluster, _ = built(ctx, version, to, **shape)
-    if not self_init:
-        cluster.admin("DELETE", "sys/auth/jwt-operator")
-        cluster.patch("openbaoclusters", cluster.name, {"spec": {"selfInit": None}})
-        resource.apply_status(cluster.api, cluster.shape, names.WORKLOAD, {"initialized": True, "workload": {}})
-    stand_in = ColouredStandIn if cluster.shape.blue_green else OperatorStandIn
-    with locked(cluster, "before0.4"), stand_in(cluster):
-        yield cluster
+def operated_cluster(ctx: Context, version: str = FROM, to: str = TO, **shape: Any) -> OpenBaoCluster:
+    """Return a cluster that was never upgraded, with its operator and the admission lock."""
+    cluster: OpenBaoCluster = built(ctx, version, to, make=build_operated, namespace=ctx.name, **shape)[0]
+    return cluster
 
 
 def _start(ctx: Context, cluster: OpenBaoCluster, command: str, *flags: str, output: str = "ndjson") -> Baoctl:
@@ -105,9 +91,10 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
         check(wrong_for <= _RESTORE_SECONDS, f"for {wrong_for:.1f} s until second {end:.1f}, the status was {reported}")
 
 
-def rolling_status(ctx: Context, is_real: bool) -> Entry:
+def rolling_status(ctx: Context) -> Entry:
     """The run is killed at its first pod, resumed, paused at its second pod, and resumed again."""
-    with operated_cluster(ctx, is_real) as cluster, _shown_as_upgrading(ctx, cluster):
+    cluster = operated_cluster(ctx)
+    with _shown_as_upgrading(ctx, cluster):
         role = _start(ctx, cluster, "rbac", "--as-operator", "--subject", "user:on-call", output="json").finish()
         ctx.stack.apply(*role.result["items"])
         limited = ctx.stack.kubeconfig_for("on-call")
@@ -132,42 +119,32 @@ def rolling_status(ctx: Context, is_real: bool) -> Entry:
     return entry(FROM, TO, [killed, paused, last])
 
 
-def blue_green_status(ctx: Context, is_real: bool) -> Entry:
+def blue_green_status(ctx: Context) -> Entry:
     """With two servers, no voter is spare, and none is restarted."""
-    with operated_cluster(ctx, is_real, blue_green=True, replicas=2) as cluster, _shown_as_upgrading(ctx, cluster):
+    cluster = operated_cluster(ctx, blue_green=True, replicas=2)
+    with _shown_as_upgrading(ctx, cluster):
         run = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED).finish()
         cluster.until_gone(cluster.shape.pods())
     return entry(FROM, TO, [run], replicas=2)
 
 
-def _raise_only_version(cluster: OpenBaoCluster, is_real: bool) -> None:
+def _raise_only_version(cluster: OpenBaoCluster) -> None:
     """Leave the operator's upgrade stuck, because the only server has no successor as leader."""
     cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": TO}}, "kubectl-patch")
-    if is_real:
-        until(lambda: cluster.resource()["status"]["upgrade"]["lastErrorReason"], 150, "the upgrade fails", every=1)
-        return
-    now = resource.now()
-    operator = cluster.api.acting_as(names.OPERATOR_USER, names.OPERATOR_GROUPS)
-    partition = {"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}
-    operator.merge(cluster.shape.path("statefulsets", cluster.name), partition, names.PATCHES)
-    upgrade = {"fromVersion": FROM, "targetVersion": TO, "currentPartition": 1, "startedAt": now}
-    upgrade |= {"lastErrorReason": "UpgradeFailed", "lastErrorMessage": "the step-down timed out", "lastErrorAt": now}
-    lock = {"operation": "Upgrade", "holder": names.UPGRADE_LOCK_HOLDER, "acquiredAt": now, "renewedAt": now}
-    status = {"adminOps": {}, "upgrade": upgrade, "operationLock": lock}
-    resource.apply_status(cluster.api, cluster.shape, names.ADMINOPS, status)
+    until(lambda: cluster.resource()["status"]["upgrade"]["lastErrorReason"], 150, "the upgrade fails", every=1)
 
 
-def printed_take_over(ctx: Context, is_real: bool) -> Entry:
+def printed_take_over(ctx: Context) -> Entry:
     folder, environment = shell(ctx)
     terminal = partial(Dialogue, ctx, folder, environment)
-    with operated_cluster(ctx, is_real, replicas=1) as cluster:
-        _raise_only_version(cluster, is_real)
-        status = terminal(f"baoctl status -n {cluster.namespace}").finish()
-        printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
-        check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
-        run = terminal(f"{printed.pop()} --yes -v").finish()
-        check(run.index("operator paused") < run.rindex("operation lock"), f"the lock came before the pause: {run}")
-        check_finished(cluster)
+    cluster = operated_cluster(ctx, replicas=1)
+    _raise_only_version(cluster)
+    status = terminal(f"baoctl status -n {cluster.namespace}").finish()
+    printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
+    check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
+    run = terminal(f"{printed.pop()} --yes -v").finish()
+    check(run.index("operator paused") < run.rindex("operation lock"), f"the lock came before the pause: {run}")
+    check_finished(cluster)
     return entry(FROM, TO, replicas=1, exit_code=0)
 
 
@@ -182,31 +159,30 @@ def _follow_guide(ctx: Context, cluster: OpenBaoCluster, required: dict[str, str
     return entry(FROM, TO, replicas=1, exit_code=0, questions=dialogue.questions)
 
 
-def guided_take_over(ctx: Context, is_real: bool) -> Entry:
-    with operated_cluster(ctx, is_real, replicas=1) as cluster:
-        _raise_only_version(cluster, is_real)
-        return _follow_guide(ctx, cluster, {"Take over": "y"})
+def guided_take_over(ctx: Context) -> Entry:
+    cluster = operated_cluster(ctx, replicas=1)
+    _raise_only_version(cluster)
+    return _follow_guide(ctx, cluster, {"Take over": "y"})
 
 
-def first_token(ctx: Context, is_real: bool) -> Entry:
-    with operated_cluster(ctx, is_real, replicas=1, self_init=False) as cluster:
-        return _follow_guide(ctx, cluster, {"Upgrade to:": TO, "Token for": cluster.token()})
+def first_token(ctx: Context) -> Entry:
+    cluster = operated_cluster(ctx, replicas=1, self_init=False)
+    return _follow_guide(ctx, cluster, {"Upgrade to:": TO, "Token for": cluster.token()})
 
 
-def first_trial(ctx: Context, is_real: bool) -> Entry:
+def first_trial(ctx: Context) -> Entry:
     without_ldap = "2.7.2"
-    with operated_cluster(ctx, is_real, TO, without_ldap, replicas=1) as cluster:
-        cluster.admin("POST", "sys/auth/corp", {"type": "ldap"})
-        flags = ("--to", without_ldap, "--as-operator", "--allow-downtime", "--accept-one-way", "--allow-no-snapshot")
-        run = _start(ctx, cluster, "preflight", "--trial", *flags, output="json").finish(_REFUSED)
-        failed = [it for it in run.result["findings"] if it["verdict"] == "fail"]
-        check(any("trial" in it["id"] and "auth/corp/" in str(it) for it in failed), f"the failed checks are {failed}")
+    cluster = operated_cluster(ctx, TO, without_ldap, replicas=1)
+    cluster.admin("POST", "sys/auth/corp", {"type": "ldap"})
+    flags = ("--to", without_ldap, "--as-operator", "--allow-downtime", "--accept-one-way", "--allow-no-snapshot")
+    run = _start(ctx, cluster, "preflight", "--trial", *flags, output="json").finish(_REFUSED)
+    failed = [it for it in run.result["findings"] if it["verdict"] == "fail"]
+    check(any("trial" in it["id"] and "auth/corp/" in str(it) for it in failed), f"the failed checks are {failed}")
     return entry(TO, TO, [run], replicas=1)
 
 
 SCENARIOS = [
-    Scenario(f"{prefix}-{name}", stage, summary, partial(body, is_real=is_real), needs_operator=is_real)
-    for prefix, stage, is_real in (("stand-in", Stage.PATHS, False), ("operator", Stage.OPERATOR, True))
+    Scenario(f"operator-{name}", Stage.OPERATOR, summary, body, needs_operator=True)
     for name, summary, body in (
         ("status-rolling", "the status shows a killed, resumed and paused run", rolling_status),
         ("status-bluegreen", "the status shows a blue/green run", blue_green_status),

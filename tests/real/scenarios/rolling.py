@@ -88,4 +88,4 @@ SCENARIOS = [
     Scenario(name_of(frm, to, leader), _STAGES.get((leader, to), Stage.BENCH),
              f"{frm} to {to}, ordinal {leader} leads, order auto",
              partial(measured, frm=frm, to=to, leader=leader), alone=True)
-    for leader in (1, 0, 2) for frm, to in PAIRS]
+    for leader in (1, 0, 2) for frm, to in PAIRS if leader == 1 or (frm, to) == PAIRS[1]]

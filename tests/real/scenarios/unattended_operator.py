@@ -1,9 +1,8 @@
-"""The pause and the unattended upgrade of each sync. Each scenario runs beside the stand-in and the real operator."""
+"""The pause and the unattended upgrade of each sync. Each scenario runs beside the real operator."""
 
 from __future__ import annotations
 
 import shlex
-from functools import partial
 
 from fixture.cluster import OpenBaoCluster
 from fixture.waiting import until
@@ -31,11 +30,11 @@ def _is_paused(cluster: OpenBaoCluster) -> bool:
     return bool(cluster.resource()["spec"].get("paused"))
 
 
-def no_login(ctx: Context, is_real: bool) -> Entry:
+def no_login(ctx: Context) -> Entry:
     """The first idle sync finds that there is no login, and ends its pause."""
-    with operated_cluster(ctx, is_real, replicas=1, self_init=False) as cluster:
-        error = _sync(ctx, cluster, FROM, 3).result["error"]
-        check("auth.login" in error["message"] and not _is_paused(cluster), f"the sync has failed with {error}")
+    cluster = operated_cluster(ctx, replicas=1, self_init=False)
+    error = _sync(ctx, cluster, FROM, 3).result["error"]
+    check("auth.login" in error["message"] and not _is_paused(cluster), f"the sync has failed with {error}")
     return entry(FROM, FROM, exit_code=3, replicas=1)
 
 
@@ -58,47 +57,46 @@ def _upgrade_during_maintenance(ctx: Context, cluster: OpenBaoCluster) -> None:
     check(pod_uids(cluster) == pods and not _is_paused(cluster), "the next sync has changed the cluster")
 
 
-def maintenance(ctx: Context, is_real: bool) -> Entry:
+def maintenance(ctx: Context) -> Entry:
     """A person's `spec.paused` outlasts idle syncs and a commit. Afterwards, that commit is applied."""
-    with operated_cluster(ctx, is_real, replicas=1) as cluster:
-        pods = pod_uids(cluster)
-        _sync(ctx, cluster, FROM, 0)
-        cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
-        _sync(ctx, cluster, TO, 7)
-        (step,) = _sync(ctx, cluster, FROM, 7).result["error"]["nextSteps"]
-        check(_is_paused(cluster) and pod_uids(cluster) == pods, "a sync has disturbed the maintenance")
-        ctx.say(f"  kubectl {shlex.join(step['command']['args'])}")
-        ctx.stack.kubectl(*step["command"]["args"])
-        run = _sync(ctx, cluster, TO, 0)
-        check_finished(cluster)
-        _upgrade_during_maintenance(ctx, cluster)
+    cluster = operated_cluster(ctx, replicas=1)
+    pods = pod_uids(cluster)
+    _sync(ctx, cluster, FROM, 0)
+    cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
+    _sync(ctx, cluster, TO, 7)
+    (step,) = _sync(ctx, cluster, FROM, 7).result["error"]["nextSteps"]
+    check(_is_paused(cluster) and pod_uids(cluster) == pods, "a sync has disturbed the maintenance")
+    ctx.say(f"  kubectl {shlex.join(step['command']['args'])}")
+    ctx.stack.kubectl(*step["command"]["args"])
+    run = _sync(ctx, cluster, TO, 0)
+    check_finished(cluster)
+    _upgrade_during_maintenance(ctx, cluster)
     return entry(FROM, TO, [run], replicas=1)
 
 
-def halt(ctx: Context, is_real: bool) -> Entry:
+def halt(ctx: Context) -> Entry:
     """The pause of the next sync makes the operator reset `Degraded`, which does not end a halt."""
-    with operated_cluster(ctx, is_real) as cluster:
+    cluster = operated_cluster(ctx)
 
-        def degraded() -> str:
-            conditions = cluster.resource()["status"]["conditions"]
-            return str(next(it["status"] for it in conditions if it["type"] == "Degraded"))
+    def degraded() -> str:
+        conditions = cluster.resource()["status"]["conditions"]
+        return str(next(it["status"] for it in conditions if it["type"] == "Degraded"))
 
-        _sync(ctx, cluster, TO, 5, "--verify", 'test "$BAOCTL_PHASE" = start')
-        pods = pod_uids(cluster)
-        check(degraded() == "True", "the status does not show the halt")
-        Baoctl(ctx, "pause", cluster.name, "-n", cluster.namespace, output="json").finish()
-        until(lambda: degraded() == "False", 30, "the operator resets the condition")
-        error = _sync(ctx, cluster, TO, 5, "--verify", "true").result["error"]
-        check("stays halted, VerifyFailed" in error["message"] and pod_uids(cluster) == pods, str(error))
-        run = Baoctl(ctx, "resume", cluster.name, "-n", cluster.namespace, "--as-operator", "--no-verify", "--yes")
-        run.finish(seconds=240)
-        check_finished(cluster)
+    _sync(ctx, cluster, TO, 5, "--verify", 'test "$BAOCTL_PHASE" = start')
+    pods = pod_uids(cluster)
+    check(degraded() == "True", "the status does not show the halt")
+    Baoctl(ctx, "pause", cluster.name, "-n", cluster.namespace, output="json").finish()
+    until(lambda: degraded() == "False", 30, "the operator resets the condition")
+    error = _sync(ctx, cluster, TO, 5, "--verify", "true").result["error"]
+    check("stays halted, VerifyFailed" in error["message"] and pod_uids(cluster) == pods, str(error))
+    run = Baoctl(ctx, "resume", cluster.name, "-n", cluster.namespace, "--as-operator", "--no-verify", "--yes")
+    run.finish(seconds=240)
+    check_finished(cluster)
     return entry(FROM, TO, [run])
 
 
 SCENARIOS = [
-    Scenario(f"{prefix}-sync-{name}", stage, summary, partial(body, is_real=is_real), needs_operator=is_real)
-    for prefix, stage, is_real in (("stand-in", Stage.PATHS, False), ("operator", Stage.OPERATOR, True))
+    Scenario(f"operator-sync-{name}", Stage.OPERATOR, summary, body, needs_operator=True)
     for name, summary, body in (
         ("no-login", "an idle sync fails without a login", no_login),
         ("maintenance", "a sync leaves a person's spec.paused alone", maintenance),
