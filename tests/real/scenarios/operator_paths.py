@@ -120,12 +120,21 @@ def rolling_status(ctx: Context) -> Entry:
 
 
 def blue_green_status(ctx: Context) -> Entry:
-    """With two servers, no voter is spare, and none is restarted."""
+    """With two servers, no voter is spare, and none is restarted. The run is killed, resumed, paused and resumed."""
     cluster = operated_cluster(ctx, blue_green=True, replicas=2)
     with _shown_as_upgrading(ctx, cluster):
-        run = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED).finish()
+        killed = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED)
+        killed.until(done("createStatefulSet"))
+        time.sleep(_RESTORE_SECONDS)
+        killed.kill()
+        paused = _start(ctx, cluster, "resume", *_UNATTENDED)
+        paused.until(on("leaseAcquired"))
+        _start(ctx, cluster, "pause", "--wait").finish()
+        paused.finish(_PAUSED)
+        check(_Reported.of(cluster.resource()).shows_upgrade, "the status does not show the paused run")
+        last = _start(ctx, cluster, "resume", *_UNATTENDED).finish()
         cluster.until_gone(cluster.shape.pods())
-    return entry(FROM, TO, [run], replicas=2)
+    return entry(FROM, TO, [killed, paused, last], replicas=2)
 
 
 def _raise_only_version(cluster: OpenBaoCluster) -> None:
@@ -185,7 +194,7 @@ SCENARIOS = [
     Scenario(f"operator-{name}", Stage.OPERATOR, summary, body, needs_operator=True)
     for name, summary, body in (
         ("status-rolling", "the status shows a killed, resumed and paused run", rolling_status),
-        ("status-bluegreen", "the status shows a blue/green run", blue_green_status),
+        ("status-bluegreen", "the same for a blue/green run", blue_green_status),
         ("take-over-printed", "one printed command finishes an upgrade that lacks its image", printed_take_over),
         ("take-over-guided", "the guide finishes an upgrade that lacks its image", guided_take_over),
         ("first-token", "without self-initialization, the guide asks for a token", first_token),
