@@ -62,6 +62,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     restore = [entry["restore"] for entry in passed if "restore" in entry]
     migrate = [entry["migrate"] for entry in passed if "migrate" in entry]
     trial = [entry["trial"] for entry in passed if "trial" in entry]
+    idle = [entry["idle"] for entry in passed if "idle" in entry]
     manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
     rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
         ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
@@ -73,6 +74,9 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("rolling: write gap of a manual upgrade (ms)", median, manual, None),
         ("rolling: write gap / manual upgrade", median, manual_ratios, _GAP_RATIO),
         ("rolling: API requests", max, [sum(entry["api_requests"].values()) for entry in rolling], _API_REQUESTS),
+        ("idle run: time (s)", median, _samples(passed, "idle_seconds"), None),
+        ("idle run: API requests", max, _samples(idle, "api_requests"), None),
+        ("idle run: lines in OpenBao's audit log", max, _samples(idle, "audit_lines"), None),
         ("blue/green: total time (s)", median, _samples(undisturbed, "baoctl_seconds"), None),
         ("blue/green: write gap / bare step-down", max, _samples(passed, "cutover_ratios"), _GAP_RATIO),
         ("blue/green: read or write gap (ms)", max, cutovers, _CUTOVER_GAP_MS),

@@ -77,6 +77,7 @@ class Pipeline:
     def __init__(self, ctx: Context, cluster: ChartCluster, consent: str = "--yes") -> None:
         self.ctx, self.cluster, self.snapshots = ctx, cluster, ctx.workdir / "snapshots"
         self.snapshots.mkdir()
+        self.idle_seconds: list[float] = []
         text = _EXAMPLE.read_text().replace(" openbao -n ", f" {cluster.name} -n ").replace("--unattended", consent)
         self.trust = ["--ca-cert", str(ca_file(ctx, cluster))] if cluster.values.tls else ["--allow-plain-http"]
         text = text.replace('--ca-cert "$OPENBAO_CA"', shlex.join(self.trust)).replace(
@@ -168,6 +169,7 @@ def _deliver(pipeline: Pipeline, commit: Commit) -> Baoctl:
     again = pipeline.upgrade(*flags).finish()
     check(not again.events and not again.result.get("warnings"), f"the repeated command did something: {again.stdout}")
     check(pod_uids(cluster) == after, "the repeated command restarted a server")
+    pipeline.idle_seconds.append(again.seconds)
     now = set(pipeline.snapshots.iterdir())
     check(files <= now and len(now - files) == commit.restarts, f"the snapshots are {now}")
     pipeline.ctx.say(f"  {commit.name}: {len(restarted)} restarted in {run.seconds:.1f} s")
@@ -186,7 +188,8 @@ def history(ctx: Context, commits: Sequence[Commit], **values: Any) -> Entry:
     ctx.stack.ensure_images(*(it.values["image"] for it in commits if "image" in it.values))
     with KeyHolder(cluster) if cluster.values.shamir else contextlib.nullcontext():
         runs = [_deliver(pipeline, it) for it in commits]
-    return entry(FROM, cluster.values.image.rpartition(":")[2], runs, replicas=cluster.values.replicas)
+    version = cluster.values.image.rpartition(":")[2]
+    return entry(FROM, version, runs, replicas=cluster.values.replicas, idle_seconds=pipeline.idle_seconds)
 
 
 def _printed(run: Baoctl, word: str) -> list[str]:

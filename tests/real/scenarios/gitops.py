@@ -23,16 +23,18 @@ from stack.errors import StackError
 from stack.paths import REPOSITORY
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
+from .base import NAMESPACE, ON, Audit, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart import ca_file, token
 from .chart_case import FROM, TO, Entry, installed
 from .dialogue import Dialogue
 from .everyday import check_applied
 from .rest import pod_uids
 from .terminal import shell
+from .trial_case import audit_file
 
 _CHART = REPOSITORY / "examples/chart"
 _NEVER = "0 0 29 2 *"
+_AUDIT_LOG = "/openbao/data/audit.log"
 
 
 def documented(word: str, page: str = "guides/gitops") -> str:
@@ -188,9 +190,22 @@ def is_denied(cluster: ChartCluster, image: str) -> bool:
     return "raising maxVersion" in cluster.stack.kubectl(*words, check=False).stderr
 
 
+def _idle_run(release: Release) -> dict[str, int]:
+    """Start a run that has nothing to do, and return what it adds to both audit logs."""
+
+    def lines() -> int:
+        logs = (release.kubectl("exec", it, "--", "cat", _AUDIT_LOG).stdout for it in release.cluster.shape.pods())
+        return sum(it.count("\n") for it in logs)
+
+    before, audit = lines(), Audit(release.ctx.stack, f"system:serviceaccount:{NAMESPACE}:baoctl")
+    release.tick()
+    check(not audit.changes(), f"an idle run has written: {audit.changes()}")
+    return {"api_requests": len(audit.requests()), "audit_lines": lines() - before}
+
+
 def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
     """A missing login fails at once. With it, a new patch release is applied, and a new minor version is denied."""
-    release = Release(ctx, **values)
+    release = Release(ctx, extra_config=audit_file("log", _AUDIT_LOG), **values)
     cluster = release.cluster
     with release:
         if trigger != "cronjob":
@@ -208,6 +223,8 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
         check_applied(cluster)
         stored = release.stored()
         release.tick()
+        # That run had the daily trial. A hook has one in each run.
+        figures = {"idle": _idle_run(release)} if trigger == "cronjob" else {}
         check(release.stored() == stored, "the same result was written again")
         release.status("the last run succeeded", lacks="runner-failing")
         recordings = list(release.snapshots.glob("baoctl/runs/*"))
@@ -220,7 +237,7 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
             ("example.com/openbao:2.5.0", False),
         ):
             check(is_denied(cluster, image) == expected, f"the policy misjudges {image}")
-    return entry(FROM, TO, exit_code=0, replicas=cluster.values.replicas)
+    return entry(FROM, TO, exit_code=0, replicas=cluster.values.replicas, **figures)
 
 
 def _wrong_access(release: Release) -> None:
