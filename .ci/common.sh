@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Shared by .ci/run and .ci/full: the build cache, and the time of each step.
+# Shared by .ci/run and .ci/stage: the build cache, and the latest release.
 
 cache=$(realpath -m "${BAOCTL_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/baoctl-ci}")
 export CARGO_TARGET_DIR=$cache/target
@@ -9,7 +9,6 @@ export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
 export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL
-timings=()
 # The latest release. The library must keep its public API.
 release=6d7c0f8c28e087e2d9ae9b86c6be04138d3ba485
 
@@ -30,25 +29,6 @@ open_cache() {
 	echo "$PWD" >"$cache/checkout"
 	rm -rf "$CARGO_TARGET_DIR/tmp"
 	[ ! -d "$CARGO_TARGET_DIR" ] || mkdir "$CARGO_TARGET_DIR/tmp"
-	trap print_timings EXIT
-}
-
-# step NAME COMMAND...: runs the command. If it fails, `set -e` ends the script.
-step() {
-	running=$1
-	local began=$SECONDS
-	shift
-	printf '== %s\n' "$running"
-	# A process that outlives the step must not keep the lock.
-	"$@" 9>&-
-	timings+=("$(printf '%6d s  %s' "$((SECONDS - began))" "$running")")
-	running=
-}
-
-print_timings() {
-	printf '%s\n' "" "${timings[@]}"
-	[ -z "${running:-}" ] || printf '  FAILED  %s\n' "$running"
-	printf '%6d s  total\n' "$SECONDS"
 }
 
 # Extracts the latest release from Git history into $cache/release.

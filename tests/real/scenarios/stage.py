@@ -1,10 +1,10 @@
-"""The stages into which the scenarios are divided. `.ci/full` puts each of them in a group."""
+"""The stages into which the scenarios are divided. `.ci/checks.py` puts each of them in a group."""
 
 from enum import Enum, auto
 
 
 class Stage(Enum):
-    """`.ci/run` runs CI, and `.ci/full` runs the others."""
+    """`.ci/run` runs only CI."""
 
     CI = auto()
     REAL = auto()

@@ -37,10 +37,12 @@ def main(arguments):
         operator.prepare(options.operator)
         helm.prepare(options.chart)
         servers.prepare(options.servers)
-        if options.stage and len(skipped := scenarios_run.reasons_to_skip(scenarios)) == len(scenarios):
+        if scenarios and len(skipped := scenarios_run.reasons_to_skip(scenarios)) == len(scenarios):
             for name, reason in skipped.items():
                 print(f"scenario {name}: skipped: {reason}")
-            return 0
+                if options.results:
+                    Board(options.results).record({"name": name, "result": "skipped", "reason": reason})
+            return scenarios_run.SKIPPED
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
@@ -63,12 +65,13 @@ def _parse(arguments):
     parser = argparse.ArgumentParser(
         prog="tests/real/run",
         description="Runs baoctl's scenarios on a real Kubernetes with real OpenBao servers, brought up on this "
-        "machine for the purpose and taken down again. Without arguments: the stage ci.",
+        "machine for the purpose and taken down again. Without arguments: the stage ci. The exit code is 77 if "
+        "no scenario has failed, but one was skipped.",
     )
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="run these")
     parser.add_argument(
         "--stage", metavar="NAME", type=_stage,
-        help="run the scenarios of this stage, and skip those that lack the real chart or operator",
+        help="run the scenarios of this stage",
     )
     parser.add_argument("--list-stages", action="store_true", help="list the stages")
     parser.add_argument("--list", action="store_true", help="list the scenarios, or those of --stage")
@@ -115,6 +118,10 @@ def _parse(arguments):
         "--shorten", action="store_true", help="if an episode finds harm, drop each action that the harm does not need"
     )
     parser.add_argument("--minutes", metavar="N", type=int, default=90, help="begin no episode after this time (90)")
+    parser.add_argument(
+        "--results", metavar="DIR", type=lambda text: Path(text).resolve(),
+        help="write the result of each scenario, as soon as it ends, to DIR/entries/NAME.json; DIR must be empty",
+    )
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -190,7 +197,7 @@ def _elsewhere(options, scenarios):
     folder = TARGET / "external"
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    stack, board = ExternalStack(options.kubeconfig, folder), Board(folder / "board")
+    stack, board = ExternalStack(options.kubeconfig, folder), Board(options.results or folder / "board")
     stack.grant_plain_admin()
     code = scenarios_run.run(scenarios, stack, folder, board)
     concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
@@ -231,7 +238,7 @@ def _all(scenarios, options, environment, nodes):
     """First what measures, with nothing beside it; then the rest, in several clusters at once."""
     holder = sandbox.Run()
     try:
-        board = Board(holder.folder / "board")
+        board = Board(options.results or holder.folder / "board")
         # The real operator would also reconcile the stand-in's clusters, so it gets separate stacks.
         operated = [scenario.name for scenario in scenarios if scenario.needs_operator and options.operator is not None]
         rest = [scenario for scenario in scenarios if scenario.name not in operated]

@@ -13,6 +13,9 @@ from .board import write_report
 from .errors import NotAvailable, StackError
 from .progress import say
 
+# The exit code that Automake's test drivers use for a skip.
+SKIPPED = 77
+
 
 class Context:
     """What a scenario is given.
@@ -58,12 +61,7 @@ def chosen(names, everything, conformance=False, bench=False, chart=False, opera
         raise StackError(f"no scenario {', '.join(sorted(unknown))}; "
                          f"tests/real/run {'--conformance ' if conformance else ''}--list shows them")
     if names:
-        named = [scenario for scenario in known if scenario.name in names]
-        if not chart and (unavailable := [scenario.name for scenario in named if scenario.needs_chart]):
-            raise StackError(f"the real Helm chart is required for {', '.join(unavailable)}; pass --chart DIR")
-        if not operator and (unavailable := [scenario.name for scenario in named if scenario.needs_operator]):
-            raise StackError(f"the real operator is required for {', '.join(unavailable)}; pass --operator DIR")
-        return named
+        return [scenario for scenario in known if scenario.name in names]
     if stage:
         return [scenario for scenario in known if scenario.stage is stage]
     if (chart or operator) and not (everything or bench):
@@ -147,7 +145,7 @@ def conclude(scenarios, board, conformance=False, bench=False):
     missing = len(scenarios) - len(entries)
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped"
           + (f", {missing} not begun" if missing else ""), flush=True)
-    return 1 if count["failed"] or missing else 0
+    return 1 if count["failed"] or missing else SKIPPED if count["skipped"] else 0
 
 
 def _because(entry):

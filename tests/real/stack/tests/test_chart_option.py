@@ -51,9 +51,7 @@ class ChartOptionTest(unittest.TestCase):
         self.assertLessEqual({"chart-rolling", "chart-standalone"}, selected)
         self.assertNotIn("bg-one-way", selected)
 
-    def test_a_scenario_that_needs_the_chart_is_refused_or_skipped_without_it(self) -> None:
-        with self.assertRaisesRegex(StackError, "--chart"):
-            scenarios_run.chosen(["chart-standalone"], False)
+    def test_a_scenario_that_needs_the_chart_is_skipped_without_it(self) -> None:
         (scenario,) = (one for one in scenarios_run.chosen([], True) if one.name == "chart-standalone")
         helm.prepare(None)
         with self.assertRaisesRegex(NotAvailable, "--chart"):

@@ -86,9 +86,7 @@ class OperatorOptionTest(unittest.TestCase):
         marked = {line.split()[0] for line in self.stdout.getvalue().splitlines() if "requires --operator" in line}
         self.assertEqual(marked, SCENARIOS)
 
-    def test_a_scenario_that_needs_the_operator_is_refused_or_skipped_without_it(self) -> None:
-        with self.assertRaisesRegex(StackError, "--operator"):
-            scenarios_run.chosen(["operator-declared"], False)
+    def test_a_scenario_that_needs_the_operator_is_skipped_without_it(self) -> None:
         (scenario,) = (one for one in scenarios_run.chosen([], True) if one.name == "operator-declared")
         operator.prepare(None)
         with self.assertRaisesRegex(NotAvailable, "--operator"):

@@ -1,0 +1,51 @@
+"""The checks that a release must pass."""
+
+from __future__ import annotations
+
+import hashlib
+
+from checks import Check, named
+from passes import Passes
+
+# The real scenarios should take about five hours on two cores. To add one, remove one that matters less.
+REQUIRED = {
+    "whole groups and stages": "simulated config distribution ci conformance",
+    "rolling and blue/green upgrades with the real operator, each with a kill and a pause": """
+        operator-status-rolling operator-status-bluegreen operator-declared operator-rolling-stuck
+        operator-bluegreen-promoted operator-bluegreen-stuck operator-reverted operator-sync-halt operator-repair
+    """,
+    "the stand-ins for the operator": """
+        killed-partition point-of-no-return bluegreen/bg-killed bg-rollback kubebao-rolling kubebao-0.6-rolling
+        kubebao-bg
+    """,
+    "the chart with one server and three, with Shamir and auto-unseal": """
+        everyday-one-server everyday-three-shamir chart-rolling chart/chart-killed chart-keys-killed chart-within-2.7
+        chart-imitation rolling-update-leader-1 rolling-update-killed guided-default guided-patch pipeline-chart
+        seal-production trial-shamir replacement-one-server maintenance-journey fleet-terminal
+    """,
+    "the cure": "everyday-revert-* everyday-cure-* everyday-correction",
+    "unattended runs": "gitops-* unattended-*",
+    "each repair": """
+        repair-member-killed repair-quorum repair-quorum-killed repair-start-edited repair-new-volume-role
+        repair-cancelled-sealed restore-running restore-shamir restore-downgrade restore-cancelled
+        reinitialize-new-release-killed drill-dead-node
+    """,
+    "the migration": "migrate-killed migrate-cancelled migrate-returned migrate-reverted drill-migrate-*",
+    "the Roles of earlier releases": "released-* everyday-released",
+}
+# This many of the other scenarios take about an hour.
+ROTATING = 40
+# No pinned version of OpenBao can run it.
+_NEVER_REQUIRED = "chart-given-servers"
+
+
+def release_set(checks: list[Check], passes: Passes) -> list[Check]:
+    """Return the required checks, every check that has failed, and the other scenarios with the oldest pass."""
+    required = named(" ".join(REQUIRED.values()).split(), checks)
+    others = [it for it in checks if it.scenario not in ("", _NEVER_REQUIRED) and it not in required]
+    # Those that have passed stay in the set, so that it does not change when a run continues.
+    # The digest mixes the stages.
+    others.sort(
+        key=lambda it: (not passes.has_passed(it), passes.last_pass_time(it), hashlib.sha256(str(it).encode()).digest())
+    )
+    return list(dict.fromkeys([*required, *others[:ROTATING], *filter(passes.has_failed, checks)]))
