@@ -29,7 +29,7 @@ variables:
 
 default:
   image:
-    name: registry.example.com/baoctl:0.7.0-shell
+    name: registry.example.com/baoctl:0.8.0-shell
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
 

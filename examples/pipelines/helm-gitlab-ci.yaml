@@ -19,7 +19,7 @@
 # the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
   image: &image
-    name: registry.example.com/baoctl-and-helm:0.7.0
+    name: registry.example.com/baoctl-and-helm:0.8.0
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
   variables: &variables
