@@ -60,7 +60,7 @@ _HISTORY = (
     Commit("a URL as an address", {"extra_config": _DEBUG + _URL}, refusal="cluster_address is a URL"),
     Commit("a chart bump with a new version", {"chart_version": "0.29.2", "image": image_of(TO)}, restarts=True),
     Commit("the old version", {"image": image_of(FROM)}, refusal="--ignore-check version.no-downgrade"),
-    Commit("RollingUpdate", {"update_strategy": "RollingUpdate"}, next_needs="rbac prod -n vault --rolling-update"),
+    Commit("RollingUpdate", {"update_strategy": "RollingUpdate"}, next_needs="updateStrategyType to OnDelete"),
     Commit("OnDelete", {"update_strategy": "OnDelete"}),
     Commit("another Raft path", {"raft_path": "/openbao/data/new"}, refusal="without its data"),
     Commit("the checksum annotation", {"config_annotation": True, "extra_config": _BASE}, restarts=True),
