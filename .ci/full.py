@@ -30,6 +30,8 @@ _OPTIONS = {
     "bench": ("--bench",),
     "fleet": ("--lanes", "1"),
 }
+# Scenarios mostly wait, so two cores are enough for three clusters.
+_OTHER_OPTIONS = ("--lanes", "3")
 
 
 class Result(Enum):
@@ -55,8 +57,8 @@ class Run:
             if not check.scenario and not self._is_stopped:
                 self._commands(check)
         # The harness deletes old logs when it starts, so the largest call comes last.
-        for options in (*dict.fromkeys(_OPTIONS.values()), ()):
-            scenarios = [it for it in checks if it.scenario and _OPTIONS.get(it.stage, ()) == options]
+        for options in (*dict.fromkeys(_OPTIONS.values()), _OTHER_OPTIONS):
+            scenarios = [it for it in checks if it.scenario and _OPTIONS.get(it.stage, _OTHER_OPTIONS) == options]
             if scenarios and not self._is_stopped:
                 self._scenarios(scenarios, options)
 
