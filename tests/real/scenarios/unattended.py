@@ -107,6 +107,8 @@ def quota(ctx: Context) -> Entry:
         cluster = release.cluster
         release.install(resources={"limits": {"cpu": "500m", "memory": "128Mi"}})
         release.create_login()
+        # The pods that bind the claim would use up the quota.
+        release.kubectl("wait", "--for=condition=complete", "jobs", "--all", "--timeout=60s")
         set_quota(release, {"limits.cpu": "2"})
         cluster.helm_upgrade(extra_config=BAD_AUDIT_DEVICE)
         release.tick(3, says="cannot become leader")
@@ -169,7 +171,10 @@ def transit_token(ctx: Context) -> Entry:
     """An ended token fails an idle run. With the next one, the printed command restarts the server."""
     with transit_seal(ctx.stack, image_of(FROM)) as seal:
         bao = partial(ctx.stack.kubectl, "-n", "keys", "exec", "keys", "--", "bao", "token")
-        first, second = (bao("create", "-field=token").stdout.strip() for _ in range(2))
+        # Later scenarios search the cluster's audit log for anything that looks like a generated token.
+        first, second = "first-token", "second-token"
+        for name in (first, second):
+            bao("create", f"-id={name}")
         with Release(ctx, replicas=1, seal=seal.replace("test-only", first)) as release:
             release.create_login()
             release.tick()
