@@ -93,7 +93,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
     problems.extend(claims::deleting(observed, evidence, &servers, &health));
-    problems.extend(storage::pending_change(own, evidence.servers()));
+    let storage_change = storage::pending_change(own, evidence.servers());
+    let keeps_storage = storage_change.is_none();
+    problems.extend(storage_change);
     let other_storage = storage_type::in_use(own, evidence.servers());
     if other_storage.is_none() {
         problems.extend(repair::loopback(own).or_else(|| orphaned_voters(own)));
@@ -106,9 +108,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             .known()
             .and_then(|it| rollout::problem(own, it, other_storage.is_none())),
     );
-    // A template that cannot start upgrades nothing.
+    // An upgrade is no remedy for a template that cannot start, or that starts without the data.
     let fault = template::problem(own, evidence.servers(), evidence.details());
-    problems.extend(fault.or_else(|| template::irreversible(own)));
+    problems.extend(fault.or_else(|| template::irreversible(own).filter(|_| keeps_storage)));
     problems.extend(template::downgrade(own, evidence));
     problems.extend(context.expiring_certificate());
     problems.extend(seal::pending_change(context));

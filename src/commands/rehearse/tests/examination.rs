@@ -8,6 +8,7 @@ use serde_json::json;
 use super::{
     cluster::{Cluster, DONE},
     configurations::{RAFT, chart},
+    cure::set_tag,
 };
 use crate::{
     commands::rehearse::process::USER,
@@ -131,6 +132,21 @@ fn every_occasion_reads_the_evidence_of_the_same_problems() {
         for flags in ["prod --to 2.6.2", "prod --to 2.6.3"] {
             assert!(!cluster.preflight(flags, None).is_empty(), "{id:?} {flags}");
         }
+    }
+}
+
+#[test]
+fn status_suggests_no_upgrade_while_the_storage_would_change() {
+    let mut cluster = chart("2.6.2");
+    set_tag(&cluster, "2.7.2");
+    for (storage, id) in [
+        ("pebbledb", ProblemId::StorageChange),
+        ("raft", ProblemId::PendingIrreversible),
+    ] {
+        cluster.configure(&RAFT.replace("raft", storage));
+        cluster.wait(Duration::from_secs(5));
+        let problems = cluster.status_report(&mut None).assessment.problems;
+        assert_eq!(Vec::from_iter(problems.iter().map(|it| it.id)), [id]);
     }
 }
 
