@@ -214,9 +214,15 @@ class Case:
         """Damage the other two servers, and return the arguments of the recovery."""
         lost = [ordinal for ordinal in range(3) if ordinal != survivor]
         self.corrupt(*lost)
-        until(lambda: not any(self.cluster.node(it).ready for it in lost), 60, "the damaged pods are not Ready")
+        # Until a server has failed on its database, nothing shows that its data is lost.
+        until(lambda: all(map(self._has_crashed, lost)), 60, "the damaged servers fail to start")
         until(lambda: not self.cluster.node(survivor).leads(), 60, "the survivor steps down")
         return "--survivor", f"prod-{survivor}", "--lost", ",".join(f"prod-{ordinal}" for ordinal in lost)
+
+    def _has_crashed(self, ordinal: int) -> bool:
+        server = self.cluster.object("pods", self.cluster.node(ordinal).name)["status"]["containerStatuses"][0]
+        states = server["state"], server["lastState"]
+        return not server["ready"] and any(it.get("terminated", {}).get("exitCode") for it in states)
 
     def read(self) -> str:
         """Return the secret that the leader serves."""
