@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+import shlex
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
@@ -13,10 +14,12 @@ from stack.scenarios_run import Context
 
 from .base import Scenario, Stage, check, image_of
 from .chart_case import Entry, verdicts
+from .dialogue import Dialogue
 from .drill_case import NEWER, VERSION, Document, problems
-from .migrate_case import CRITICAL, OLD_IMAGE, REFUSED, Migration, printed, suggested
+from .migrate_case import CRITICAL, OLD_IMAGE, REFUSED, Command, Migration, printed, suggested
 from .repair_case import advice
 from .secrecy import leaks
+from .terminal import shell
 
 _LATER = "written later"
 
@@ -65,6 +68,16 @@ def _migrate_broken(case: Migration, files: dict[str, str], exit_code: int) -> D
     return result
 
 
+def _upgrade_guided(case: Migration, command: Command) -> None:
+    """Run the printed command on a terminal, and consent to the irreversible upgrade."""
+    folder, environment = shell(case.ctx)
+    dialogue = Dialogue(case.ctx, folder, environment, shlex.join(command))
+    dialogue.answer("Token for", case.token)
+    dialogue.answer_when_asked({"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""})
+    dialogue.answer(f"[type {NEWER} to accept]", NEWER)
+    dialogue.finish(secrets=(case.token,))
+
+
 def pending(ctx: Context) -> Entry:
     """The server has not restarted yet. The user keeps its version for the migration, and then upgrades."""
     case = Migration(ctx)
@@ -80,7 +93,7 @@ def pending(ctx: Context) -> Entry:
         check("bao operator unseal" in case.runs[-1].stderr, "baoctl did not print the unseal command")
         case.serves("raft", VERSION)
         case.cluster.helm_upgrade(image_of(NEWER))
-        case.complete([["baoctl", *case.words("upgrade rolling")]])
+        _upgrade_guided(case, suggested(case.run("upgrade rolling", expect=REFUSED), "upgrade"))
     return case.serves("raft", NEWER)
 
 
