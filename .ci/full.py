@@ -6,6 +6,7 @@ import argparse
 import contextlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -62,15 +63,18 @@ class Run:
             if scenarios and not self._is_stopped:
                 self._scenarios(scenarios, options)
 
-    def _stop(self, number: int, _: object) -> None:
+    def _stop(self, *_: object) -> None:
         self._is_stopped = True
-        # The terminal sends SIGINT to every process.
-        if self._process and number != signal.SIGINT:
-            self._process.terminate()
+        if self._process and self._process.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self._process.pid, signal.SIGINT)
 
     def _start(self, title: str, *arguments: str) -> subprocess.Popen[bytes]:
         print(f"== {title}", flush=True)
-        self._process = subprocess.Popen([str(REPOSITORY / ".ci/stage"), *arguments], stdin=subprocess.DEVNULL)
+        # If this process is killed, nothing records the stage's results, so the stage must end too.
+        launcher = ("setpriv", "--pdeathsig", "TERM") if shutil.which("setpriv") else ()
+        command = [*launcher, str(REPOSITORY / ".ci/stage"), *arguments]
+        self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
         return self._process
 
     def _commands(self, check: Check) -> None:
@@ -87,10 +91,13 @@ class Run:
             options += ("--operator", operator)
         with tempfile.TemporaryDirectory() as folder:
             title = f"{len(checks)} scenarios of {stages}"
-            for _ in _polled(self._start(title, "scenarios", stages, "--results", folder, *options, *waiting)):
+            harness = self._start(title, "scenarios", stages, "--results", folder, *options, *waiting)
+            for _ in _polled(harness):
                 for file in Path(folder, "entries").glob("*.json"):
                     if check := waiting.pop(file.stem, None):
                         self._note(check, *_result_of(file))
+        reason = "interrupted" if self._is_stopped else f"the harness exited with {harness.returncode} and no result"
+        self.results.update(dict.fromkeys(waiting.values(), (Result.NOT_RUN, reason)))
 
     def _note(self, check: Check, result: Result, reason: str) -> None:
         if self._is_stopped and result is not Result.PASSED:

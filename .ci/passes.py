@@ -34,7 +34,7 @@ class Passes:
         self.head = _git("rev-parse", "--short=12", "HEAD")
         self._checks, self._path = checks, REPOSITORY / FILE
         self._entries = self._read()
-        self._affected: dict[str, set[Check]] = {}
+        self._affected: dict[str, set[Check] | None] = {}
 
     def is_tree_changed(self) -> bool:
         """Whether a check would now test something else than that commit."""
@@ -50,12 +50,12 @@ class Passes:
 
     def has_passed(self, check: Check) -> bool:
         """Whether the check has passed at a commit since which nothing has affected it."""
-        if not self.last_pass_time(check):
-            return False
-        commit = self._entries[str(check)]
-        if commit not in self._affected:
-            self._affected[commit] = self._affected_since(commit)
-        return check not in self._affected[commit]
+        affected = self._affected_since_pass(check)
+        return affected is not None and check not in affected
+
+    def needs_retest(self, check: Check) -> bool:
+        """Whether its pass would still count if no trailer had named it."""
+        return check in (self._affected_since_pass(check) or ())
 
     def record(self, check: Check, has_passed: bool) -> None:
         self._entries = {**self._read(), str(check): self.head if has_passed else _FAILED}
@@ -77,19 +77,26 @@ class Passes:
                 raise ValueError(f"{FILE}:{number}: expected a check and a commit, but found {line!r}")
         return entries
 
-    def _affected_since(self, commit: str) -> set[Check]:
-        """Return the checks that the later commits name in their trailer Retest. One without it affects them all."""
-        everything = set(self._checks)
+    def _affected_since_pass(self, check: Check) -> set[Check] | None:
+        if not self.last_pass_time(check):
+            return None
+        commit = self._entries[str(check)]
+        if commit not in self._affected:
+            self._affected[commit] = self._affected_since(commit)
+        return self._affected[commit]
+
+    def _affected_since(self, commit: str) -> set[Check] | None:
+        """Return the checks that the later commits name in their trailer Retest, or None if one can affect any."""
         if _git("rev-list", "--max-count=1", f"{self.head}..{commit}"):
-            return everything
+            return None
         trailers = "--format=%x00%(trailers:key=Retest,valueonly,unfold)"
         log = _git("log", "--full-history", trailers, f"{commit}..{self.head}", *_WITHOUT_FILE)
         affected: set[Check] = set()
         for patterns in (it.split() for it in log.split("\0")[1:]):
             if not patterns:
-                return everything
+                return None
             try:
                 affected.update(named([it for it in patterns if it != "none"], self._checks))
             except LookupError:
-                return everything
+                return None
         return affected

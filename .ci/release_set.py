@@ -40,12 +40,15 @@ _NEVER_REQUIRED = "chart-given-servers"
 
 
 def release_set(checks: list[Check], passes: Passes) -> list[Check]:
-    """Return the required checks, every check that has failed, and the other scenarios with the oldest pass."""
+    """Return the required checks, those that have failed or need a retest, and the oldest of the others."""
     required = named(" ".join(REQUIRED.values()).split(), checks)
     others = [it for it in checks if it.scenario not in ("", _NEVER_REQUIRED) and it not in required]
-    # Those that have passed stay in the set, so that it does not change when a run continues.
-    # The digest mixes the stages.
-    others.sort(
-        key=lambda it: (not passes.has_passed(it), passes.last_pass_time(it), hashlib.sha256(str(it).encode()).digest())
-    )
-    return list(dict.fromkeys([*required, *others[:ROTATING], *filter(passes.has_failed, checks)]))
+
+    def turn(check: Check) -> tuple[bool, int, bytes]:
+        # Those that have run stay in the set, so that it does not change when a run continues.
+        has_run = passes.has_passed(check) or passes.needs_retest(check)
+        # The digest mixes the stages.
+        return not has_run, passes.last_pass_time(check), hashlib.sha256(str(check).encode()).digest()
+
+    owed = [it for it in checks if passes.has_failed(it) or passes.needs_retest(it)]
+    return list(dict.fromkeys([*required, *sorted(others, key=turn)[:ROTATING], *owed]))

@@ -148,8 +148,9 @@ class FullTest(unittest.TestCase):
                 process = self.start("umbrella", behavior={"chart-umbrella-alias": "hangs"})
                 while self.passes() == before or len(self.ran()) < 2:
                     time.sleep(0.05)
-                os.killpg(process.pid, number)
-                process.communicate()
+                process.send_signal(number)
+                # The output ends only when the stage has exited too.
+                process.communicate(timeout=30)
                 self.assertNotEqual(process.returncode, 0)
                 self.commit("Record the passes", changes_source=False)
                 self.git("clone", ".", "target/clone")
@@ -203,6 +204,15 @@ class FullTest(unittest.TestCase):
             self.commit("Prepare the next release")
         self.assertEqual([len(it) for it in added], [release_set.ROTATING] * 2)
         self.assertFalse(added[0] & added[1])
+
+    def test_a_rotating_scenario_that_a_commit_names_stays_in_the_set(self):
+        self.full(0, "release-set")
+        required = {it.scenario for it in checks.named(" ".join(release_set.REQUIRED.values()).split(), CHECKS)}
+        scenario = next(it.scenario for it in CHECKS if it.scenario in set(self.ran()) - required)
+        self.commit(f"Fix something\n\nRetest: {scenario}")
+        self.assertIn("the harness exited", self.full(1, "release-set", behavior={scenario: "crashes"}))
+        self.full(0, "release-set")
+        self.assertEqual(self.ran(), [scenario])
 
     def test_bad_input_is_named(self):
         self.assertIn("'umbrela'", self.full(2, "umbrela"))
