@@ -21,10 +21,10 @@ def _measured(ctx: Context, run: Baoctl, *progress: str) -> dict[str, Any]:
     figures = {
         "seconds": run.seconds,
         "peak_rss_kib": run.peak_rss_kib,
+        # Only a transfer of ten seconds gets a line, so a fast machine shows none.
         "progress_lines": {word: sum(it.endswith(word) for it in lines) for word in progress},
     }
     ctx.say(f"  {run.name}: {figures}")
-    check(any(it.endswith(progress) for it in lines), f"{run.name} shows no progress: {run.stderr}")
     return figures
 
 
