@@ -65,6 +65,6 @@ SCENARIOS = [
     Scenario(f"released-{it}-{platform}", Stage.REAL, f"the Role and policy of {it}", partial(body, release=it))
     for it in ("0.3.0", "0.4.0", "0.5.0", "0.6.0")
     for platform, body in (("chart", chart), ("operator", operator))
-    # 0.7.0 prints the same rules as 0.6.0. For the operator, so does 0.5.0.
+    # 0.7.0 only adds to the rules of 0.6.0, which for the operator are those of 0.5.0.
     if (it, platform) != ("0.6.0", "operator")
 ]
