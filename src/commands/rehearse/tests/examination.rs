@@ -146,7 +146,8 @@ fn status_suggests_no_upgrade_while_the_storage_would_change() {
         cluster.configure(&RAFT.replace("raft", storage));
         cluster.wait(Duration::from_secs(5));
         let problems = cluster.status_report(&mut None).assessment.problems;
-        assert_eq!(Vec::from_iter(problems.iter().map(|it| it.id)), [id]);
+        let ids: Vec<_> = problems.iter().map(|it| it.id).collect();
+        assert_eq!(ids, [id]);
     }
 }
 
