@@ -105,7 +105,8 @@ def chart_pipeline(ctx: Context) -> Entry:
     with served(ctx, cluster, TO) as beside:
         deliver("--accept-one-way=2.7", image=image_of(TO))
     deliver("", extra_config='log_level = "debug"')
-    check(len(list(snapshots.iterdir())) == 2, "a restart got no snapshot")
+    check(len(list(snapshots.glob("*.early"))) == 1, "no snapshot preceded the irreversible change")
+    check(len(list(snapshots.glob("*.snap"))) == 2, "a restart got no snapshot")
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
