@@ -40,9 +40,9 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
         probes: &'a [Probe],
     ) -> LocalBoxFuture<'a, Result<Option<String>, PortError>> {
         Box::pin(async move {
-            for Probe { kind, target } in probes {
+            for Probe { kind, target, .. } in probes {
                 let why = match target {
-                    Target::OpenPort => continue,
+                    Target::Command(_) | Target::OpenPort => continue,
                     Target::Unserved(why) => why.clone(),
                     Target::Path(path) => match self
                         .caller

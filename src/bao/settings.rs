@@ -10,7 +10,11 @@ use super::{
     wire::clean,
 };
 use crate::{
-    model::{audit_device::AuditDevice, workload::Pod},
+    model::{
+        audit_device::AuditDevice,
+        reviewer_token::{Authority, ReviewerToken},
+        workload::Pod,
+    },
     ports::{Clock, PortError},
 };
 
@@ -49,23 +53,40 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             .collect())
     }
 
-    pub(crate) async fn stores_reviewer_token(
+    pub(crate) async fn reviewer_token(
         &self,
         leader: &Pod,
         mount: &str,
-    ) -> Result<bool, PortError> {
-        #[derive(Deserialize)]
+    ) -> Result<Option<ReviewerToken>, PortError> {
+        #[derive(Default, Deserialize)]
+        #[serde(default)]
         struct Config {
-            #[serde(default)]
             token_reviewer_jwt_set: bool,
+            kubernetes_host: String,
+            kubernetes_ca_cert: String,
+            disable_local_ca_jwt: bool,
+            disable_iss_validation: bool,
+            issuer: String,
+            pem_keys: Option<Vec<String>>,
         }
         let response = self
             .read_patiently(leader, &format!("{}config", encoded_path(mount)))
             .await?;
-        match data::<Config>(&response) {
+        let config = match data::<Config>(&response) {
             // The method is not configured yet.
-            Err(PortError::NotFound(_)) => Ok(false),
-            config => Ok(config?.token_reviewer_jwt_set),
-        }
+            Err(PortError::NotFound(_)) => return Ok(None),
+            config => config?,
+        };
+        Ok(config.token_reviewer_jwt_set.then(|| ReviewerToken {
+            mount: mount.to_owned(),
+            host: clean(&config.kubernetes_host),
+            authority: match config.kubernetes_ca_cert.trim() {
+                "" if config.disable_local_ca_jwt => Authority::Other,
+                "" => Authority::Own,
+                certificate => Authority::Stored(certificate.to_owned()),
+            },
+            issuer: (!config.disable_iss_validation).then(|| clean(&config.issuer)),
+            has_pem_keys: config.pem_keys.is_some_and(|it| !it.is_empty()),
+        }))
     }
 }

@@ -19,9 +19,9 @@ use super::{
     transport::{RepairTransport, Transport},
 };
 use crate::{
-    model::{node::NodeView, repair::Contents, trial::Skeleton, workload::Pod},
+    model::{node::NodeView, probe::Probe, repair::Contents, trial::Skeleton, workload::Pod},
     ports::{
-        BaoNodes as _, Clock, PortError,
+        BaoNodes as _, Clock, PortError, Probes as _,
         repair::{RepairNodes as _, TemporaryRoot},
         trial::TrialServer,
         within,
@@ -93,6 +93,10 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 impl<T: RepairTransport, J: Jwt, C: Clock> TrialServer for BaoClient<T, J, C> {
     async fn view(&self, pod: &Pod) -> NodeView {
         self.probe(pod).await
+    }
+
+    async fn request_probe(&self, pod: &Pod, probe: &Probe) -> Result<Option<String>, PortError> {
+        self.failed_probe(pod, std::slice::from_ref(probe)).await
     }
 
     async fn initialize_empty(&self, pod: &Pod) -> Result<TemporaryRoot, PortError> {

@@ -28,6 +28,7 @@ use crate::{
         names::{PodName, Pool},
         observation::Observation,
         plan::PlanStep,
+        probe::Probe,
         seal_service::SealTest,
         trial::{
             self, Assignment, Design, Displacement, Outcome, PassedTrial, Proof, Reason, Skeleton,
@@ -131,11 +132,12 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 image: None,
                 proposed: None,
             },
+            has_spare: workload.replicas > 2,
             audit_table: None,
             new_devices,
         };
         let assignment = Assignment {
-            has_spare: workload.replicas > 2,
+            has_spare: candidate.has_spare,
             ..assignment
         };
         Ok(Self::new(kubernetes, candidate, assignment).await)
@@ -182,7 +184,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             namespace: namespace.clone(),
         };
         // The server listens only on loopback, so even `--connect direct` needs a port-forward.
-        let forward = PortForward::new(own.clone(), namespace);
+        let forward = PortForward::new(own.clone(), namespace).with_port(trial::PORT);
         let transport = TlsTransport::new(forward, clock.clone(), names, Security::Plain);
         let (pod, transport) = match (&self.pod, transport) {
             (Some(pod), Ok(transport)) => (pod, transport),
@@ -226,7 +228,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         };
         let question = async {
             match pod.displacement().await? {
-                None if *proof != Proof::None => pod.lack_of_room().await,
+                None => pod.lack_of_room().await,
                 found => Ok(found),
             }
         };
@@ -296,6 +298,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             return Tried {
                 findings,
                 falls_short: false,
+                is_outdated: matches!(outcome, Outcome::Outdated(_)),
             };
         }
         // A failed write to stderr cannot be reported.
@@ -348,7 +351,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             Ok(Some(displacement)) => {
                 return Tried {
                     findings: vec![report::displaced(&displacement)],
-                    falls_short: false,
+                    ..Tried::default()
                 };
             }
             Err(error) if self.assignment.proof != Proof::None => {
@@ -387,6 +390,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 &session.cluster.reference,
             ),
             falls_short,
+            is_outdated: matches!(outcome, Outcome::Outdated(_)),
         }
     }
 }
@@ -396,6 +400,8 @@ pub(super) struct Tried {
     pub(super) findings: Vec<Finding>,
     /// Whether the trial has covered less than the confirmed plan said.
     pub(super) falls_short: bool,
+    /// Whether a ConfigMap or Secret of the pod has changed since the checks.
+    pub(super) is_outdated: bool,
 }
 
 /// Asks again after a trial that fell short, if the user confirmed the plan at a terminal.
@@ -486,6 +492,19 @@ impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> 
         }
     }
 
+    async fn passes(&self, probe: &Probe) -> bool {
+        match &self.leader {
+            Ok(leader) => {
+                let request = self
+                    .session
+                    .nodes
+                    .failed_probe(leader, std::slice::from_ref(probe));
+                request.await == Ok(None)
+            }
+            Err(_) => false,
+        }
+    }
+
     async fn is_dead(&self, path: &str) -> bool {
         match &self.leader {
             Ok(leader) => {
@@ -506,6 +525,10 @@ impl TrialSource for FromFile {
 
     async fn leader_seal(&self) -> Witness {
         Witness::Unknown
+    }
+
+    async fn passes(&self, _: &Probe) -> bool {
+        false
     }
 
     async fn is_dead(&self, _: &str) -> bool {

@@ -40,6 +40,7 @@ pub(super) fn target(replicas: u32) -> PinnedTarget {
         version: "2.7.2".parse().expect("a version"),
         image: image("2.7.2"),
         admitted_image: None,
+        config_written_at: None,
         revision: None,
         replicas,
         cluster_uid: "cr-uid".to_owned(),

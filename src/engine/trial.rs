@@ -7,12 +7,13 @@ use crate::{
         facts::pod_failure,
         trial::{
             lack::{self, Lack},
-            log, verdict,
+            log, probes, verdict,
         },
     },
     model::{
         destination::Purpose,
         halt::log_evidence,
+        probe::Target,
         repair::SealKey,
         trial::{
             Assignment, Control, Coverage, Data, Mounts, Outcome, Proof, Reason, Route, Stage,
@@ -221,6 +222,9 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
     ) -> Result<Coverage, Early> {
         let pod = &Box::pin(self.start_pod()).await?;
         *configured = self.request(self.pod.configure()).await?;
+        if !pod.other_containers.is_empty() {
+            Box::pin(self.until_pod(|it| it.other_containers.is_empty())).await?;
+        }
         let limit = if configured.downloads_plugins {
             LONG_STAGE
         } else {
@@ -229,6 +233,9 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         let (code, lines) = self.until_exit(Stage::Parse, STAGE).await?;
         if !lines.iter().any(|it| it.contains(END_OF_FILES)) {
             return Err(Early::Failed(log::exit(Stage::Parse, code, &lines)));
+        }
+        if subject == Subject::Change {
+            Box::pin(self.try_kept_probes()).await?;
         }
         if self.assignment.reason == Reason::NewImage {
             subject.continues_after(Stage::Parse)?;
@@ -256,6 +263,11 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             .await?;
         let version = view.version().cloned();
         self.require_version(version.as_ref())?;
+        let doubtful_probes = if subject == Subject::Change {
+            Box::pin(self.try_changed_probes(pod)).await?
+        } else {
+            Vec::new()
+        };
         let data = match root.seal {
             SealKey::Same if !self.assignment.leaves_shamir => {
                 Box::pin(self.load(pod, &root)).await?
@@ -265,8 +277,44 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         Ok(Coverage {
             version,
             audit_devices: configured.audit_devices.iter().cloned().collect(),
+            doubtful_probes,
             data,
         })
+    }
+
+    async fn try_kept_probes(&self) -> Result<(), Early> {
+        for probe in &self.pod.design().kept_probes {
+            if let Target::Command(command) = &probe.target
+                && let Some(outcome) = probes::of_kept(
+                    probe.kind,
+                    &self.request(self.pod.run_probe(command)).await?,
+                )
+            {
+                return Err(Early::Judged(outcome));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns why the result of some probes shows nothing.
+    async fn try_changed_probes(&self, pod: &Pod) -> Result<Vec<String>, Early> {
+        let mut doubtful = Vec::new();
+        for probe in &self.pod.design().changed_probes {
+            if let Target::Command(command) = &probe.target {
+                let mut run = self.request(self.pod.run_probe(command)).await?;
+                // The kubelet also tolerates a slow first start of a program.
+                if run.took > probe.timeout {
+                    run = self.request(self.pod.run_probe(command)).await?;
+                }
+                doubtful.extend(probes::of_changed(probe, &run).map_err(Early::Judged)?);
+            } else if let Some(failure) = self.request(self.server.request_probe(pod, probe)).await?
+                // A path can need the cluster's data, or a setting that the trial omits.
+                && !self.source.passes(probe).await
+            {
+                return Err(Early::Judged(probes::failed(&failure, Vec::new())));
+            }
+        }
+        Ok(doubtful)
     }
 
     fn require_version(&self, found: Option<&Version>) -> Result<(), Early> {
@@ -284,7 +332,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
     }
 
     async fn start_pod(&self) -> Result<Pod, Early> {
-        let (design, began) = (self.pod.design(), self.clock.monotonic());
+        let began = self.clock.monotonic();
         while let Err(error) = self.request(self.pod.create()).await {
             match error {
                 PortError::Conflict { .. } if self.since(began) < OTHER_TRIAL => {
@@ -294,19 +342,26 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                 error => return Err(Early::Judged(verdict::of_refused_pod(error))),
             }
         }
+        self.until_pod(|it| matches!(it.container, ContainerState::Running { .. }))
+            .await
+    }
+
+    /// Waits until `is_done` holds for the pod, or one of its containers has failed.
+    async fn until_pod(&self, is_done: fn(&Pod) -> bool) -> Result<Pod, Early> {
+        let design = self.pod.design();
         let (began, mut failing_since) = (self.clock.monotonic(), None);
         loop {
             let gone = || PortError::Other(format!("pod {} was deleted", design.pod));
             let pod = self.request(self.pod.observe()).await?;
             let pod = pod.filter(|it| !it.terminating).ok_or_else(gone)?;
-            match pod.container {
-                ContainerState::Running { .. } => {
-                    self.has_started.set(true);
-                    return Ok(pod);
-                }
-                // An image without a shell ends like this.
-                ContainerState::Terminated { .. } => self.has_started.set(true),
-                _ => {}
+            // The container of an image without a shell ends at once.
+            if let ContainerState::Running { .. } | ContainerState::Terminated { .. } =
+                pod.container
+            {
+                self.has_started.set(true);
+            }
+            if is_done(&pod) {
+                return Ok(pod);
             }
             failing_since =
                 pod_failure::class(&pod).map(|_| failing_since.unwrap_or(self.clock.monotonic()));

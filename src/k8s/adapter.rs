@@ -109,7 +109,6 @@ pub struct Kube<C> {
     /// The UID of the trial's pod, while it may exist.
     pub(super) trial_uid: RefCell<Option<String>>,
     /// Whether `exec` avoids WebSockets, which the simulated API server does not support.
-    #[cfg(test)]
     pub(crate) has_plain_exec: Cell<bool>,
 }
 
@@ -155,7 +154,6 @@ impl<C: Clock + 'static> Kube<C> {
             send_by: SendBy::default(),
             endpoints: OnceCell::new(),
             trial_uid: RefCell::default(),
-            #[cfg(test)]
             has_plain_exec: Cell::new(false),
         })
     }

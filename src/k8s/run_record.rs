@@ -166,7 +166,6 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
             .ok()
             .filter(|pods| pods.iter().all(|it| is_name(it.as_str())))
             .unwrap_or_default(),
-        config_written_at: None,
     }
 }
 

@@ -34,14 +34,28 @@ pub(crate) enum Aspect {
     Files,
     /// Another part of the server's container or configuration that a trial has.
     Server,
+    /// A setting that only a leader applies.
+    Leader,
+    /// A lower memory limit. A trial has none of the data, so it needs less memory than a server.
+    Memory,
     /// This init container or sidecar.
     Container(String),
-    /// A probe that baoctl can check itself.
+    /// A probe that baoctl can request or run itself.
     Probe,
     /// Any other liveness probe. The kubelet may first run it after the run has ended.
     Liveness,
     /// Anything else, which only the start of a real pod tests.
     Start,
+}
+
+impl Aspect {
+    /// Whether a trial can show a fault in such a change. The scheduler and a standby judge a placement.
+    pub(crate) const fn is_tried(&self) -> bool {
+        !matches!(
+            self,
+            Self::Inert | Self::Placement | Self::Liveness | Self::Start
+        )
+    }
 }
 
 impl Change {

@@ -248,6 +248,9 @@ pub struct PinnedTarget {
     /// out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
+    /// For a Helm chart cluster, when the configuration that the checks have covered was written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_written_at: Option<Timestamp>,
     /// The value of `spec.replicas` when the run began.
     pub replicas: u32,
     /// The UID of the `OpenBaoCluster`, or of the StatefulSet for a Helm chart cluster.

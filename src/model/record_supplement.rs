@@ -35,8 +35,6 @@ pub(crate) struct RecordSupplement {
     /// The pods of a cure, whose run replaces no other. A release that ignores this finishes the whole change
     /// as a resumed run.
     pub(crate) cures: Vec<PodName>,
-    /// When the configuration that this process has checked was written. It is stored only with a halt.
-    pub(crate) config_written_at: Option<Timestamp>,
 }
 
 /// Why and when the run halted. The reason is a string, so that reasons from later releases can be

@@ -9,8 +9,8 @@ use std::{
 use sha2::{Digest as _, Sha256};
 
 use super::{
-    audit_device::AuditDevice, destination::Destination, names::PodName,
-    plugin_settings::PluginSettings, server_config::SHAMIR,
+    audit_device::AuditDevice, checked_input::ConfigVersion, destination::Destination,
+    names::PodName, plugin_settings::PluginSettings, server_config::SHAMIR,
 };
 
 /// The settings of one `Server` that its public type has no fields for.
@@ -83,15 +83,15 @@ pub(crate) struct ConfigDetails {
     pub(crate) copy: ChartCopy,
     /// Whether a source of the configuration was written after the pod was created.
     pub(crate) is_newer_than_pod: bool,
-    /// When one of the ConfigMaps and Secrets was last written.
-    pub(crate) written_at: Option<jiff::Timestamp>,
+    /// The ConfigMaps and Secrets that the settings were read from.
+    pub(crate) version: ConfigVersion,
     /// The chart label of the chart's own ConfigMap.
     pub(crate) chart: Option<String>,
 }
 
 /// When the configuration of the next pods was last written.
 pub(crate) fn config_written_at(servers: &[ServerDetails]) -> Option<jiff::Timestamp> {
-    servers.iter().filter_map(|it| it.next.written_at).max()
+    ConfigVersion::of(servers).written_at()
 }
 
 /// The names of objects that hold a part of the configuration.
@@ -141,6 +141,13 @@ impl ConfigDetails {
         }
     }
 
+    /// Whether a pod keeps its key in a file that outlasts a restart of the container, but not the pod.
+    pub(crate) fn has_key_only_in_pod(&self) -> bool {
+        let reference = self.key_references.first();
+        self.seal_secret() == SealSecret::HiddenKey
+            && reference.is_some_and(|it| it.starts_with("file://"))
+    }
+
     pub(crate) const DEFAULT_READ_TIMEOUT: Duration = Duration::from_secs(30);
 
     /// A short digest of the seal's settings and of `context`, which is safe to store.
@@ -185,6 +192,8 @@ pub(crate) enum Demand {
     ProxyAddress,
     /// `x_forwarded_for_reject_not_present`
     ForwardedFor,
+    /// `tls_key_exchange_preferences` has only algorithms that baoctl lacks.
+    KeyExchange,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

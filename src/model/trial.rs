@@ -6,6 +6,7 @@ use super::{
     change::{Aspect, Change},
     destination::Destination,
     names::{ClusterRef, PodName},
+    probe::Probe,
     survey::Permission,
     version::Version,
 };
@@ -14,6 +15,10 @@ use super::{
 pub(crate) fn pod_name(cluster: &ClusterRef) -> String {
     format!("baoctl-{}-trial", cluster.name)
 }
+
+/// The port of the trial's server. A script that selects the servers by a label can find the trial's pod
+/// too, and could initialize a server that it reaches on the usual port.
+pub(crate) const PORT: u16 = 28200;
 
 /// The permissions that a Role from `rbac --no-trial` lacks for a trial.
 pub(crate) fn permissions(cluster: &ClusterRef) -> [Permission; 2] {
@@ -68,7 +73,7 @@ impl fmt::Display for Reason {
             Self::ChangedKey => "the seal's key file has changed",
             Self::UnwatchedSeal => "the seal's key or credential may have changed",
             Self::NextChange => "the next change needs a trial",
-            Self::ChangedSetting => "a setting or a variable changes",
+            Self::ChangedSetting => "the pod or its configuration changes",
             Self::NewImage => "no server has run the image yet",
             Self::MayRecover => "the present pod may still recover",
             Self::Requested => "you passed --trial",
@@ -78,6 +83,7 @@ impl fmt::Display for Reason {
 
 /// What a trial must show.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct Assignment {
     pub(crate) reason: Reason,
     /// Whether a server can fail to start without causing an outage.
@@ -90,6 +96,8 @@ pub(crate) struct Assignment {
     pub(crate) required_devices: BTreeSet<String>,
     /// Whether the user has accepted that mounts stop working.
     pub(crate) tolerates_dead_mounts: bool,
+    /// Whether the user has accepted the changes that nothing tests.
+    pub(crate) tolerates_untested: bool,
     /// Whether the change adds auto-unseal. The new seal cannot open the cluster's keys yet.
     pub(crate) leaves_shamir: bool,
     pub(crate) proof: Proof,
@@ -102,6 +110,8 @@ pub(crate) enum Proof {
     None,
     /// The new image exists and starts.
     Image,
+    /// A server leads, because only a leader meets a part of the change.
+    Lead,
     /// A server starts and leads, and a node accepts its pod.
     Start,
     /// Its key also decrypts the cluster's data.
@@ -119,6 +129,7 @@ impl Assignment {
             new_devices: BTreeSet::new(),
             required_devices: BTreeSet::new(),
             tolerates_dead_mounts: false,
+            tolerates_untested: false,
             leaves_shamir: false,
             proof: Proof::None,
         }
@@ -163,7 +174,13 @@ pub(crate) struct Design {
     pub(crate) unchecked_devices: BTreeSet<String>,
     /// Why the pod may not reach a service that a server reaches.
     pub(crate) isolation: Vec<(Route, String)>,
-    /// The parts of a server's pod that are left out, such as `sidecar agent`.
+    /// The paths of the audit devices whose sink is a sidecar. The trial omits them, and a server reaches them.
+    pub(crate) reached_devices: BTreeSet<String>,
+    /// The server's probes that are new, or that meet other listeners.
+    pub(crate) changed_probes: Vec<Probe>,
+    /// Its other probes, if they get a new image, which can lack their programs.
+    pub(crate) kept_probes: Vec<Probe>,
+    /// The parts of a server's pod that do not run, such as `the code of container agent`.
     pub(crate) omitted: Vec<String>,
     /// What the template has in common with the running server.
     pub(crate) unchanged: Unchanged,
@@ -298,6 +315,8 @@ pub(crate) struct Coverage {
     pub(crate) version: Option<Version>,
     /// The paths of the audit devices that the server created.
     pub(crate) audit_devices: BTreeSet<String>,
+    /// For each changed probe that has neither passed nor failed, the reason.
+    pub(crate) doubtful_probes: Vec<String>,
     pub(crate) data: Data,
 }
 

@@ -1,13 +1,19 @@
 //! What a run asks Kubernetes before it stops a pod, and after the replacement has started.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use futures::future::LocalBoxFuture;
 
 use super::{Inspection, PortError, SendBy};
 use crate::model::{
-    evidence::Configuration, evidence::PodDetails, names::PodName, pending_change::Difference,
-    probe::Probe, replacement::Replacement, workload::Workload,
+    checked_input::{Source, SourceVersion},
+    evidence::Configuration,
+    evidence::PodDetails,
+    names::PodName,
+    pending_change::Difference,
+    probe::Probe,
+    replacement::Replacement,
+    workload::Workload,
 };
 
 /// This is separate from `Workloads`, which is public and cannot use crate-private types.
@@ -32,6 +38,19 @@ pub(crate) trait Replacements {
         workload: &'a Workload,
         pod: &'a PodName,
     ) -> LocalBoxFuture<'a, Result<Vec<Probe>, PortError>>;
+
+    /// How long a new pod must run before the kubelet has judged each changed liveness probe that baoctl
+    /// cannot request itself. Returns `None` if the pods that are left to replace have the same probes.
+    fn liveness_window<'a>(
+        &'a self,
+        workload: &'a Workload,
+    ) -> LocalBoxFuture<'a, Result<Option<Duration>, PortError>>;
+
+    /// Reads from the API server. Returns `None` if the object does not exist.
+    fn source_version<'a>(
+        &'a self,
+        source: &'a Source,
+    ) -> LocalBoxFuture<'a, Result<Option<SourceVersion>, PortError>>;
 
     fn containers(&self) -> LocalBoxFuture<'_, Result<BTreeMap<PodName, PodDetails>, PortError>>;
 

@@ -4,6 +4,7 @@ use super::{PortError, repair::TemporaryRoot};
 use crate::model::{
     destination::Address,
     node::NodeView,
+    probe::{Probe, ProbeRun},
     trial::{Control, Design, Skeleton, Stage, Witness},
     version::Version,
     workload::Pod,
@@ -39,7 +40,8 @@ pub(crate) trait TrialPod {
     /// Creates the pod. Fails with `Conflict` while the pod of another trial is in the way.
     async fn create(&self) -> Result<(), PortError>;
 
-    /// Returns the pod with its warning events, or `None` if it is gone.
+    /// Returns the pod with its warning events, or `None` if it is gone. Its other containers are those
+    /// that have yet to resolve their image, variables and mounts.
     async fn observe(&self) -> Result<Option<Pod>, PortError>;
 
     async fn init_log(&self, container: &str) -> Vec<String>;
@@ -55,6 +57,9 @@ pub(crate) trait TrialPod {
 
     /// Waits briefly for more output of that process, and returns all of it.
     async fn output(&self) -> Result<Output, PortError>;
+
+    /// Runs a probe's command in the server's container, with the ports of the trial.
+    async fn run_probe(&self, command: &[String]) -> Result<ProbeRun, PortError>;
 
     /// Gives the next pod the running image and configuration. Returns `None` if no server runs.
     fn switch_to_control(&self) -> Option<Control>;
@@ -74,6 +79,9 @@ pub(crate) trait TrialPod {
 pub(crate) trait TrialServer {
     async fn view(&self, pod: &Pod) -> NodeView;
 
+    /// Describes the failure of a probe that requests a path.
+    async fn request_probe(&self, pod: &Pod, probe: &Probe) -> Result<Option<String>, PortError>;
+
     async fn initialize_empty(&self, pod: &Pod) -> Result<TemporaryRoot, PortError>;
 
     async fn load(
@@ -91,6 +99,9 @@ pub(crate) trait TrialSource {
 
     /// Whether the leader can use its seal.
     async fn leader_seal(&self) -> Witness;
+
+    /// Whether the leader is known to pass a probe that requests a path.
+    async fn passes(&self, probe: &Probe) -> bool;
 
     /// Whether the mount at this path is known not to work in the cluster either.
     async fn is_dead(&self, path: &str) -> bool;

@@ -1,6 +1,9 @@
 //! Prints a command's final result as text.
 
-use std::io::{self, Write};
+use std::{
+    collections::BTreeSet,
+    io::{self, Write},
+};
 
 use crate::model::{
     cluster_health::ClusterHealth, fleet::ClusterId, names::PodName, next_step::NextStep,
@@ -166,7 +169,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         // this is a blue/green run.
         let pods = if result.resumed && replaced == 0 {
             format!("{} verified", count(all as u64, "pod"))
-        } else if result.resumed {
+        } else if result.resumed || (1..all).contains(&replaced) {
             format!("{replaced} of {} replaced", count(all as u64, "pod"))
         } else {
             count(all as u64, "pod")
@@ -240,8 +243,9 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
         let mut versions = run.health.iter().flat_map(|health| &health.versions);
         versions.any(|(name, version)| name == pod && version.is_some() && *version != to)
     };
+    let mut seen = BTreeSet::new();
     let done: Vec<&str> = done
-        .filter(|pod| Some(*pod) != halted_for && !left(pod))
+        .filter(|pod| Some(*pod) != halted_for && !left(pod) && seen.insert(*pod))
         .map(PodName::as_str)
         .collect();
     if !done.is_empty() {

@@ -86,6 +86,7 @@ impl Fixed {
                 version: new.clone(),
                 image: image(&new),
                 admitted_image: None,
+                config_written_at: None,
                 revision: None,
                 replicas: u32::from(n),
                 cluster_uid: "cr".to_owned(),

@@ -1,6 +1,6 @@
 //! Passes a command's events to the renderer and accumulates its result.
 
-use std::{cell::OnceCell, fs, future::Future, io, mem, pin::pin, rc::Rc};
+use std::{cell::OnceCell, collections::BTreeSet, fs, future::Future, io, mem, pin::pin, rc::Rc};
 
 use futures::future::{Either, select};
 use tokio::sync::mpsc::Receiver;
@@ -29,8 +29,8 @@ pub(crate) struct Show {
     pub(crate) cause: SharedCause,
     /// The flags that can resolve the result's error.
     pub(crate) missing_flags: Rc<OnceCell<Vec<String>>>,
-    /// The pods that a cure has replaced.
-    pub(crate) replaced: Vec<PodName>,
+    /// The pods that the command's runs have replaced.
+    pub(crate) replaced: BTreeSet<PodName>,
 }
 
 impl Show {
@@ -46,7 +46,7 @@ impl Show {
             result: UpgradeResult::new(ExitCode::Ok),
             cause: SharedCause::default(),
             missing_flags: Rc::default(),
-            replaced: Vec::new(),
+            replaced: BTreeSet::new(),
         }
     }
 
@@ -65,7 +65,7 @@ impl Show {
     }
 
     /// The end of a sentence that says that nothing was changed.
-    pub(crate) fn besides_cures(&self) -> String {
+    pub(crate) fn besides_replaced(&self) -> String {
         match self
             .replaced
             .iter()

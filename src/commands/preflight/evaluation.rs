@@ -22,13 +22,15 @@ use crate::{
     },
     decide::{
         assessment::Context,
-        facts::{data_version, downtime, leadership, pending::changed_key, versions::consent},
+        facts::{
+            cure, data_version, downtime, leadership, pending::changed_key, versions::consent,
+        },
         preflight::{
             Invoker, Preflight, Restart, Subject, Supplement, check_with, read_only::is_read_only,
             trial,
         },
         run_choice::work::{Run, Scope},
-        safety::{irreversible, replacement, services},
+        safety::{checked_input, irreversible, replacement, services},
         steps::order_choice,
     },
     engine::{
@@ -39,6 +41,7 @@ use crate::{
     model::{
         change::Aspect,
         check_id,
+        checked_input::ConfigVersion,
         fact::Fact,
         finding::{Finding, Verdict, update},
         intent::{DriverChange, Intent, OrderChoice, StepDownVia},
@@ -51,7 +54,7 @@ use crate::{
         run_kind::RunKind,
         server_config::ConfigChange,
         survey::Survey,
-        trial::{Assignment, Reason, TrialMode},
+        trial::{Assignment, Proof, Reason, TrialMode},
         version_data::VersionData,
         waiver::Waiver,
         workload::Workload,
@@ -168,6 +171,17 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
         cures,
     };
     let mut evaluation = Box::pin(checks.evaluate(record)).await;
+    if record.kind().is_on_chart() {
+        // The first read counts, so that a commit between two reads is checked again.
+        let read = || ConfigVersion::of(&session.kubernetes.kube.server_details());
+        run.checked.config = reading.config.clone().unwrap_or_else(read);
+        record.target.config_written_at = run.checked.config.written_at();
+        run.checked.was_down = !leadership::is_claimed(&first.observed);
+    }
+    run.checked.had_old_pod = record.kind().replaces_pods()
+        && !run.resumed
+        && !record.took_over
+        && checked_input::has_old_pod(record, &first.observed);
     let trial = Box::pin(checks.plan_trial(record, &mut evaluation)).await;
     Checked {
         checks,
@@ -345,6 +359,11 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
                 is_trial_forced,
             ),
             cures: self.cures.clone(),
+            has_earlier_template: cure::has_earlier_template(
+                &self.cures,
+                &survey.observed,
+                evidence.revisions.known().map_or(&[], Vec::as_slice),
+            ),
             data_version: data_version::known(&survey.observed, &evidence)
                 .or_else(|| data_version::known(&survey.observed, known)),
             snapshot_file: self
@@ -477,7 +496,8 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             return None;
         }
         // A Role from `rbac --no-trial` accepts the risks that a standby can take.
-        let is_optional = matches!(assignment.reason, Reason::ChangedSetting | Reason::NewImage);
+        let is_optional = matches!(assignment.reason, Reason::ChangedSetting | Reason::NewImage)
+            && matches!(assignment.proof, Proof::None | Proof::Image);
         if is_optional && is_denied(&self.session.kubernetes).await {
             let skipped = trial::pending(&Err(
                 "you may not run a trial, so a standby tries the change first"
@@ -494,6 +514,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         let candidate = Candidate {
             cluster,
             rollout: self.rollout(run, workload),
+            has_spare: assignment.has_spare,
             audit_table: table.as_deref(),
             new_devices: Some(&assignment.new_devices),
         };

@@ -76,7 +76,7 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         one_way_limit::OneWayLimit,
-        record::RunRecord,
+        record::{PinnedTarget, RunRecord},
         run_kind::RunKind,
         trial::{Assignment, Reason},
         version::Version,
@@ -329,7 +329,12 @@ fn build_report(
 /// Fails the checks of a halted run while the cause of its halt remains, unless they are about a correction.
 fn kept_halt(reading: &Reading, run: &Run, aim: Aim<'_>) -> Option<Finding> {
     let stored = reading.first.observed.recorded_run()?;
-    if aim.purpose != Purpose::Check || !run.resumed || run.record.target != stored.target {
+    // The halt has its own time of the configuration, which a record of 0.8.0 has too.
+    let target = PinnedTarget {
+        config_written_at: stored.target.config_written_at,
+        ..run.record.target.clone()
+    };
+    if aim.purpose != Purpose::Check || !run.resumed || target != stored.target {
         return None;
     }
     let refusal = unattended::kept_halt(reading.facts())?;

@@ -64,8 +64,7 @@ pub(crate) async fn read_with_retries<C: Clock + 'static>(
         };
         if clock.monotonic().saturating_sub(began) + PAUSE > PATIENCE {
             let message = format!("cannot find out what a restart would change: {why}");
-            return Err(Error::new(ExitCode::Unreachable, message)
-                .hint("This command changed nothing. Run it again"));
+            return Err(Error::new(ExitCode::Unreachable, message).hint("Run this command again"));
         }
         clock.sleep(PAUSE).await;
     }

@@ -29,6 +29,7 @@ use crate::{
     error::Error,
     model::{
         assessment::ProblemId,
+        checked_input::ConfigVersion,
         evidence::{Configuration, Evidence, VolumeVersion},
         fact::Fact,
         observation::Observation,
@@ -41,6 +42,8 @@ use crate::{
 pub(crate) struct Reading {
     pub(crate) first: FirstObservation,
     pub(crate) evidence: Evidence,
+    /// The configuration with which the pods were compared, if they were.
+    pub(crate) config: Option<ConfigVersion>,
     stored: RecordSupplement,
     released_at: Option<Timestamp>,
 }
@@ -53,6 +56,7 @@ impl Reading {
                 pending,
                 ..Evidence::unread()
             },
+            config: None,
             stored: RecordSupplement::default(),
             released_at: None,
         }
@@ -81,6 +85,9 @@ impl Reading {
         } else if !has_cure {
             let read = pending::read_for(&session.kubernetes, &reading.first, aim);
             reading.evidence.pending = Box::pin(read).await?;
+        }
+        if matches!(reading.evidence.pending, Pending::Compared(_)) {
+            reading.config = Some(ConfigVersion::of(&session.kubernetes.kube.server_details()));
         }
         Ok(reading)
     }

@@ -5,8 +5,14 @@ use crate::{
     commands::connect::session::Session,
     decide::facts::{cluster_ids, server_log},
     model::{
-        audit_device::AuditDevice, backends::Backends, dead_servers::Cleanup, fact::Fact,
-        observation::Observation, survey::Survey, workload::Pod,
+        audit_device::AuditDevice,
+        backends::Backends,
+        dead_servers::Cleanup,
+        fact::Fact,
+        observation::Observation,
+        reviewer_token::{Authority, ReviewerToken},
+        survey::Survey,
+        workload::Pod,
     },
     ports::{BaoNodes as _, Clock, PortError, Probes as _, Workloads as _, within},
 };
@@ -86,13 +92,22 @@ pub(super) async fn audit_devices_if_needed<T: Transport, C: Clock + 'static>(
 pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     survey: &Survey,
-) -> Option<Fact<Vec<String>>> {
+) -> Option<Fact<Vec<ReviewerToken>>> {
+    const OWN_CA: &str = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
     let (leader, nodes) = (leader_with_token(survey)?, &session.nodes);
     let read = async {
         let mut storing = Vec::new();
         for mount in nodes.kubernetes_logins(leader).await? {
-            if nodes.stores_reviewer_token(leader, &mount).await? {
-                storing.push(mount);
+            storing.extend(nodes.reviewer_token(leader, &mount).await?);
+        }
+        let kube = &session.kubernetes.kube;
+        if storing
+            .iter()
+            .any(|it| matches!(it.authority, Authority::Stored(_)))
+            && let Ok(own) = kube.exec(leader.pod.name.as_str(), &["cat", OWN_CA]).await
+        {
+            for token in &mut storing {
+                token.authority.compare_with(&own);
             }
         }
         Ok::<_, PortError>(storing)

@@ -164,7 +164,6 @@ pub(super) async fn open_session(
         },
         Rc::new(clock.clone()),
     )?;
-    #[cfg(test)]
     kube.has_plain_exec.set(true);
     let kubernetes = KubeSession {
         kube: Rc::new(kube),

@@ -33,13 +33,22 @@ use crate::{
     ui::Screen,
 };
 
+/// Whether checks that have passed still apply.
+#[derive(PartialEq, Eq)]
+pub(super) enum Validity {
+    Current,
+    Outdated,
+}
+
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    /// With `may_repeat`, returns `Validity::Outdated` instead of refusing an input that has changed.
     pub(super) async fn run_last_checks(
         &self,
         (checks, evaluation, trial): (&Checks<'_, T, C>, Evaluation, Option<&Planned<'_, C>>),
         (record, plan): (&mut RunRecord, &Plan),
+        may_repeat: bool,
         show: &mut Show,
-    ) -> Result<(), Exit> {
+    ) -> Result<Validity, Exit> {
         let (session, screen) = (self.session, self.request.screen);
         let (mut survey, mut findings) = (evaluation.survey, evaluation.findings);
         session.kubernetes.kube.allow_account_creation();
@@ -55,6 +64,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             let run = (&*record, &survey.observed);
             let tried =
                 Box::pin(run_trial_and_seal_test(session, trial, run, (screen, show))).await;
+            if tried.is_outdated && may_repeat {
+                return Ok(Validity::Outdated);
+            }
             falls_short = tried.falls_short;
             finding::update(&mut later, tried.findings);
             if checks.options.is_asked {
@@ -80,7 +92,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
         let mut last = vec![NextStep::note(format!(
             "{UNCHANGED}{}",
-            show.besides_cures()
+            show.besides_replaced()
         ))];
         last.extend(next_restart(
             &checks.reading.evidence.pending,
@@ -89,7 +101,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             false,
         ));
         let Some(error) = refusal_with(&later, last) else {
-            return Ok(());
+            return Ok(Validity::Current);
         };
         finding::update(&mut findings, later);
         self.emit_findings(&findings, plan).await;
@@ -97,7 +109,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         Err(Exit::With(show.refuse(&error)))
     }
 
-    async fn emit(&self, event: EventKind) {
+    pub(super) async fn emit(&self, event: EventKind) {
         self.events
             .emit(self.session.kubernetes.clock.wall(), event)
             .await;

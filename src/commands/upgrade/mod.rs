@@ -188,7 +188,7 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
                 show.result.message = Some(format!(
                     "{}: nothing was changed{}",
                     why.text(),
-                    show.besides_cures()
+                    show.besides_replaced()
                 ));
                 why.exit_code()
             }
@@ -247,7 +247,7 @@ impl Exit {
         }
         show.result.message = Some(format!(
             "declined; nothing was changed{}",
-            show.besides_cures()
+            show.besides_replaced()
         ));
         Err(Self::With(ExitCode::Declined))
     }
@@ -303,7 +303,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             return Ok(());
         }
-        let why = "the servers keep failing and recovering, or their template keeps changing";
+        let why = "the servers keep failing and recovering, or their template or configuration \
+                   keeps changing";
         Err(Error::new(ExitCode::Halted, why)
             .hint("Run this command again")
             .into())

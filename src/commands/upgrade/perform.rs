@@ -13,7 +13,7 @@ use crate::{
         facts::leadership,
         operator::rendering,
         run_choice::{
-            unattended::{self, Commit},
+            Goal, later_commit,
             work::{Relabeling, Run, Scope},
         },
     },
@@ -22,13 +22,23 @@ use crate::{
         unrecorded::{self, Failure},
     },
     error::Error,
+    event::EventKind,
     model::{
-        backends::NamespaceSeal, cluster::Cluster, exit_code::ExitCode, names::PodName,
-        observation::Observation, pause::PauseRequest, record::RunRecord,
-        server_details::config_written_at,
+        backends::NamespaceSeal, cluster::Cluster, exit_code::ExitCode, halt::HaltReason,
+        names::PodName, observation::Observation, pause::PauseRequest, record::RunRecord,
+        workload::Pod,
     },
     ports::{Clock, WriteMode, within},
 };
+
+/// How a run has ended, if its command continues.
+enum RunEnd {
+    Finished(Box<RunRecord>),
+    /// Its input has changed, and it has written nothing.
+    BeforeStart,
+    /// Its input has changed, and its record remains.
+    Halfway,
+}
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     pub(super) async fn perform_run(
@@ -37,22 +47,19 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         first: FirstObservation,
         show: &mut Show,
     ) -> Result<Next, Exit> {
-        let is_cure = !run.cures().is_empty();
-        let commit = Commit::of(
-            &first.observed,
-            &self.session.kubernetes.kube.server_details(),
-        );
+        let (is_cure, earlier) = (!run.cures().is_empty(), show.result.run.clone());
         let namespaces = Box::pin(self.namespaces_to_await(&run, &first.observed)).await;
         let next = match Box::pin(self.run_engine(run, first, &namespaces, show)).await? {
+            RunEnd::BeforeStart => {
+                show.result.run = earlier;
+                return Ok(Next::Choose);
+            }
             _ if is_cure => return Ok(Next::Choose),
-            Next::Finish => self.verify_after(Done::Applied(commit), show).await?,
-            Next::Choose => Next::Choose,
+            RunEnd::Finished(run) => self.verify_after(Done::Applied(run), show).await?,
+            RunEnd::Halfway => Next::Choose,
         };
         if next == Next::Choose {
             self.refusal_code.set(ExitCode::Halted);
-            show.replaced = show.result.pods.iter().map(|it| it.pod.clone()).collect();
-            show.replaced.sort();
-            show.replaced.dedup();
         }
         Ok(next)
     }
@@ -63,14 +70,13 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         first: FirstObservation,
         namespaces: &[NamespaceSeal],
         show: &mut Show,
-    ) -> Result<Next, Exit> {
+    ) -> Result<RunEnd, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
         let (kube, cures) = (session.kubernetes.kube.as_ref(), run.cures().to_vec());
         {
             let mut stored = kube.supplement.borrow_mut();
             stored.restarts_for_config =
                 !matches!(run.scope, Scope::Target) && run.record.is_restart();
-            stored.config_written_at = config_written_at(&kube.server_details());
             stored.cures.clone_from(&cures);
             stored.use_step_down(flags.step_down_via.into());
         }
@@ -83,6 +89,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             run: *run.record,
             record_before: first.cluster.run,
             resumed: run.resumed,
+            repeats_failed_step_down: matches!(self.request.goal, Goal::Resume { .. }),
             driver_change: self.request.driver_change,
             start_timeout: flags.start_timeout,
             answers: pause.filter(|it| it.is_for(&first.user, flags.end_pause)),
@@ -103,16 +110,23 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             session.nodes.known_cleanup(),
             flags.step_down_timeout,
             kube.supplement.clone(),
+            run.checked,
         );
         let (outcome, mut supplement) = show.during(Box::pin(work)).await;
         self.verifier.set(supplement.verifier.take());
-        let is_overtaken = self.policy.is_unattended()
-            && matches!(&outcome.end, End::Halted(halt)
-                if unattended::is_overtaken(halt, &outcome.run, &supplement.last));
-        if let Some(cause) = supplement.cause {
+        let overtaken = match &outcome.end {
+            End::Halted(halt) => Some(halt).filter(|it| {
+                supplement.has_other_input && it.reason == HaltReason::TargetChanged
+                    || later_commit::follows_halt(&self.policy, it, &outcome.run, &supplement.last)
+            }),
+            End::Finished | End::Stopped { .. } => None,
+        };
+        if let Some(cause) = supplement.cause.filter(|_| overtaken.is_none()) {
             show.cause.get_or_init(|| cause);
         }
-        report_cure(&cures, (&first.observed, &supplement.last), show);
+        if outcome.begun {
+            report_replaced(&cures, (&first.observed, &supplement.last), show);
+        }
         let mut sealed = None;
         if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
             sealed = Box::pin(self.await_namespaces(namespaces, show))
@@ -133,19 +147,28 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             show.result.warnings.extend(self.loose_ends(&outcome.run));
         }
         // If this invocation took no snapshot, report the one that an earlier invocation has recorded.
-        show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
+        show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot.clone());
         show.result.leader_moves = outcome.leader_moves;
         show.result.health = Some(outcome.health);
-        let mut stored = kube.supplement.borrow_mut();
-        (stored.cures, stored.last_halt, stored.failed_mounts) = (Vec::new(), None, None);
-        match supplement.exit_code {
-            ExitCode::Ok => sealed.map_or(Ok(Next::Finish), |it| Err(it.into())),
-            _ if is_overtaken => {
-                (show.result.halt, show.result.halted_at) = (None, None);
-                show.result.advise(Vec::new());
-                Ok(Next::Choose)
-            }
-            code => Err(Exit::With(code)),
+        {
+            let mut stored = kube.supplement.borrow_mut();
+            (stored.cures, stored.last_halt, stored.failed_mounts) = (Vec::new(), None, None);
+        }
+        if let Some(halt) = overtaken {
+            (show.result.halt, show.result.halted_at) = (None, None);
+            show.result.advise(Vec::new());
+            let message = format!("{}, so baoctl runs its checks again", halt.message);
+            self.emit(EventKind::Warning { message }).await;
+            return Ok(if outcome.begun {
+                RunEnd::Halfway
+            } else {
+                RunEnd::BeforeStart
+            });
+        }
+        match (supplement.exit_code, sealed) {
+            (ExitCode::Ok, None) => Ok(RunEnd::Finished(Box::new(outcome.run))),
+            (ExitCode::Ok, Some(error)) => Err(error.into()),
+            (code, _) => Err(Exit::With(code)),
         }
     }
 
@@ -246,18 +269,25 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 }
 
-/// Says which of a cure's `pods` were replaced between the two observations.
-fn report_cure(pods: &[PodName], (before, after): (&Observation, &Observation), show: &mut Show) {
-    let is_replaced = |name: &&PodName| {
-        let old = before.pod(name).filter(|it| !it.terminating);
-        old.is_some_and(|old| {
-            after
-                .pod(name)
-                .is_none_or(|it| it.pod != old.pod || it.terminating)
-        })
+/// Notes the pods that were replaced between the two observations, and says which of them were `cures`.
+fn report_replaced(
+    cures: &[PodName],
+    (before, after): (&Observation, &Observation),
+    show: &mut Show,
+) {
+    let Some((old, _)) = before.voters.known().zip(after.voters.known()) else {
+        return;
     };
-    let replaced: Vec<PodName> = pods.iter().filter(is_replaced).cloned().collect();
-    if replaced.is_empty() || after.voters.known().is_none() {
+    let is_replaced = |old: &&Pod| {
+        let new = after.pod(&old.pod.name);
+        !old.terminating && new.is_none_or(|it| it.pod != old.pod || it.terminating)
+    };
+    let replaced = old.pods.iter().filter(is_replaced);
+    let mut replaced: Vec<PodName> = replaced.map(|it| it.pod.name.clone()).collect();
+    replaced.sort();
+    show.replaced.extend(replaced.iter().cloned());
+    replaced.retain(|it| cures.contains(it));
+    if replaced.is_empty() {
         return;
     }
     let names: Vec<&str> = replaced.iter().map(PodName::as_str).collect();
@@ -272,7 +302,6 @@ fn report_cure(pods: &[PodName], (before, after): (&Observation, &Observation), 
         names.join(", ")
     );
     show.result.warnings.push(warning);
-    show.replaced.extend(replaced);
 }
 
 pub(super) fn failed(operation: &str, failure: Failure) -> Error {

@@ -4,6 +4,7 @@
 use super::{
     Exit, Upgrade,
     confirm::{ask_about_doubts, ask_for_consent},
+    last_checks::Validity,
     perform::failed,
     plan,
 };
@@ -178,7 +179,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         Ok(())
     }
 
-    /// Returns `None` if a pod has become Ready during the checks, so that other work may be due.
+    /// Returns `None` if a pod has become Ready or the input has changed during the checks, so that other work may be due.
     async fn check_and_confirm(
         &self,
         mut run: Run,
@@ -253,12 +254,15 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         } = checked;
         // The user has just accepted that the trial cannot run.
         let trial = trial.filter(|_| !doubts.iter().any(|it| it.waiver() == waiver()));
-        Box::pin(self.run_last_checks(
+        let last_checks = self.run_last_checks(
             (&checks, evaluation, trial.as_ref()),
             (&mut run.record, &plan),
+            may_repeat,
             show,
-        ))
-        .await?;
+        );
+        if Box::pin(last_checks).await? == Validity::Outdated {
+            return Ok(None);
+        }
         let role = pending.lacks_permission().then(|| print_role(cluster));
         show.result.advise(Vec::from_iter(role));
         Ok(Some(Work::Run(run)))

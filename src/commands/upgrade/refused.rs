@@ -41,7 +41,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let mut last = Vec::from_iter(complete_command(self, plan, findings));
         last.push(NextStep::note(format!(
             "{UNCHANGED}{}",
-            show.besides_cures()
+            show.besides_replaced()
         )));
         last.extend(warning);
         match &self.session.no_trust {

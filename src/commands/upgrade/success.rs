@@ -19,18 +19,14 @@ use crate::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
         preflight::{idle::changed_again, missing_flags, without_change},
-        run_choice::{
-            Goal, choose_on_any_storage,
-            unattended::{self, Commit},
-            work::Work,
-        },
+        run_choice::{Goal, choose_on_any_storage, later_commit, unattended, work::Work},
     },
     engine::examine::{Examine as _, Occasion},
     error::Error,
     k8s::Comparing,
     model::{
         evidence::Evidence, exit_code::ExitCode, finding::Finding, intent::DriverChange,
-        next_step::NextStep, observation::Observation, trial::Proof,
+        next_step::NextStep, observation::Observation, record::RunRecord, trial::Proof,
     },
     ports::Clock,
 };
@@ -39,8 +35,8 @@ use crate::{
 pub(super) enum Done {
     PauseEnded,
     Relabeled,
-    /// A run has applied this commit.
-    Applied(Option<Commit>),
+    /// This run has finished.
+    Applied(Box<RunRecord>),
 }
 
 /// What is left to test.
@@ -73,7 +69,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// Tests the cluster after some work.
     pub(super) async fn verify_after(&self, done: Done, show: &mut Show) -> Result<Next, Exit> {
         // A run under the operator has pinned all that it applies, and has tested each server.
-        let is_known = matches!(done, Done::Applied(None)) && !self.policy.is_unattended();
+        let is_known = matches!(&done, Done::Applied(run) if !run.kind().is_on_chart())
+            && !self.policy.is_unattended();
         if is_known || !self.has_target(show) {
             return Ok(Next::Finish);
         }
@@ -83,11 +80,15 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             let read = pending::read_with_retries(kubernetes, &first.observed, Comparing::ToApply);
             let pending = Box::pin(read).await?;
             let tests = match &done {
-                // Only standing consent covers a later commit.
-                Done::Applied(it)
-                    if self.policy.is_unattended()
-                        && *it
-                            != Commit::of(&first.observed, &kubernetes.kube.server_details()) =>
+                // With `--restart`, the next run would restart every server again.
+                Done::Applied(run)
+                    if !matches!(self.request.goal, Goal::Restart)
+                        && later_commit::follows_run(
+                            &self.policy,
+                            run,
+                            &first.observed,
+                            &kubernetes.kube.server_details(),
+                        ) =>
                 {
                     return Ok(Next::Choose);
                 }

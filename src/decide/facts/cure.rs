@@ -17,6 +17,7 @@ use crate::model::{
     observation::Observation,
     record_supplement::RecordSupplement,
     server_details::{SealSecret, ServerDetails},
+    template_revision::TemplateRevision,
     workload::{ContainerState, Pod, Workload},
 };
 
@@ -167,4 +168,25 @@ pub(crate) fn has_served_on_other_template(name: &PodName, observed: &Observatio
         .into_iter()
         .flat_map(Workload::outdated);
     outdated.any(|it| it.pod.name == *name && has_served(it, observed))
+}
+
+/// Whether the template is one that a server runs, or that preceded those of these pods.
+pub(crate) fn has_earlier_template(
+    pods: &[PodName],
+    observed: &Observation,
+    history: &[TemplateRevision],
+) -> bool {
+    let Some(set) = observed.voters.known() else {
+        return false;
+    };
+    let created = |name: &str| history.iter().find(|it| it.name == name)?.created;
+    let is_later = |pod: &Pod| {
+        let times = created(&set.update_revision).zip(created(&pod.revision));
+        times.is_some_and(|(template, own)| template < own)
+    };
+    let mut own = set.outdated().filter(|it| pods.contains(&it.pod.name));
+    set.pods
+        .iter()
+        .any(|it| it.ready && it.revision == set.update_revision)
+        || own.all(is_later)
 }

@@ -4,16 +4,34 @@
 
 use super::{Preflight, Subject, Supplement};
 use crate::{
-    decide::facts::{downtime, leadership},
+    decide::facts::{cure, downtime, leadership},
     model::finding::{Finding, Verdict, reported},
 };
 
-/// Whether the change undoes another one, or the cluster is already down.
+/// Whether a cure replaces a pod that has served, and so may serve again if it is left alone.
+pub(super) fn may_recover(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let mut pods = supplement.cures.iter();
+    pods.any(|it| cure::has_served_on_other_template(it, &preflight.survey.observed))
+}
+
+/// Whether the change undoes another one, or the cluster is already down and cannot recover without it.
 pub(super) fn is_recovery(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    // A proposal has no revision yet that would show a revert, and it stops no pod.
+    let gives_up_pod = may_recover(preflight, supplement)
+        && !supplement.has_earlier_template
+        && !supplement.subject.is_proposed();
+    let is_down =
+        !supplement.cures.is_empty() || !leadership::is_claimed(&preflight.survey.observed);
     preflight.run.abandoned.is_some()
-        || !supplement.cures.is_empty()
         || matches!(&supplement.subject, Subject::Manifests(set) if set.is_revert)
-        || !leadership::is_claimed(&preflight.survey.observed)
+        || is_down && !gives_up_pod
+}
+
+/// Whether the cluster serves without the pod that the run stops next.
+pub(super) fn has_spare(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let is_needed_for_quorum =
+        may_recover(preflight, supplement) && !leadership::is_claimed(&preflight.survey.observed);
+    !downtime::is_unavoidable(preflight.run) && !is_needed_for_quorum
 }
 
 /// Makes a warning a doubt, unless the change is a recovery.
@@ -30,7 +48,7 @@ pub(super) fn raise(
 
 /// Whether the run stops a server without which the cluster is down, so that a wrong guess is an outage.
 pub(super) fn stops_needed_server(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
-    downtime::is_unavoidable(preflight.run)
+    !has_spare(preflight, supplement)
         && supplement.replacements.is_some()
         && !is_recovery(preflight, supplement)
 }

@@ -6,18 +6,24 @@ use crate::model::{
     endpoint::Caller,
     finding::Finding,
     server_details::{Demand, ServerDetails},
+    version::Version,
 };
 
 /// The run would halt at the first new pod, and the same command could not even apply the revert.
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Option<Finding> {
     let mut servers = supplement.servers.iter();
-    let (why, remedy) = servers.find_map(|it| obstacle(it, supplement.caller))?;
+    let (why, remedy) =
+        servers.find_map(|it| obstacle(it, supplement.caller, &preflight.run.target.version))?;
     let message = format!("baoctl could not reach the new pods, because {why}");
     let warning = Finding::warn(ID, message).remedy(format!("Revert that setting, or {remedy}"));
     Some(doubt::raise(preflight, supplement, warning))
 }
 
-fn obstacle(server: &ServerDetails, caller: Caller) -> Option<(&'static str, &'static str)> {
+fn obstacle(
+    server: &ServerDetails,
+    caller: Caller,
+    version: &Version,
+) -> Option<(&'static str, &'static str)> {
     if server.next.is_partial {
         return None;
     }
@@ -33,10 +39,11 @@ fn obstacle(server: &ServerDetails, caller: Caller) -> Option<(&'static str, &'s
             "select another route with --connect",
         ));
     };
-    let mut added = next
-        .demands
-        .iter()
-        .filter(|it| !present.demands.contains(it));
+    // An earlier version ignores the key exchanges, so the upgrade alone can add that demand.
+    let mut added = next.demands.iter().filter(|it| match it {
+        Demand::KeyExchange => version.line() >= Version::new(2, 7, 0).line(),
+        _ => !present.demands.contains(it),
+    });
     added.find_map(|it| match it {
         Demand::Certificate if caller.has_certificate => None,
         Demand::Certificate => Some((
@@ -46,6 +53,10 @@ fn obstacle(server: &ServerDetails, caller: Caller) -> Option<(&'static str, &'s
         Demand::ProxyAddress => Some((
             "their listener accepts only proxy_protocol_authorized_addrs",
             "check that those include baoctl's address",
+        )),
+        Demand::KeyExchange => Some((
+            "their listener allows only key exchanges that baoctl does not support",
+            "add X25519 to tls_key_exchange_preferences",
         )),
         Demand::ForwardedFor => Some((
             "their listener rejects a request without X-Forwarded-For",

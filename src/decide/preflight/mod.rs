@@ -85,6 +85,7 @@ use crate::model::{
     record_supplement::RecordSupplement,
     remark,
     replacement::Replacement,
+    reviewer_token::ReviewerToken,
     server_details::ServerDetails,
     survey::Survey,
     trial::{Proof, TrialMode},
@@ -142,8 +143,8 @@ pub(crate) struct Supplement {
     pub(crate) seal_log: Option<(String, Vec<String>)>,
     /// The cluster's audit devices, if they are known and a stanza needs to be compared with them.
     pub(crate) audit_table: Option<Vec<AuditDevice>>,
-    /// The Kubernetes auth methods that store a reviewer token. `None` if no server could be asked.
-    pub(crate) reviewer_tokens: Option<Fact<Vec<String>>>,
+    /// The reviewer tokens that Kubernetes auth methods store. `None` if no server could be asked.
+    pub(crate) reviewer_tokens: Option<Fact<Vec<ReviewerToken>>>,
     pub(crate) trial: TrialMode,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
@@ -155,6 +156,8 @@ pub(crate) struct Supplement {
     pub(crate) restart: Restart,
     /// The pods of a cure. Empty for any other run.
     pub(crate) cures: Vec<PodName>,
+    /// Whether a cure returns its pods to an earlier template.
+    pub(crate) has_earlier_template: bool,
     /// The version of the data, if the leader, a volume or a log shows it.
     pub(crate) data_version: Option<Version>,
     /// What is wrong with the file of the run's snapshot on this machine.
@@ -231,7 +234,7 @@ fn check_assessed(
         supplement,
         &evidence.namespaces,
     ));
-    findings.push(reviewer_token::check(supplement.reviewer_tokens.as_ref()));
+    findings.push(reviewer_token::check(preflight, supplement));
     raft::check(preflight, &problems, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight, supplement));
     autopilot::check(preflight, supplement, &mut findings);

@@ -3,16 +3,19 @@
 use super::{Preflight, Supplement, doubt};
 use crate::{
     decide::{
-        facts::downtime,
         safety::replacement::{self, Situation},
         trial::coverage,
     },
-    model::{check_id::WORKLOAD_REPLACEMENT as ID, fact::Fact, finding::Finding},
+    model::{
+        check_id::WORKLOAD_REPLACEMENT as ID,
+        fact::Fact,
+        finding::{Finding, Verdict},
+    },
 };
 
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let situation = Situation {
-        has_spare: !downtime::is_unavoidable(preflight.run),
+        has_spare: doubt::has_spare(preflight, supplement),
         is_proposal: supplement.subject.is_proposed(),
     };
     match (&supplement.failed_probe, &supplement.replacements) {
@@ -47,5 +50,9 @@ pub(super) fn untested(preflight: &Preflight<'_>, supplement: &Supplement) -> Fi
     let changes = all
         .filter(|_| preflight.run.abandoned.is_none())
         .flat_map(|it| &it.changes);
-    coverage::finding(changes, !downtime::is_unavoidable(preflight.run), None)
+    let finding = coverage::finding(changes, doubt::has_spare(preflight, supplement), None);
+    if finding.verdict == Verdict::Pass {
+        return finding;
+    }
+    doubt::raise(preflight, supplement, finding)
 }

@@ -1,29 +1,101 @@
 //! Whether Kubernetes auth survives the replacement of the servers' pods.
 
-use crate::model::{check_id, fact::Fact, finding::Finding};
+use super::{Preflight, Supplement, doubt};
+use crate::model::{
+    check_id::BAO_REVIEWER_TOKEN as ID,
+    command::Command,
+    fact::Fact,
+    finding::Finding,
+    next_step::NextStep,
+    reviewer_token::{Authority, ReviewerToken},
+};
 
-/// `mounts` are the auth methods that store a reviewer token. OpenBao does not show that token, so
-/// this cannot tell which pod it is bound to.
-pub(super) fn check(mounts: Option<&Fact<Vec<String>>>) -> Finding {
-    const ID: &str = check_id::BAO_REVIEWER_TOKEN;
-    match mounts {
+pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+    match &supplement.reviewer_tokens {
         None => Finding::skipped(ID, "there is no leader that baoctl can ask with its token"),
         Some(Fact::Unknown(why)) => {
             Finding::skipped(ID, format!("Kubernetes auth could not be read: {why}"))
         }
-        Some(Fact::Known(mounts)) if mounts.is_empty() => {
-            Finding::pass(ID, "no Kubernetes auth method stores a reviewer token")
-        }
-        Some(Fact::Known(mounts)) => {
-            let message = format!(
-                "{} stores a token_reviewer_jwt; if that token came from a server's pod, every \
-                 login fails once the pod is replaced",
-                mounts.join(", ")
+        Some(Fact::Known(tokens)) => match warning(tokens) {
+            Some(warning) => doubt::raise(preflight, supplement, warning),
+            None => Finding::pass(
+                ID,
+                "no Kubernetes auth method stores a reviewer token for this cluster",
+            ),
+        },
+    }
+}
+
+/// A token of another cluster cannot come from a server's pod.
+fn warning(tokens: &[ReviewerToken]) -> Option<Finding> {
+    let own = || tokens.iter().filter(|it| it.authority != Authority::Other);
+    own().next()?;
+    let mounts: Vec<&str> = own().map(|it| it.mount.as_str()).collect();
+    let message = format!(
+        "{} stores a token_reviewer_jwt; if that token came from a server's pod, every login \
+         fails once the pod is replaced",
+        mounts.join(", ")
+    );
+    Some(Finding::warn(ID, message).steps(own().map(removal)))
+}
+
+/// A write replaces all settings of the method.
+fn removal(token: &ReviewerToken) -> NextStep {
+    let path = format!("{}config", token.mount);
+    if token.has_pem_keys {
+        return NextStep::note(format!(
+            "Write {path} again with its pem_keys and without that token, so that each server \
+             uses its own"
+        ));
+    }
+    let issuer = token.issuer.iter().flat_map(|it| {
+        [
+            "disable_iss_validation=false".to_owned(),
+            format!("issuer={it}"),
+        ]
+    });
+    let command = Command::new("bao", "write")
+        .arg(path)
+        .arg(format!("kubernetes_host={}", token.host))
+        .args(issuer);
+    NextStep::run(
+        "To remove that token, so that each server uses its own",
+        command,
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_token_that_can_be_of_this_cluster_is_reported() {
+        let pem = |it| format!("-----BEGIN CERTIFICATE-----\n{it}\n-----END CERTIFICATE-----\n");
+        let compared = |stored: String| {
+            let mut authority = Authority::Stored(stored);
+            authority.compare_with(&(pem("old") + &pem("own")));
+            authority
+        };
+        for (authority, is_reported) in [
+            (Authority::Own, true),
+            (Authority::Stored(pem("unread")), true),
+            (compared(pem("own").replace('\n', "\r\n")), true),
+            (compared(pem("other")), false),
+        ] {
+            let token = ReviewerToken {
+                mount: "auth/kubernetes/".to_owned(),
+                host: "https://kubernetes.default".to_owned(),
+                authority,
+                issuer: None,
+                has_pem_keys: false,
+            };
+            let command = warning(&[token]).map(|it| it.next_steps[0].command.clone());
+            assert_eq!(
+                command.flatten().map(|it| it.to_string()).as_deref(),
+                is_reported.then_some(
+                    "bao write auth/kubernetes/config kubernetes_host=https://kubernetes.default"
+                )
             );
-            Finding::warn(ID, message).remedy(
-                "If it did, write the method's config again without token_reviewer_jwt, so that \
-                 each server uses its own token",
-            )
         }
     }
 }

@@ -5,7 +5,7 @@ use super::{
 };
 use crate::{
     decide::{
-        facts::{cure, downtime},
+        facts::{cure, leadership},
         safety::mounts,
         trial,
     },
@@ -14,8 +14,11 @@ use crate::{
         check_id,
         fact::Fact,
         finding::Finding,
+        names::PodName,
+        node::NodeView,
+        replacement::Replacement,
         server_config::SHAMIR,
-        server_details::SealSecret,
+        server_details::{SealSecret, ServerDetails, config_written_at},
         trial::{Assignment, Proof, Reason, TrialMode},
         waiver::Waiver,
     },
@@ -30,11 +33,7 @@ pub(crate) fn assignment(
     let run = preflight.run;
     let devices = audit::compare(preflight, supplement).unwrap_or_default();
     let (observed, versions) = (&preflight.survey.observed, &supplement.versions);
-    // A pod that has served can recover, so it must not make way for a template that cannot start.
-    let may_recover = supplement
-        .cures
-        .iter()
-        .any(|it| cure::has_served_on_other_template(it, observed));
+    let may_recover = doubt::may_recover(preflight, supplement);
     let retries_seal =
         supplement.is_unattended && !cure::lacking_secret(observed, &supplement.servers).is_empty();
     let mode = match supplement.trial {
@@ -56,13 +55,11 @@ pub(crate) fn assignment(
             .or(changes_setting(preflight, supplement).then_some(Reason::ChangedSetting)),
     )?;
     let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
-    if proof != Proof::None && downtime::is_unavoidable(run) {
+    if proof != Proof::None {
         required_devices.clone_from(&devices.new);
     }
-    if run
-        .waivers
-        .contains(&Waiver::IgnoreCheck(check_id::CONFIG_AUDIT.to_owned()))
-    {
+    let is_waived = |id: &str| run.waivers.contains(&Waiver::IgnoreCheck(id.to_owned()));
+    if is_waived(check_id::CONFIG_AUDIT) {
         required_devices.clear();
     }
     Ok(Assignment {
@@ -71,12 +68,13 @@ pub(crate) fn assignment(
         } else {
             reason
         },
-        has_spare: !downtime::is_unavoidable(run),
+        has_spare: doubt::has_spare(preflight, supplement),
         version: Some(run.target.version.clone()),
         new_devices: devices.new,
         required_devices,
         leaves_shamir: seal::type_change(preflight).is_some_and(|it| it.0 == SHAMIR),
         tolerates_dead_mounts: mounts::is_waived(run),
+        tolerates_untested: is_waived(check_id::CONFIG_UNTESTED),
         proof,
     })
 }
@@ -91,21 +89,33 @@ pub(crate) fn proof(
     let lacks_consent = findings
         .iter()
         .any(|it| it.verdict.stops() && needs_consent(it));
-    if lacks_consent
-        || doubt::is_recovery(preflight, supplement)
-        || without_raft::storage(preflight).is_some()
-    {
+    if lacks_consent || without_raft::storage(preflight).is_some() {
+        return Proof::None;
+    }
+    // Even a recovery must not delete the last copy of the key.
+    let is_unsealed = |pod: &PodName| observed.node(pod).is_some_and(NodeView::is_unsealed);
+    if supplement.has_changed_key && supplement.cures.iter().any(is_unsealed) {
+        return Proof::Key;
+    }
+    if doubt::is_recovery(preflight, supplement) {
         return Proof::None;
     }
     if plugins::are_mounts_unread(preflight, supplement) {
         return Proof::Mounts;
     }
     if doubt::stops_needed_server(preflight, supplement) {
-        let mut secrets = supplement.servers.iter().map(|it| it.next.seal_secret());
-        if supplement.has_changed_key || secrets.any(|it| it == SealSecret::HiddenKey) {
+        // A container that restarts reads its variables again, so a crashing one holds no key in them.
+        let may_hold_key = |it: &ServerDetails| {
+            it.next.has_key_only_in_pod()
+                || supplement.cures.is_empty() && it.next.seal_secret() == SealSecret::HiddenKey
+        };
+        if supplement.has_changed_key || supplement.servers.iter().any(may_hold_key) {
             return Proof::Key;
         }
         return Proof::Start;
+    }
+    if changes_setup_of_leader(preflight, supplement) {
+        return Proof::Lead;
     }
     // Green starts before any voter stops.
     if run.kind().replaces_pods() && trial::has_untried_image(run, observed) {
@@ -114,18 +124,36 @@ pub(crate) fn proof(
     Proof::None
 }
 
-/// In an unfinished run, a standby has already tried the change, or is the first to get its correction.
-fn changes_setting(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
-    let replacements = supplement
+fn replacements(supplement: &Supplement) -> impl Iterator<Item = &Replacement> {
+    supplement
         .replacements
         .iter()
         .filter_map(Fact::known)
-        .flatten();
-    let mut changes = replacements.flat_map(|it| &it.changes);
+        .flatten()
+}
+
+/// Whether the change has a part that only a leader sets up, so that a standby shows nothing about it.
+fn changes_setup_of_leader(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let leader = leadership::followed(&preflight.survey.observed);
+    let of_leader = replacements(supplement).filter(|it| Some(&it.pod) == leader.as_ref());
+    of_leader
+        .flat_map(|it| &it.changes)
+        .any(|it| it.aspect == Aspect::Leader)
+        || audit::compare(preflight, supplement).is_some_and(|it| !it.new.is_empty())
+}
+
+/// Whether the change has a part that a trial can fail with, and that no earlier command has checked.
+fn changes_setting(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+    let stored = preflight.survey.observed.recorded_run();
+    let was_checked = stored.filter(|_| preflight.resuming).is_some_and(|it| {
+        it.target.revision == preflight.run.target.revision
+            && it.target.config_written_at == config_written_at(&supplement.servers)
+    });
+    let mut changes = replacements(supplement).flat_map(|it| &it.changes);
     supplement.trial == TrialMode::IfNeeded
         && preflight.run.kind().is_on_chart()
-        && !preflight.resuming
-        && changes.any(|it| matches!(it.aspect, Aspect::Server | Aspect::Routing))
+        && !was_checked
+        && changes.any(|it| it.aspect.is_tried())
 }
 
 /// The finding before the trial has run. The checks themselves create nothing.

@@ -61,11 +61,7 @@ pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refu
         pods.sort_by_key(|it| (it.as_str().len(), it.clone()));
         pods.dedup();
     }
-    Ok(Some(Run {
-        record: Box::new(record),
-        resumed: false,
-        scope: Scope::Cure(pods),
-    }))
+    Ok(Some(Run::new(Box::new(record), false, Scope::Cure(pods))))
 }
 
 /// The recorded cure, if its pods only have to pass their gates. After another commit, it continues as any
@@ -85,11 +81,8 @@ fn awaiting_gates(run: &RunRecord, facts: Facts<'_>) -> Option<Run> {
     let is_current = run.target.revision.as_ref() == Some(&set.update_revision)
         && run.target.replicas == set.replicas
         && run.target.cluster_uid == facts.beginning.cluster.uid;
-    (is_current && own.all(is_replaced)).then(|| Run {
-        record: Box::new(run.clone()),
-        resumed: true,
-        scope: Scope::Cure(pods.clone()),
-    })
+    (is_current && own.all(is_replaced))
+        .then(|| Run::new(Box::new(run.clone()), true, Scope::Cure(pods.clone())))
 }
 
 /// The run starts from the version of the data, which the broken pods may never have reached.

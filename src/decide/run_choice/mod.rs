@@ -7,6 +7,7 @@ mod choice;
 mod cure;
 pub(crate) mod declared;
 mod goal;
+pub(crate) mod later_commit;
 mod new_run;
 pub(crate) mod next;
 mod pause;

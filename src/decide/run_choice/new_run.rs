@@ -167,6 +167,7 @@ impl Beginning<'_> {
                 version,
                 image,
                 admitted_image: None,
+                config_written_at: None,
                 revision: None,
                 replicas: cluster.spec.replicas,
                 cluster_uid: cluster.uid.clone(),

@@ -93,11 +93,7 @@ pub(super) fn select(
                 return Ok(Work::from(nothing));
             };
             run.restarts = uids(false);
-            return Ok(Work::Run(Run {
-                record: run,
-                resumed,
-                scope: Scope::Configuration,
-            }));
+            return Ok(Work::Run(Run::new(run, resumed, Scope::Configuration)));
         }
         nothing => return Ok(Work::from(nothing)),
     };
@@ -137,11 +133,7 @@ pub(super) fn select(
     } else {
         Scope::Target
     };
-    Ok(Work::Run(Run {
-        record: run,
-        resumed,
-        scope,
-    }))
+    Ok(Work::Run(Run::new(run, resumed, scope)))
 }
 
 fn select_for_labels(

@@ -110,6 +110,7 @@ pub(super) fn pin_target(
         version,
         image,
         admitted_image: None,
+        config_written_at: None,
         revision: Some(voters.update_revision.clone()),
         replicas: voters.replicas,
         cluster_uid: beginning.cluster.uid.clone(),

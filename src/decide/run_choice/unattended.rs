@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{
-    Beginning, Refusal,
+    Beginning, Refusal, later_commit,
     policy::Policy,
     work::{Facts, Refused, Run},
 };
@@ -22,7 +22,7 @@ use crate::{
         command::Command,
         fact::Fact,
         finding::Finding,
-        halt::{Halt, HaltReason},
+        halt::HaltReason,
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
@@ -79,11 +79,10 @@ pub(super) fn admit(
     }
 }
 
-/// The UIDs of the sealed pods that a halted run replaces again, once a trial has shown that their
+/// The UIDs of the sealed pods that an unfinished run replaces again, once a trial has shown that their
 /// successors can unseal.
 pub(crate) fn to_retry(policy: &Policy, facts: Facts<'_>) -> Vec<String> {
-    let is_due =
-        policy.is_unattended() && facts.stored.last_halt.is_some() && facts.stored.cures.is_empty();
+    let is_due = policy.is_unattended() && facts.stored.cures.is_empty();
     let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.details());
     pods.iter()
         .filter(|_| is_due)
@@ -208,7 +207,15 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
             && another_target::corrected_spec(run, observed).is_none();
         is_kept.then_some((&halt.reason, &halt.message))?
     };
-    if HaltReason::named(reason).is_some_and(|it| has_recovered(it, observed)) {
+    let has_ended = |reason| match reason {
+        // The template or the spec is the run's again.
+        HaltReason::TargetChanged => {
+            later_commit::has_same_servers(run, observed)
+                && (cluster.platform().has_user_template() || asks_for_target(run, cluster))
+        }
+        _ => has_recovered(reason, observed),
+    };
+    if HaltReason::named(reason).is_some_and(has_ended) {
         return None;
     }
     Some(
@@ -285,17 +292,6 @@ impl Commit {
             config_written_at: config_written_at(servers),
         })
     }
-}
-
-/// Whether a second commit has halted the run, so that the next one can apply both.
-pub(crate) fn is_overtaken(halt: &Halt, run: &RunRecord, observed: &Observation) -> bool {
-    let (cluster, set) = (observed.user_managed(), observed.voters.known());
-    halt.reason == HaltReason::TargetChanged
-        && cluster.zip(set).is_some_and(|(cluster, set)| {
-            cluster.uid == run.target.cluster_uid
-                && set.replicas == run.target.replicas
-                && run.target.revision.as_ref() != Some(&set.update_revision)
-        })
 }
 
 /// Puts a sealed or empty server first, because that explains why its pod is not Ready.

@@ -6,6 +6,7 @@ use super::{
     Beginning, Goal, Refusal, RunChoice, choose_on_any_storage, pause_to_end, policy::Policy,
 };
 use crate::model::{
+    checked_input::CheckedInput,
     evidence::Evidence,
     intent::DriverChange,
     names::{PodName, PodRef},
@@ -63,6 +64,8 @@ pub(crate) struct Run {
     /// Whether an earlier command has checked and recorded this run.
     pub(crate) resumed: bool,
     pub(crate) scope: Scope,
+    /// Empty until the checks have run.
+    pub(crate) checked: CheckedInput,
 }
 
 /// Which pods a run replaces.
@@ -126,11 +129,7 @@ impl Refused {
 impl From<RunChoice> for Work {
     fn from(choice: RunChoice) -> Self {
         match choice {
-            RunChoice::Run { run, resumed } => Self::Run(Run {
-                record: run,
-                resumed,
-                scope: Scope::Target,
-            }),
+            RunChoice::Run { run, resumed } => Self::Run(Run::new(run, resumed, Scope::Target)),
             RunChoice::Nothing(why) => Self::Nothing(why),
             RunChoice::EndPause(pause) => Self::EndPause(pause),
         }
@@ -138,6 +137,15 @@ impl From<RunChoice> for Work {
 }
 
 impl Run {
+    pub(crate) fn new(record: Box<RunRecord>, resumed: bool, scope: Scope) -> Self {
+        Self {
+            record,
+            resumed,
+            scope,
+            checked: CheckedInput::default(),
+        }
+    }
+
     /// The pods of a cure. Empty for any other run.
     pub(crate) fn cures(&self) -> &[PodName] {
         match &self.scope {

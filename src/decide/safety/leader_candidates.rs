@@ -10,7 +10,7 @@ use super::{gates, irreversible, verification};
 use crate::{
     decide::{
         Decision,
-        facts::{leadership, versions::standbys_read},
+        facts::{leadership, server_log, versions::standbys_read},
         observed::history::History,
         world::World,
     },
@@ -19,7 +19,9 @@ use crate::{
         blocker::Blocker,
         check_id,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        halt::{Halt, HaltReason, log_evidence},
+        halt_cause::HaltCause,
+        log_cause::LogCause,
         names::{PodName, PodRef},
         observation::Observation,
         record::RunRecord,
@@ -133,15 +135,37 @@ pub fn to_be_asked(decision: &Decision) -> Vec<PodName> {
 }
 
 /// The new servers that may have been elected in vain, if this decision repeats a step-down.
-pub(crate) fn failed_successors<'a>(decision: &Decision, world: &World<'a>) -> Vec<&'a Pod> {
+/// `follows_attempt` is set if an earlier process may have requested one.
+pub(crate) fn tried_successors<'a>(
+    decision: &Decision,
+    world: &World<'a>,
+    follows_attempt: bool,
+) -> Vec<&'a Pod> {
+    let is_repeated = follows_attempt || !world.history.step_downs.is_empty();
     match decision {
-        Decision::Act(Action::StepDown { node }) if !world.history.step_downs.is_empty() => {
+        Decision::Act(Action::StepDown { node }) if is_repeated => {
             verification::upgraded_pods(world)
                 .filter(|it| it.pod != *node)
                 .collect()
         }
         _ => Vec::new(),
     }
+}
+
+/// The halt for a server that has given up its leadership for a cause that each election meets again.
+pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<(Halt, Option<HaltCause>)> {
+    let logged = server_log::causes(log).find(|it| {
+        matches!(
+            it.cause,
+            LogCause::AuditSetup | LogCause::PluginRegistration
+        )
+    })?;
+    let name = &pod.pod.name;
+    let message = format!("{name} was elected, but {}", logged.what);
+    let halt = Halt::new(HaltReason::StepDownFailed, message)
+        .about(name)
+        .evidence(log_evidence(None, logged.line));
+    Some((halt, logged.cause.origin()))
 }
 
 /// The halt for a server that is still the leader after the maximum number of step-downs.

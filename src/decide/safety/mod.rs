@@ -1,5 +1,6 @@
 //! The safety gates: when a pod may be replaced or the leader moved.
 
+pub(crate) mod checked_input;
 pub mod cluster_health;
 pub mod gates;
 pub(crate) mod idle;

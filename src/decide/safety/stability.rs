@@ -53,15 +53,35 @@ pub(crate) fn is_needed(decision: &Decision, world: &World<'_>) -> bool {
 /// How often each container had exited when this process first saw the pod work.
 #[derive(Debug)]
 pub(crate) struct FirstSeen {
+    at: Duration,
     counts: BTreeMap<String, u32>,
     /// The latest start of each container, and when this process first saw it.
     starts: BTreeMap<String, (Timestamp, Duration)>,
+}
+
+/// Waits until one of the new pods has worked for the `window` in which a liveness probe can first stop it.
+pub(crate) fn outlive_probe<'a>(
+    pods: impl Iterator<Item = (&'a PodName, &'a FirstSeen)>,
+    window: Duration,
+    now: Duration,
+) -> Option<Decision> {
+    let (pod, seen) = pods.min_by_key(|it| it.1.at)?;
+    (now.saturating_sub(seen.at) < window).then(|| {
+        Decision::unseen(
+            &format!("whether {pod} passes its new liveness probe"),
+            &format!(
+                "the kubelet needs up to {} s to show that",
+                window.as_secs()
+            ),
+        )
+    })
 }
 
 impl FirstSeen {
     pub(crate) fn new(exits: &[LastExit], at: Duration) -> Self {
         let start = |it: &LastExit| Some((it.container.clone(), (it.running_since?, at)));
         Self {
+            at,
             starts: exits.iter().filter_map(start).collect(),
             counts: exits
                 .iter()

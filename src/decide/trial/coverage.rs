@@ -22,31 +22,17 @@ pub(crate) fn proves_seal(design: &Design) -> bool {
     design.restriction.is_none() || reached.any(|it| it.destination.purpose == Purpose::Seal)
 }
 
+/// Warns about the changes that no trial covers and no standby takes first. If a trial is waived or blocked,
+/// its own check reports that.
 pub(crate) fn finding<'a>(
     changes: impl IntoIterator<Item = &'a Change>,
     has_spare: bool,
     design: Option<&Design>,
 ) -> Finding {
     let trial = design.filter(|it| !matches!(it.obstacle, Some(Outcome::NotRun(_))));
-    // A trial that cannot reach its seal or its plugins does not start.
-    let starts = trial.is_some_and(|design| {
-        !design.is_fenced
-            || design
-                .destinations
-                .iter()
-                .all(|it| matches!(it.destination.purpose, Purpose::Audit(_)))
-    });
-    let is_tested = |change: &&Change| match &change.aspect {
-        Aspect::Liveness => false,
-        Aspect::Inert | Aspect::Placement | Aspect::Probe => true,
-        _ if has_spare => true,
-        Aspect::Start => false,
-        Aspect::Container(name) => trial.is_some_and(|it| it.init_containers.contains(name)),
-        Aspect::Identity | Aspect::Routing | Aspect::Files | Aspect::Server => starts,
-    };
     let names = changes
         .into_iter()
-        .filter(|it| !is_tested(it))
+        .filter(|it| !has_spare && matches!(it.aspect, Aspect::Liveness | Aspect::Start))
         .map(|it| &it.name);
     let left_out = trial
         .iter()
@@ -55,12 +41,14 @@ pub(crate) fn finding<'a>(
     let names: BTreeSet<&String> = names.chain(left_out).collect();
     let unchecked = listed(names.into_iter().cloned().collect())
         .map(|it| format!("nothing tests your change to {it} before it can cause an outage"));
-    let unreached = trial.and_then(|design| {
-        // A standby uses the seal and the plugins, but creates no audit device.
+    // The manifests of a proposal can also open the way, so only the upgrade can test it.
+    let unreached = trial.filter(|it| !it.is_proposal).and_then(|design| {
+        // A standby uses the seal and the plugins, and `config.audit` reports an audit sink.
         let open = design.destinations.iter().filter(|it| {
             it.is_new
                 && it.server == Witness::Unknown
-                && (!has_spare || matches!(it.destination.purpose, Purpose::Audit(_)))
+                && !has_spare
+                && !matches!(it.destination.purpose, Purpose::Audit(_))
         });
         let names = listed(open.map(|it| it.destination.to_string()).collect())?;
         Some(format!(
@@ -72,8 +60,11 @@ pub(crate) fn finding<'a>(
     if parts.is_empty() {
         return Finding::pass(ID, "no change is known to be untested");
     }
-    Finding::warn(ID, parts.join("; "))
-        .remedy("Check that yourself, or try the change on another cluster first")
+    warning(&parts)
+}
+
+pub(super) fn warning(reasons: &[String]) -> Finding {
+    Finding::warn(ID, reasons.join("; ")).remedy("Try the change on another cluster first")
 }
 
 pub(super) fn listed(mut items: Vec<String>) -> Option<String> {

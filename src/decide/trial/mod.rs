@@ -5,6 +5,7 @@ pub(crate) mod coverage;
 pub(crate) mod idle;
 pub(crate) mod lack;
 pub(crate) mod log;
+pub(crate) mod probes;
 pub(crate) mod report;
 pub(crate) mod verdict;
 

@@ -7,7 +7,7 @@ use crate::model::{
     check_id,
     command::Command,
     destination::Purpose,
-    finding::Finding,
+    finding::{Finding, Verdict},
     names::ClusterRef,
     next_step::NextStep,
     trial::{
@@ -33,17 +33,24 @@ pub(crate) fn description(purpose: &str, design: &Design, reason: &Reason) -> St
     parts.join("; ")
 }
 
+/// Makes a warning of `config.untested` a doubt, unless it is waived or the change is a recovery.
+fn weighed(mut untested: Finding, assignment: &Assignment) -> Finding {
+    if untested.verdict == Verdict::Warn && assignment.tolerates_untested {
+        untested.verdict = Verdict::Ignored;
+    } else if untested.verdict == Verdict::Warn && assignment.proof != Proof::None {
+        untested = untested.into_doubt();
+    }
+    untested
+}
+
 /// What the design alone shows. These findings precede the confirmation.
 pub(crate) fn forecast(
     design: &Design,
     assignment: &Assignment,
     cluster: &ClusterRef,
 ) -> Vec<Finding> {
-    let mut found = vec![coverage::finding(
-        &design.changes,
-        assignment.has_spare,
-        Some(design),
-    )];
+    let untested = coverage::finding(&design.changes, assignment.has_spare, Some(design));
+    let mut found = vec![weighed(untested, assignment)];
     let unchecked = &assignment.required_devices & &design.unchecked_devices;
     match &design.obstacle {
         // The upgrade designs its own trial, once the manifests are applied.
@@ -86,7 +93,7 @@ pub(crate) fn findings(
         }
         Outcome::Passed(coverage) => (
             success(coverage, design, assignment),
-            &coverage.audit_devices - &design.unchecked_devices,
+            tried_devices(coverage, design),
         ),
         Outcome::Started { version, limit } => {
             let finding = match (limit, version) {
@@ -121,8 +128,22 @@ pub(crate) fn findings(
         Some(doubt) if !own.verdict.stops() => doubt,
         _ => own,
     };
-    let untried = &assignment.required_devices - &tried;
+    let mut untried = &assignment.required_devices - &tried;
+    // One cause needs only one waiver. Before an irreversible upgrade, the device has its own.
+    if own.is_doubt
+        && matches!(outcome, Outcome::NotRun(_))
+        && assignment.reason == Reason::NewAuditDevice
+    {
+        untried.clear();
+    }
     let mut findings = vec![own];
+    if let Outcome::Passed(coverage) = outcome
+        && !assignment.has_spare
+        && !coverage.doubtful_probes.is_empty()
+    {
+        let untested = coverage::warning(&coverage.doubtful_probes);
+        findings.push(weighed(untested, assignment));
+    }
     findings.extend((!untried.is_empty()).then(|| untried_devices(&untried)));
     if !matches!(
         outcome,
@@ -130,8 +151,10 @@ pub(crate) fn findings(
             data: Data::Loaded(_),
             ..
         })
-    ) && matches!(assignment.reason, Reason::FewVoters | Reason::Requested)
-        && let Some(secret) = &design.replaced_key
+    ) && matches!(
+        assignment.reason,
+        Reason::FewVoters | Reason::MayRecover | Reason::Requested
+    ) && let Some(secret) = &design.replaced_key
     {
         let message = format!(
             "{secret} changed after the server read its seal key from it, and the trial could not \
@@ -143,6 +166,10 @@ pub(crate) fn findings(
         );
     }
     findings
+}
+
+fn tried_devices(coverage: &Coverage, design: &Design) -> BTreeSet<String> {
+    &(&coverage.audit_devices | &design.reached_devices) - &design.unchecked_devices
 }
 
 /// Refuses to stop a server on a guess. `steps` would let the trial run.
@@ -185,6 +212,7 @@ fn unproven(outcome: &Outcome, assignment: &Assignment, steps: &[NextStep]) -> O
     let risk = match assignment.proof {
         Proof::Image => "no server has run the image yet",
         Proof::Mounts => "the token cannot read the mounts, whose plugins the new version may lack",
+        Proof::Lead => "only a leader sets up audit devices and plugins",
         Proof::None | Proof::Start | Proof::Key => "no server is spare",
     };
     let mut finding = Finding::unknown(ID, format!("{risk}, and the trial could not {what}"));
@@ -210,19 +238,17 @@ pub(crate) fn displaced(Displacement { pod, why }: &Displacement) -> Finding {
     )
 }
 
-/// Refuses audit devices that the new version would create only after the point of no return.
+/// Refuses audit devices whose fault would first show after a step-down.
 pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
     const ID: &str = check_id::CONFIG_AUDIT;
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
     let message = format!(
-        "audit device {} is new and was not tried; if the first new leader cannot create it, no \
-         server of either version can lead",
+        "audit device {} is new and was not tried; a server that cannot create it cannot lead",
         paths.join(", ")
     );
-    Finding::fail(ID, message).remedy(format!(
-        "Add the device in a separate change, after any volume that it needs. If you know that it \
-         works, pass --ignore-check {ID}"
-    ))
+    Finding::fail(ID, message)
+        .remedy("Add the device in a separate change, after any volume or sidecar that it needs")
+        .into_doubt()
 }
 
 /// Skips the trial of a seal that is already refused. A transit service would create a mistyped key.
@@ -317,7 +343,7 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
             (String::new(), false)
         }
     };
-    let devices = &assignment.new_devices - &(&coverage.audit_devices - &design.unchecked_devices);
+    let devices = &assignment.new_devices - &tried_devices(coverage, design);
     untried.extend(devices.iter().map(|it| format!("audit device {it}")));
     untried.extend(design.omitted.iter().cloned());
     let message = format!(

@@ -41,6 +41,7 @@ fn passed(data: Data) -> Outcome {
     Outcome::Passed(Coverage {
         version: None,
         audit_devices: BTreeSet::from(["log/".to_owned()]),
+        doubtful_probes: Vec::new(),
         data,
     })
 }
@@ -108,6 +109,7 @@ fn a_trial_that_falls_short_of_its_proof_is_a_doubt() {
     for (proof, outcome, is_doubt) in [
         (Proof::None, &not_run, false),
         (Proof::Image, &not_run, true),
+        (Proof::Lead, &not_run, true),
         (Proof::Image, &started, false),
         (Proof::Mounts, &not_run, true),
         (Proof::Mounts, &passed(Data::Shamir), true),
@@ -291,26 +293,32 @@ fn change(aspect: Aspect) -> Change {
 }
 
 #[test]
-fn a_change_is_untested_if_neither_a_standby_nor_the_trial_has_it() {
-    let design = Design {
-        init_containers: vec!["plugins".to_owned()],
-        ..Design::default()
-    };
+fn a_change_that_neither_a_standby_nor_the_trial_has_is_a_doubt() {
+    let cluster = example_parts::cluster("2.6.2", 1).reference;
     for (aspect, expected) in [
         (Aspect::Placement, [Pass, Pass, Pass]),
-        (Aspect::Server, [Pass, Pass, Warn]),
-        (Aspect::Container("plugins".to_owned()), [Pass, Pass, Warn]),
-        (Aspect::Container("chown".to_owned()), [Pass, Warn, Warn]),
-        (Aspect::Liveness, [Warn, Warn, Warn]),
+        (Aspect::Container("chown".to_owned()), [Pass, Pass, Pass]),
+        (Aspect::Liveness, [Pass, Fail, Warn]),
+        (Aspect::Start, [Pass, Fail, Warn]),
     ] {
-        let change = change(aspect);
-        let cases = [(true, None), (false, Some(&design)), (false, None)];
-        assert_eq!(
-            cases
-                .map(|(has_spare, design)| coverage::finding([&change], has_spare, design).verdict),
-            expected,
-            "{change:?}"
-        );
+        let design = Design {
+            changes: vec![change(aspect)],
+            ..Design::default()
+        };
+        let cases = [
+            (true, Proof::None),
+            (false, Proof::Start),
+            (false, Proof::None),
+        ];
+        let verdicts = cases.map(|(has_spare, proof)| {
+            let assignment = Assignment {
+                has_spare,
+                proof,
+                ..Assignment::new(Reason::FewVoters)
+            };
+            report::forecast(&design, &assignment, &cluster)[0].verdict
+        });
+        assert_eq!(verdicts, expected, "{:?}", design.changes);
     }
 }
 
@@ -335,14 +343,6 @@ fn a_connection_of_the_trial_proves_nothing_about_restricted_servers() {
             }],
             ..Design::default()
         };
-        let fenced = Design {
-            is_fenced: true,
-            ..design.clone()
-        };
-        assert_eq!(
-            coverage::finding([&change(Aspect::Server)], false, Some(&fenced)).verdict,
-            Warn
-        );
         assert_eq!(coverage::proves_seal(&design), is_proven);
         assert_eq!(
             coverage::finding([], false, Some(&design)).verdict == Pass,

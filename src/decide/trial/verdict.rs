@@ -219,7 +219,7 @@ fn failed(what: impl Into<String>, evidence: String) -> Outcome {
     })
 }
 
-/// Judges a pod whose server container is not running. Returns `None` while it may still start.
+/// Judges a pod with a container that has not started. Returns `None` while it may still start.
 /// `failing` is how long the pod has shown a failure, and `waited` how long it has existed.
 pub(crate) fn of_pod(
     pod: &Pod,
@@ -252,7 +252,8 @@ pub(crate) fn of_pod(
             }),
         });
     }
-    let state = pod_failure::to_blame(pod).map_or(&pod.container, |it| &it.state);
+    let other = pod_failure::to_blame(pod);
+    let state = other.map_or(&pod.container, |it| &it.state);
     let message = match (state, &pod.unschedulable, pod_failure::from_events(pod)) {
         (ContainerState::Terminated { exit_code, reason }, ..) => {
             let reason = reason.as_deref().unwrap_or("Error");
@@ -282,19 +283,26 @@ pub(crate) fn of_pod(
     let Some(class) = pod_failure::class(pod).filter(|_| failing >= RETRIED) else {
         return not_started().filter(|_| waited >= POD_START);
     };
+    let has_new_image = other.map_or(!design.unchanged.image, |it| {
+        design.alters(&Aspect::Container(it.name.clone()))
+    });
     let what = match class {
         // An image that cannot be pulled may be cached on the server's node.
-        Class::Image if !design.unchanged.image || pod.node == design.node => {
-            "its image cannot be pulled"
-        }
-        Class::Config => "its container cannot be created",
+        Class::Image if has_new_image || pod.node == design.node => match other {
+            Some(it) => format!("the image of container {} cannot be pulled", it.name),
+            None => "its image cannot be pulled".to_owned(),
+        },
+        Class::Config => match other {
+            Some(it) => format!("container {} cannot be created", it.name),
+            None => "its container cannot be created".to_owned(),
+        },
         Class::Volume if message.contains("not found") || message.contains("non-existent") => {
-            "a Secret or ConfigMap that it mounts is missing"
+            "a Secret or ConfigMap that it mounts is missing".to_owned()
         }
         Class::Unschedulable
             if design.alters(&Aspect::Placement) && !is_only_occupied(&message) =>
         {
-            "no node matches its pod"
+            "no node matches its pod".to_owned()
         }
         _ => return not_started(),
     };

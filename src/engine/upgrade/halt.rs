@@ -218,9 +218,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let Fact::Known(Some(stored)) = &cluster.run else {
             return;
         };
-        let config_written_at = supplement.borrow().config_written_at;
         supplement.borrow_mut().last_halt = Some(LastHalt {
-            config_written_at,
+            config_written_at: self.run.target.config_written_at,
             reason: halt.reason.code(),
             message: halt.message.clone(),
             at: self.ports.clock.wall(),

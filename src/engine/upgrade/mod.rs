@@ -2,8 +2,10 @@
 
 mod action_limits;
 mod changes;
+mod checked_input;
 mod execute;
 mod execute_blue_green;
+mod failed_election;
 mod fence;
 mod final_observation;
 mod guarded;
@@ -19,7 +21,6 @@ mod observe_run;
 mod outcome;
 mod own_entries;
 mod pass;
-mod plugin_registration;
 mod progress;
 mod reconcile;
 mod replacement;

@@ -326,7 +326,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         decision = self.with_own_failure(run_state, observed, decision);
-        decision = Box::pin(self.with_registration_checked(run_state, observed, decision)).await;
+        decision = Box::pin(self.with_elections_checked(run_state, observed, decision)).await;
         if let Some(probe) = probes {
             decision =
                 Box::pin(self.with_leader_inspected(probe, run_state, observed, decision)).await;
@@ -340,13 +340,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
         }
-        // These two come last, so that their results are recent when the run acts.
+        // These come last, so that their results are recent when the run acts.
         if let Some(kube) = replacements {
             decision =
                 Box::pin(self.with_replacement_checked(kube, run_state, observed, decision)).await;
         }
         if let Some(probes) = probes {
             decision = Box::pin(self.with_seal_tested(probes, run_state, observed, decision)).await;
+        }
+        if let Some(kube) = replacements {
+            decision =
+                Box::pin(self.with_input_compared(kube, run_state, observed, decision)).await;
         }
         let world = self.world(run_state, observed);
         let warning = hung_step_down::warning(&world, &decision)

@@ -25,6 +25,7 @@ use crate::{
     },
     event::EventKind,
     model::{
+        checked_input::CheckedInput,
         command::Command,
         dead_servers::Cleanup,
         fact::Fact,
@@ -51,6 +52,8 @@ pub struct Engine<'a, K, B, C> {
     pub record_before: Fact<Option<RunRecord>>,
     /// Whether this run resumes a run record that was found in the cluster.
     pub resumed: bool,
+    /// Whether a person has asked for another step-down, although a server has logged that it cannot lead.
+    pub repeats_failed_step_down: bool,
     /// Whether the run takes over another holder's lock, or hands the upgrade to the operator.
     pub driver_change: DriverChange,
     /// How long a new pod may take to become Ready, respond and catch up.
@@ -87,9 +90,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             examiner: &ports,
             complete: &|it| it,
         };
-        self.run_with(None, inspectors, None, STEP_DOWN_TIMEOUT, supplement)
-            .await
-            .0
+        let checked = CheckedInput::default();
+        self.run_with(
+            None,
+            inspectors,
+            None,
+            STEP_DOWN_TIMEOUT,
+            supplement,
+            checked,
+        )
+        .await
+        .0
     }
 
     async fn emit_start(&self) {
@@ -135,6 +146,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
+        checked: CheckedInput,
     ) -> (Outcome, OutcomeSupplement) {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
@@ -145,6 +157,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             cleanup,
             verifier,
             supplement,
+            checked,
             ..RunState::default()
         };
         run_state.history.record_before = Some(self.record_before.clone());
@@ -218,6 +231,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             OutcomeSupplement {
                 cause,
                 exit_code,
+                has_other_input: run_state.has_other_input,
                 problems: assessment.problems,
                 last: Box::new(last),
                 verifier: run_state.verifier,

@@ -13,9 +13,9 @@ use crate::{
     engine::{deletion_gate::DeletionGate, late_pods::Late},
     event::PodTimings,
     model::{
-        blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts,
-        dead_servers::Cleanup, fact::Fact, halt_cause::HaltCause, names::PodName,
-        record_supplement::SharedSupplement,
+        blocker::Blocker, checked_input::CheckedInput, cluster_health::ClusterHealth,
+        colour_parts::ColourParts, dead_servers::Cleanup, fact::Fact, halt_cause::HaltCause,
+        names::PodName, record_supplement::SharedSupplement,
     },
 };
 
@@ -81,4 +81,7 @@ pub(super) struct RunState {
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
     pub(super) supplement: SharedSupplement,
+    pub(super) checked: CheckedInput,
+    /// Whether the last decision was a halt because the input is no longer the checked one.
+    pub(super) has_other_input: bool,
 }

@@ -74,6 +74,23 @@ impl Stability {
             .min_by_key(|it| !matches!(it, Decision::Halt(_))))
     }
 
+    /// Returns a wait that has its own end, so no timeout applies to it.
+    async fn liveness_wait(
+        &self,
+        kube: &dyn Replacements,
+        world: &World<'_>,
+    ) -> Result<Option<Decision>, PortError> {
+        let pods = stability::to_watch(world);
+        let Some((set, _)) = pods.iter().find(|(set, _)| set.outdated().next().is_some()) else {
+            return Ok(None);
+        };
+        let seen = pods
+            .iter()
+            .filter_map(|(_, it)| Some((&it.pod.name, self.first_seen.get(&it.pod.uid)?)));
+        let window = kube.liveness_window(set).await?;
+        Ok(window.and_then(|it| stability::outlive_probe(seen, it, world.now)))
+    }
+
     async fn probe(
         &mut self,
         (kube, servers): Sources<'_>,
@@ -123,12 +140,15 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut state = std::mem::take(&mut run_state.stability);
         let world = self.world(run_state, observed);
-        let found = within(
-            self.ports.clock,
-            TIMEOUT,
-            state.objection(sources, &world, is_needed),
-        )
-        .await;
+        let mut liveness_wait = None;
+        let read = async {
+            let found = state.objection(sources, &world, is_needed).await?;
+            if is_needed && found.is_none() {
+                liveness_wait = state.liveness_wait(sources.0, &world).await?;
+            }
+            Ok(found)
+        };
+        let found = within(self.ports.clock, TIMEOUT, read).await;
         let found = found.unwrap_or_else(|error| {
             Some(Decision::unseen(
                 "whether the new pods stay up",
@@ -141,7 +161,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 halt
             }
             Some(wait) if is_needed => timeouts::bounded(wait, &world),
-            _ => decision,
+            _ => liveness_wait.unwrap_or(decision),
         };
         run_state.stability = state;
         decision

@@ -21,6 +21,7 @@ use crate::{
 #[derive(Clone)]
 pub struct PortForward {
     pods: Api<Stored>,
+    port: u16,
 }
 
 impl PortForward {
@@ -29,13 +30,18 @@ impl PortForward {
     pub fn new(client: Client, namespace: &str) -> Self {
         Self {
             pods: Api::namespaced(client, namespace),
+            port: DEFAULT_PORT,
         }
+    }
+
+    pub(crate) fn with_port(self, port: u16) -> Self {
+        Self { port, ..self }
     }
 }
 
 impl Dial for PortForward {
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
-        self.dial_port(pod, DEFAULT_PORT).await
+        self.dial_port(pod, self.port).await
     }
 }
 

@@ -215,11 +215,14 @@ fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspe
         parts.iter().any(|it| name.to_uppercase().contains(it))
     };
     match *path {
-        // A trial has none of the data, so it needs less memory than a server.
-        ["resources", "limits", "memory"] if limit(new) < limit(old) => Aspect::Start,
+        ["resources", "limits", "memory"] if limit(new) < limit(old) => Aspect::Memory,
         [.., "resources", "requests", _]
         | [
-            "affinity" | "nodeSelector" | "tolerations" | "priorityClassName",
+            "affinity"
+            | "nodeSelector"
+            | "tolerations"
+            | "priorityClassName"
+            | "topologySpreadConstraints",
             ..,
         ] => Aspect::Placement,
         ["containers" | "initContainers", _] if is_removed => Aspect::Server,
@@ -239,14 +242,23 @@ fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspe
             | "imagePullSecrets"
             | "resources"
             | "runtimeClassName"
-            | "schedulerName",
+            | "schedulerName"
+            | "workingDir",
             ..,
         ] => Aspect::Server,
         [field, ..] if probes.iter().any(|it| field == format!("{}Probe", it.kind)) => {
             Aspect::Probe
         }
         [
-            "annotations" | "ports" | "terminationGracePeriodSeconds",
+            "annotations"
+            | "ports"
+            | "resizePolicy"
+            | "shareProcessNamespace"
+            | "stdin"
+            | "terminationGracePeriodSeconds"
+            | "terminationMessagePath"
+            | "terminationMessagePolicy"
+            | "tty",
             ..,
         ]
         | ["lifecycle", "preStop"] => Aspect::Inert,
@@ -270,9 +282,15 @@ pub(super) fn of_settings(running: &ConfigDetails, next: &ConfigDetails) -> Vec<
     let (none, mut changes) = (BTreeMap::new(), Vec::new());
     let mut add = |name: &str, exists: [bool; 2]| {
         let [from, to] = exists.map(|it| if it { Shown::Hidden } else { Shown::Absent });
+        // Only a leader registers the declared plugins.
+        let is_for_leader = exists[1] && name.trim_start().starts_with("plugin");
         changes.push(Change {
             name: capped(&format!("config {name}"), LONGEST),
-            aspect: Aspect::Server,
+            aspect: if is_for_leader {
+                Aspect::Leader
+            } else {
+                Aspect::Server
+            },
             from,
             to,
         });

@@ -13,14 +13,17 @@ mod scheduling;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 use futures::future::{LocalBoxFuture, try_join_all};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{Pod, PodTemplateSpec},
+    core::v1::{Pod, PodSpec, PodTemplateSpec},
 };
-use kube::ResourceExt as _;
+use kube::{
+    ResourceExt as _,
+    core::{Selector, SelectorExt as _},
+};
 use serde_json::from_value;
 
 use self::changes::Baseline;
@@ -35,6 +38,7 @@ use crate::{
     k8s::client::errors::clean,
     model::{
         change::Change,
+        checked_input::{Source, SourceVersion},
         evidence::Configuration,
         evidence::PodDetails,
         names::{PodName, Pool},
@@ -64,7 +68,7 @@ pub(super) struct Comparison {
     pub(super) before: StatefulSet,
     after: StatefulSet,
     pub(super) changes: Vec<Change>,
-    probes: Vec<Probe>,
+    pub(super) probes: Vec<Probe>,
 }
 
 fn template(set: &StatefulSet) -> PodTemplateSpec {
@@ -106,6 +110,42 @@ fn if_permitted<T>(result: Result<T, PortError>) -> Result<Option<T>, PortError>
 impl Comparison {
     pub(super) fn is_unchanged(&self) -> bool {
         self.changes.is_empty() && template(&self.before).spec == template(&self.after).spec
+    }
+
+    pub(super) fn old_spec(&self) -> PodSpec {
+        template(&self.before).spec.unwrap_or_default()
+    }
+
+    /// Whether the server becomes a user to whom nothing gives the data's files, which only their owner can open.
+    pub(super) fn may_lose_data_access(&self) -> bool {
+        let identity = |set: &StatefulSet| {
+            let spec = template(set).spec.unwrap_or_default();
+            let server = spec.containers.into_iter().find(|it| it.name == CONTAINER);
+            let own = server.and_then(|it| it.security_context?.run_as_user);
+            let of_pod = spec.security_context.unwrap_or_default();
+            (own.or(of_pod.run_as_user), of_pod.fs_group)
+        };
+        let ((before, _), (user, group)) = (identity(&self.before), identity(&self.after));
+        user != before && user != Some(0) && group.is_none()
+    }
+
+    /// Whether a required anti-affinity keeps the replacement from the other servers.
+    pub(super) fn repels_own_kind(&self) -> bool {
+        let template = template(&self.after);
+        let labels = template
+            .metadata
+            .and_then(|it| it.labels)
+            .unwrap_or_default();
+        let terms = template.spec.and_then(|it| {
+            it.affinity?
+                .pod_anti_affinity?
+                .required_during_scheduling_ignored_during_execution
+        });
+        let mut selectors = terms
+            .into_iter()
+            .flatten()
+            .filter_map(|it| it.label_selector);
+        selectors.any(|it| Selector::try_from(it).is_ok_and(|it| it.matches(&labels)))
     }
 
     /// By how much the replacement requests more than the running pod, and how much in total.
@@ -301,6 +341,24 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
                 .as_ref()
                 .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
             Ok(spec.map(|it| self.probes_of(pod, it)).unwrap_or_default())
+        })
+    }
+
+    fn liveness_window<'a>(
+        &'a self,
+        workload: &'a Workload,
+    ) -> LocalBoxFuture<'a, Result<Option<Duration>, PortError>> {
+        Box::pin(self.read_liveness_window(workload))
+    }
+
+    fn source_version<'a>(
+        &'a self,
+        source: &'a Source,
+    ) -> LocalBoxFuture<'a, Result<Option<SourceVersion>, PortError>> {
+        Box::pin(async move {
+            let read = self.read_source(source).await;
+            let contents = read.map_err(|gap| PortError::Other(gap.to_string()))?;
+            Ok(contents.map(|it| it.version()))
         })
     }
 

@@ -1,23 +1,28 @@
-//! Finds what the probes of a server's container request.
+//! Finds what the probes of a server's container request, and how long the others take to fail.
+
+use std::time::Duration;
 
 use k8s_openapi::{
     api::core::v1::{self, Container, PodSpec},
     apimachinery::pkg::util::intstr::IntOrString,
 };
+use kube::ResourceExt as _;
 
+use super::{admission::as_template, template};
 use crate::{
     k8s::{adapter::Kube, names::CONTAINER},
     model::{
         endpoint::DEFAULT_PORT,
-        names::PodName,
+        names::{PodName, Pool},
         probe::{Probe, ProbeKind, Target},
         server_details::ConfigDetails,
+        workload::Workload,
     },
-    ports::Clock,
+    ports::{Clock, Freshness, PortError},
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    pub(super) fn probes_of(&self, pod: &PodName, spec: &PodSpec) -> Vec<Probe> {
+    pub(in crate::k8s) fn probes_of(&self, pod: &PodName, spec: &PodSpec) -> Vec<Probe> {
         let details = self.server_details.borrow();
         let config = details.iter().find(|it| it.pod == *pod).map(|it| &it.next);
         let port = self.endpoints.get().map_or(DEFAULT_PORT, |it| it.next.port);
@@ -26,6 +31,30 @@ impl<C: Clock + 'static> Kube<C> {
             config.filter(|it| !it.is_partial && !it.ports.is_empty()),
             port,
         )
+    }
+
+    pub(super) async fn read_liveness_window(
+        &self,
+        workload: &Workload,
+    ) -> Result<Option<Duration>, PortError> {
+        let (live, pods) = futures::try_join!(
+            self.statefulset(&workload.name, Pool::Voters, Freshness::Watched),
+            self.pods(Freshness::Watched),
+        )?;
+        let live =
+            live.ok_or_else(|| PortError::NotFound(format!("statefulset {}", workload.name)))?;
+        let (new, mut longest) = (template(&live).spec.unwrap_or_default(), None);
+        for name in workload.outdated().map(|it| &it.pod.name) {
+            if let Some(pod) = pods.iter().find(|it| it.name_any() == name.as_str()) {
+                let old = Box::pin(self.template_of(&live, pod)).await?;
+                let old = old
+                    .unwrap_or_else(|| as_template(pod))
+                    .spec
+                    .unwrap_or_default();
+                longest = longest.max(liveness_window(&old, &new, &self.probes_of(name, &new)));
+            }
+        }
+        Ok(longest)
     }
 }
 
@@ -41,6 +70,11 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
             .flatten()
             .any(|it| it.restart_policy.is_some());
     let target = |probe: &v1::Probe| {
+        if let Some(words) = probe.exec.as_ref().and_then(|it| it.command.as_ref()) {
+            return Some(Target::Command(
+                words.iter().map(|it| expanded(it, server)).collect(),
+            ));
+        }
         let (host, port) = match (&probe.http_get, &probe.tcp_socket) {
             (Some(get), _) => (&get.host, &get.port),
             (_, socket) => socket.as_ref().map(|it| (&it.host, &it.port))?,
@@ -72,7 +106,9 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
         }
         let path = get.path.as_deref().unwrap_or_default();
         let path = format!("/{}", path.strip_prefix('/').unwrap_or(path));
-        (port == reached && get.http_headers.is_none() && path.parse::<http::Uri>().is_ok())
+        let serves_api = port == reached
+            || config.is_some_and(|it| it.listeners.iter().any(|it| it.port == port));
+        (serves_api && get.http_headers.is_none() && path.parse::<http::Uri>().is_ok())
             .then_some(Target::Path(path))
     };
     let probes = [
@@ -81,12 +117,69 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
         (ProbeKind::Startup, &server.startup_probe),
     ];
     let probes = probes.into_iter().filter_map(|(kind, it)| {
+        let probe = it.as_ref()?;
+        let seconds = probe.timeout_seconds.unwrap_or(1).max(1);
         Some(Probe {
             kind,
-            target: target(it.as_ref()?)?,
+            target: target(probe)?,
+            timeout: Duration::from_secs(seconds.unsigned_abs().into()),
         })
     });
     probes.collect()
+}
+
+/// The kubelet expands only the variables that have a value in the pod's spec.
+fn expanded(word: &str, server: &Container) -> String {
+    let variables = server.env.iter().flatten();
+    variables.fold(word.to_owned(), |text, it| match &it.value {
+        Some(value) => text.replace(&format!("$({})", it.name), value),
+        None => text,
+    })
+}
+
+/// The longest time from a container's start until a changed liveness probe of `new` has stopped it.
+/// baoctl requests the `requested` probes itself. A command can pass on a leader and fail on a standby, so a
+/// trial does not replace this time.
+pub(super) fn liveness_window(
+    old: &PodSpec,
+    new: &PodSpec,
+    requested: &[Probe],
+) -> Option<Duration> {
+    /// How long the kubelet may take to report the exit.
+    const REPORTED: i64 = 5;
+    let all = |spec: &PodSpec| {
+        [
+            spec.containers.clone(),
+            spec.init_containers.clone().unwrap_or_default(),
+        ]
+        .concat()
+    };
+    let is_requested = requested
+        .iter()
+        .any(|it| it.kind == ProbeKind::Liveness && !matches!(it.target, Target::Command(_)));
+    let (before, grace) = (
+        all(old),
+        new.termination_grace_period_seconds.unwrap_or(30).min(30),
+    );
+    let windows = all(new).into_iter().filter_map(|container| {
+        let earlier = before.iter().find(|it| it.name == container.name);
+        let is_known = if container.name == CONTAINER {
+            is_requested || earlier.is_some_and(|it| it.liveness_probe == container.liveness_probe)
+        } else {
+            earlier == Some(&container)
+        };
+        let probe = container.liveness_probe.filter(|_| !is_known)?;
+        let value = |field: Option<i32>, default| i64::from(field.unwrap_or(default));
+        let interval = value(probe.period_seconds, 10).max(value(probe.timeout_seconds, 1));
+        Some(
+            value(probe.initial_delay_seconds, 0)
+                + value(probe.failure_threshold, 3) * interval
+                + value(probe.timeout_seconds, 1),
+        )
+    });
+    Some(Duration::from_secs(
+        (windows.max()? + grace + REPORTED).unsigned_abs(),
+    ))
 }
 
 fn number(port: &IntOrString, server: &Container) -> Option<u16> {

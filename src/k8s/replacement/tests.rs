@@ -7,6 +7,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{
+    Comparison,
     changes::{self, Baseline},
     node_rules, probes, quota,
     scheduling::Pair,
@@ -223,6 +224,35 @@ fn anti_affinity_ignores_the_pod_that_is_replaced() {
 }
 
 #[test]
+fn only_a_required_anti_affinity_that_selects_the_servers_excludes_their_nodes() {
+    for (kind, app, expected) in [
+        ("required", "bao", true),
+        ("required", "database", false),
+        ("preferred", "bao", false),
+    ] {
+        let selector = json!({ "matchLabels": { "app": app } });
+        let mut term =
+            json!({ "labelSelector": selector, "topologyKey": "kubernetes.io/hostname" });
+        if kind == "preferred" {
+            term = json!({ "weight": 1, "podAffinityTerm": term });
+        }
+        let rules = json!({ format!("{kind}DuringSchedulingIgnoredDuringExecution"): [term] });
+        let set = json!({ "spec": { "selector": {}, "template": {
+            "metadata": { "labels": { "app": "bao" } },
+            "spec": { "containers": [], "affinity": { "podAntiAffinity": rules } },
+        } } });
+        let compared = Comparison {
+            running: Rc::new(requesting("1")),
+            before: typed(json!({})),
+            after: typed(set),
+            changes: Vec::new(),
+            probes: Vec::new(),
+        };
+        assert_eq!(compared.repels_own_kind(), expected, "{kind} {app}");
+    }
+}
+
+#[test]
 fn a_probe_needs_a_listener_with_its_port_and_scheme() {
     let config = ConfigDetails {
         ports: [8200, 8443].into(),
@@ -260,7 +290,7 @@ fn a_probe_needs_a_listener_with_its_port_and_scheme() {
 #[test]
 fn only_a_real_server_tests_a_lower_memory_limit() {
     let limited = |memory| json!({ "resources": { "limits": { "memory": memory } } });
-    for (memory, expected) in [("24Mi", Aspect::Start), ("2Gi", Aspect::Server)] {
+    for (memory, expected) in [("24Mi", Aspect::Memory), ("2Gi", Aspect::Server)] {
         assert_eq!(
             server_changes(limited("1Gi"), limited(memory), Baseline::Template)[0].aspect,
             expected

@@ -346,7 +346,19 @@ fn demands(body: &Body) -> Vec<Demand> {
     let admits_all = body
         .get("proxy_protocol_authorized_addrs")
         .is_some_and(|it| it.to_string().contains("/0"));
+    let exchanges = body
+        .get("tls_key_exchange_preferences")
+        .and_then(Value::as_array);
+    let is_unsupported = |it: &Value| {
+        let name = it.as_str().unwrap_or_default().to_uppercase();
+        name.contains("MLKEM") || name.contains("521")
+    };
     let all = [
+        (
+            Demand::KeyExchange,
+            exchanges.is_some_and(|it| !it.is_empty() && it.iter().all(is_unsupported))
+                && !is_true(body, "tls_disable"),
+        ),
         (
             Demand::Certificate,
             is_true(body, "tls_require_and_verify_client_cert") && !is_true(body, "tls_disable"),

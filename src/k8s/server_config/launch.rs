@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{Container, Pod, Volume};
 use super::{
     details::{self, Origins, SealValues},
     environment::Environment,
-    sources::{Source, Sources},
+    sources::{Contents, Source, Sources},
     syntax,
     volumes::{self, Projection},
 };
@@ -204,6 +204,10 @@ impl Launch<'_> {
         sources: &'s Sources,
         found: &mut Description,
     ) -> Option<&'s BTreeMap<String, String>> {
+        if let Some(Ok(contents)) = sources.get(source) {
+            let version = contents.as_ref().map(Contents::version);
+            found.details.version.0.insert(source.clone(), version);
+        }
         match sources.get(source) {
             None => drop(found.unread.insert(source.clone())),
             Some(Err(gap)) => {
@@ -215,7 +219,6 @@ impl Launch<'_> {
             Some(Ok(None)) => found.lacks(Gap::Unreadable(format!("{source} does not exist"))),
             Some(Ok(Some(contents))) => {
                 let is_chart = matches!(source, Source::ConfigMap(name) if name == self.config_map);
-                found.details.written_at = found.details.written_at.max(contents.changed);
                 if is_chart {
                     found.details.chart.clone_from(&contents.chart);
                 }

@@ -217,7 +217,10 @@ impl<C: Clock + 'static> Kube<C> {
         details: &ServerDetails,
         (server, volumes): (&Container, &[Volume]),
     ) -> Option<String> {
-        let started = started(workload, &details.pod)?;
+        // Such a key outlasts a container that has crashed.
+        let pod = workload.pods.iter().find(|it| it.pod.name == details.pod)?;
+        let mounted = pod.created.filter(|_| details.next.has_key_only_in_pod());
+        let started = mounted.or(started(workload, &details.pod))?;
         for source in details::key_sources(&details.next, server, volumes) {
             let contents = self.read_source(&source).await;
             if contents.is_ok_and(|it| it.is_none_or(|it| it.changed > Some(started))) {

@@ -1,6 +1,6 @@
 //! The ConfigMaps and Secrets that configure a server.
 
-use std::{collections::BTreeMap, fmt};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use k8s_openapi::{
@@ -8,31 +8,19 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 
+pub(in crate::k8s) use crate::model::checked_input::Source;
 use crate::{
     k8s::{
         adapter::Kube,
-        client::{errors::clean, wire},
+        client::wire,
         names::{core_path, is_name},
     },
-    model::{chart::CHART_LABEL, server_config::Gap},
+    model::{
+        chart::CHART_LABEL, checked_input::SourceVersion, server_config::Gap,
+        server_details::Digest,
+    },
     ports::{Clock, PortError},
 };
-
-/// A ConfigMap or Secret in the cluster's namespace, by name.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::k8s) enum Source {
-    ConfigMap(String),
-    Secret(String),
-}
-
-impl fmt::Display for Source {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::ConfigMap(name) => write!(f, "ConfigMap {}", clean(name)),
-            Self::Secret(name) => write!(f, "Secret {}", clean(name)),
-        }
-    }
-}
 
 /// An object's data. Not `Debug`, because it can hold credentials.
 #[derive(Clone)]
@@ -44,6 +32,15 @@ pub(in crate::k8s) struct Contents {
     pub(in crate::k8s) is_dated: bool,
     /// The name and version of the chart that has rendered the object.
     pub(in crate::k8s) chart: Option<String>,
+}
+
+impl Contents {
+    pub(in crate::k8s) fn version(&self) -> SourceVersion {
+        SourceVersion {
+            written_at: self.changed,
+            digest: Digest::of(&format!("{:?}", self.data)),
+        }
+    }
 }
 
 /// The result of reading each source: `None` if it does not exist.

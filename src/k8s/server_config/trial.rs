@@ -19,7 +19,10 @@ use super::{
     syntax::is_true,
     volumes,
 };
-use crate::model::{audit_device::AuditDevice, redact::is_sensitive, seal_service};
+use crate::model::{
+    audit_device::AuditDevice, endpoint::DEFAULT_PORT, redact::is_sensitive, seal_service,
+    trial::PORT,
+};
 
 const SEALS: [&str; 3] = ["seal", "hsm", "kms"];
 const LOCAL_STORAGE: [&str; 3] = ["raft", "file", "pebbledb"];
@@ -152,6 +155,26 @@ impl Block {
         let config = Value::from(decode(self.body.clone()));
         let (_, rest) = config["options"]["uri"].as_str()?.split_once("://")?;
         Some(rest.split_once('/')?.1.split('?').next()?.to_owned())
+    }
+
+    fn port(&self) -> u16 {
+        let port = self
+            .text("address")
+            .and_then(|it| it.rsplit_once(':')?.1.parse().ok());
+        port.unwrap_or(DEFAULT_PORT)
+    }
+
+    /// Like `on_loopback`, on another port.
+    fn moved_to(&self, port: u16) -> (String, Node) {
+        let mut body = self.on_loopback();
+        body.retain(|(key, _)| {
+            !["address", "cluster_address"].contains(&key.to_lowercase().as_str())
+        });
+        body.push((
+            "address".to_owned(),
+            Node::Scalar(format!("127.0.0.1:{port}").into()),
+        ));
+        self.node(body)
     }
 
     /// A listener that only the pod can reach, and that requests no certificate through ACME.
@@ -324,13 +347,32 @@ impl RealConfig {
         hcl::write(&items)
     }
 
-    /// The configuration of the server that leads, and the paths of its audit devices.
+    /// Each TCP listener with its port in the leading server. The next port is its cluster port.
+    fn moved_listeners(&self) -> impl Iterator<Item = (&Block, u16)> {
+        let listeners = self
+            .blocks
+            .iter()
+            .filter(|it| it.kind == "listener" && it.label() == "tcp");
+        listeners.zip((PORT + 2..u16::MAX).step_by(2))
+    }
+
+    pub(in crate::k8s) fn moved_ports(&self) -> Vec<(u16, u16)> {
+        self.moved_listeners()
+            .map(|(it, port)| (it.port(), port))
+            .collect()
+    }
+
+    /// The configuration of the server that leads, and the paths of its audit devices. Only a probe's
+    /// command needs the real listeners.
     pub(in crate::k8s) fn to_lead(
         &self,
         storage: &str,
         keeps: impl Fn(&AuditDevice) -> bool,
+        has_listeners: bool,
     ) -> (String, Vec<String>) {
-        let is_kept = |key: &str| key.starts_with("plugin_") || key == "allow_audit_log_prefixing";
+        let is_kept = |key: &str| {
+            key.starts_with("plugin_") || ["allow_audit_log_prefixing", "ui"].contains(&key)
+        };
         let settings = self.settings.iter().filter(|(key, _)| is_kept(key));
         let mut items: Items = settings.cloned().collect();
         let mut devices = Vec::new();
@@ -343,11 +385,14 @@ impl RealConfig {
                 devices.push(device.path);
             }
         }
+        let listeners = self.moved_listeners().filter(|_| has_listeners);
+        items.extend(listeners.map(|(it, port)| it.moved_to(port)));
+        let cluster_port = PORT + 1;
         let text = format!(
-            r#"api_addr = "http://127.0.0.1:8200"
-cluster_addr = "https://127.0.0.1:8201"
+            r#"api_addr = "http://127.0.0.1:{PORT}"
+cluster_addr = "https://127.0.0.1:{cluster_port}"
 listener "tcp" {{
-  address = "127.0.0.1:8200"
+  address = "127.0.0.1:{PORT}"
   tls_disable = true
 }}
 storage "raft" {{
@@ -399,12 +444,13 @@ mod tests {
 
     #[test]
     fn the_leading_server_gets_only_the_seal_the_plugins_and_the_selected_audit_devices() {
-        let (text, devices) = real(&[DANGEROUS]).to_lead("/trial", |it| !it.is_sink());
+        let (text, devices) = real(&[DANGEROUS]).to_lead("/trial", |it| !it.is_sink(), false);
         assert_eq!(devices, ["log/"]);
         let expected = json!({
-            "api_addr": "http://127.0.0.1:8200",
-            "cluster_addr": "https://127.0.0.1:8201",
-            "listener": { "tcp": { "address": "127.0.0.1:8200", "tls_disable": true } },
+            "ui": true,
+            "api_addr": "http://127.0.0.1:28200",
+            "cluster_addr": "https://127.0.0.1:28201",
+            "listener": { "tcp": { "address": "127.0.0.1:28200", "tls_disable": true } },
             "storage": { "raft": { "path": "/trial", "performance_multiplier": "1" } },
             "plugin_directory": "/plugins",
             "seal": { "transit": { "token": "s3cret-t0ken", "key_name": "a\"${b}" } },
@@ -413,6 +459,22 @@ mod tests {
         });
         assert_eq!(Value::from(parse(&text).expect(&text)), expected);
         assert!(text.contains("= 0600"), "{text}");
+    }
+
+    #[test]
+    fn the_leading_server_has_no_real_port_even_with_the_real_listeners() {
+        let config = real(&[DANGEROUS]);
+        let text = config.to_lead("/trial", |_| false, true).0;
+        let listeners = json!([
+            { "address": "127.0.0.1:28200", "tls_disable": true },
+            { "address": "127.0.0.1:28202", "tls_cert_file": "/tls/crt", "tls_key_file": "/tls/key" },
+            { "address": "127.0.0.1:28204", "tls_disable": true },
+        ]);
+        assert_eq!(
+            Value::from(parse(&text).expect(&text))["listener"]["tcp"],
+            listeners
+        );
+        assert_eq!(config.moved_ports(), [(8200, 28202), (8443, 28204)]);
     }
 
     #[test]
@@ -437,7 +499,7 @@ mod tests {
         assert!(real(&[DANGEROUS]).has_local_storage() && real(&[DANGEROUS]).has_external_seal());
         let both = real(&[DANGEROUS, json]);
         assert!(!both.has_local_storage() && !both.has_external_seal());
-        let text = both.to_lead("/trial", |_| false).0;
+        let text = both.to_lead("/trial", |_| false, false).0;
         assert!(
             !text.contains("connection_url") && !text.contains("transit"),
             "{text}"

@@ -16,11 +16,11 @@ use crate::{
 
 /// Each refusal names only one policy or quota.
 const ADJUSTMENTS: usize = 12;
-/// The least amounts, in thousandths, with which a server starts in time.
-const LEAST: [(&str, i64); 3] = [
-    ("cpu", 50),
-    ("memory", (64 << 20) * 1000),
-    ("ephemeral-storage", (64 << 20) * 1000),
+/// The least amounts, in thousandths, with which a server starts in time, and those of an inert container.
+const LEAST: [(&str, i64, i64); 3] = [
+    ("cpu", 50, 10),
+    ("memory", (64 << 20) * 1000, (16 << 20) * 1000),
+    ("ephemeral-storage", (64 << 20) * 1000, (1 << 20) * 1000),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -137,7 +137,7 @@ fn amount(quantity: &Value) -> Option<i64> {
 fn for_each_container(pod: &mut Value, mut change: impl FnMut(&mut Value)) {
     for field in ["containers", "initContainers"] {
         for container in pod["spec"][field].as_array_mut().into_iter().flatten() {
-            change(&mut container["resources"]);
+            change(container);
         }
     }
 }
@@ -159,7 +159,8 @@ fn raise_to_minimum(pod: &mut Value, error: &str) {
         Some((resource, json!(quantity.trim_end_matches('.'))))
     });
     for (resource, least) in minimums {
-        for_each_container(pod, |resources| {
+        for_each_container(pod, |container| {
+            let resources = &mut container["resources"];
             for kind in ["requests", "limits"] {
                 if amount(&resources[kind][resource]).is_some_and(|it| Some(it) < amount(&least)) {
                     resources[kind][resource] = least.clone();
@@ -171,26 +172,47 @@ fn raise_to_minimum(pod: &mut Value, error: &str) {
 
 /// These test nothing. Some policies also require that they differ.
 fn add_probes(pod: &mut Value) {
-    for (kind, script) in [("livenessProbe", "true"), ("readinessProbe", "exit 0")] {
-        pod["spec"]["containers"][0][kind] = json!({
-            "exec": { "command": ["/bin/sh", "-c", script] },
-            "periodSeconds": 60,
-            "timeoutSeconds": 30,
-        });
+    for container in pod["spec"]["containers"]
+        .as_array_mut()
+        .into_iter()
+        .flatten()
+    {
+        for (kind, script) in [("livenessProbe", "true"), ("readinessProbe", "exit 0")] {
+            container[kind] = json!({
+                "exec": { "command": ["/bin/sh", "-c", script] },
+                "periodSeconds": 60,
+                "timeoutSeconds": 30,
+            });
+        }
     }
 }
 
-/// Gives each container at most the `left` amount of a quota's resource, if a server can start with that.
+/// Gives the pod at most the `left` amount of a quota's resource, if a server can start with that.
 fn lower(pod: &mut Value, quota: &str, left: i64, purpose: Purpose) {
     let (kind, resource) = quota.split_once('.').unwrap_or(("requests", quota));
-    if !LEAST.iter().any(|it| it.0 == resource && it.1 <= left) {
+    let Some(&(_, least, of_inert)) = LEAST.iter().find(|it| it.0 == resource) else {
+        return;
+    };
+    let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
+    let of_others: i64 = containers
+        .filter(|it| manifest::is_inert(it))
+        .map(|_| of_inert)
+        .sum();
+    let of_server = left - of_others;
+    if of_server < least {
         return;
     }
-    let quantity = json!(match resource {
-        "cpu" => format!("{left}m"),
-        _ => (left / 1000).to_string(),
-    });
-    for_each_container(pod, |resources| {
+    for_each_container(pod, |container| {
+        let left = if manifest::is_inert(container) {
+            of_inert
+        } else {
+            of_server
+        };
+        let quantity = json!(match resource {
+            "cpu" => format!("{left}m"),
+            _ => (left / 1000).to_string(),
+        });
+        let resources = &mut container["resources"];
         if amount(&resources["requests"][resource]) > Some(left) {
             if purpose == Purpose::Scheduler {
                 return;
@@ -229,6 +251,18 @@ mod tests {
             json!({ "requests": { "cpu": "10m", "memory": "32Mi" }, "limits": { "cpu": "1" } });
         assert_eq!(pod["spec"]["containers"][0]["resources"], expected);
         assert!(has_requests(&pod));
+    }
+
+    #[test]
+    fn inert_containers_leave_most_of_a_quota_to_the_server() {
+        let resources = json!({ "limits": { "cpu": "1" } });
+        let inert = json!({ "command": [manifest::NO_PROGRAM], "resources": resources });
+        let mut pod =
+            json!({ "spec": { "containers": [inert, inert, { "resources": resources }] } });
+        lower(&mut pod, "limits.cpu", 500, Purpose::Server);
+        let limits =
+            [0, 1, 2].map(|it| &pod["spec"]["containers"][it]["resources"]["limits"]["cpu"]);
+        assert_eq!(limits, ["10m", "10m", "480m"]);
     }
 
     #[test]

@@ -11,13 +11,13 @@ use k8s_openapi::api::{
     core::v1::{Container, Volume},
 };
 use kube::ResourceExt as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
     KubeTrial, Launcher, Variant,
     labels::{self, Labels},
     manifest::{Placement, Requests, Selection},
-    network,
+    memory, network, probes,
     volumes::RealVolumes,
 };
 use crate::{
@@ -46,6 +46,8 @@ const UNVERIFIED: &str =
 pub(crate) struct Candidate<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) rollout: Rollout<'a>,
+    /// Whether a server can fail to start without causing an outage.
+    pub(crate) has_spare: bool,
     /// The cluster's audit devices, if they could be read.
     pub(crate) audit_table: Option<&'a [AuditDevice]>,
     /// The paths of the new audit devices. `None` leaves every device out.
@@ -65,7 +67,7 @@ impl<C> KubeTrial<'_, C> {
         references(&manifests[0]["spec"], &mut used);
         let sources: Vec<_> = used
             .iter()
-            .map(|it| Some(self.sources.get(it)?.0))
+            .map(|it| Some(self.sources.get(it)?.as_ref().map(|it| it.0)))
             .collect::<Option<_>>()?;
         let files: Vec<_> = inputs.iter().map(|it| (&it.path, &it.files)).collect();
         let design = Design {
@@ -155,6 +157,23 @@ impl<C: Clock + 'static> Kube<C> {
                 (image, &details),
                 api_devices.is_some(),
             );
+            let mut old = self.probes_of(&name, &compared.old_spec());
+            if details
+                .running
+                .as_ref()
+                .is_some_and(|it| !it.is_partial && it.listeners != details.next.listeners)
+            {
+                old.clear();
+            }
+            probes::select(
+                &mut design,
+                (&old, &compared.probes),
+                selection.has_start_hook(),
+            );
+            if design.alters(&Aspect::Memory) && !candidate.has_spare {
+                let untested = Box::pin(memory::untested_limit(self, &name, server)).await;
+                design.untried_changes.extend(untested);
+            }
             control = Box::pin(self.control_of(cluster, &compared, &placement, &details)).await;
             let volumes = RealVolumes {
                 kube: self,
@@ -172,6 +191,10 @@ impl<C: Clock + 'static> Kube<C> {
         );
         let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
         Box::pin(vantage.test_destinations(self, &details, &mut design)).await;
+        let mut tried_devices = candidate.new_devices.cloned();
+        if let Some(paths) = tried_devices.as_mut().filter(|_| candidate.has_spare) {
+            network::omit_sinks_in_sidecars(&mut design, paths);
+        }
         Ok(KubeTrial {
             kube: self,
             design,
@@ -185,7 +208,7 @@ impl<C: Clock + 'static> Kube<C> {
             has_less_memory: Cell::new(false),
             vantage,
             like: name,
-            new_devices: candidate.new_devices.cloned(),
+            new_devices: tried_devices,
             api_devices: api_devices.unwrap_or_default(),
             session: RefCell::default(),
             prepared: RefCell::new(Rc::default()),
@@ -320,15 +343,15 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// The digests of the ConfigMaps and Secrets that the pod uses, as far as they can be read.
-    pub(super) async fn source_digests(&self, manifest: &Value) -> BTreeMap<Source, Digest> {
+    pub(super) async fn source_digests(
+        &self,
+        manifest: &Value,
+    ) -> BTreeMap<Source, Option<Digest>> {
         let (mut used, mut digests) = (BTreeSet::new(), BTreeMap::new());
         references(&manifest["spec"], &mut used);
         for source in used {
             if let Ok(contents) = self.read_source(&source).await {
-                digests.insert(
-                    source,
-                    Digest::of(&json!(contents.map(|it| it.data)).to_string()),
-                );
+                digests.insert(source, contents.map(|it| it.version().digest));
             }
         }
         digests
@@ -358,6 +381,11 @@ fn add_changes(
         design
             .untried_changes
             .push("a listener with TLS but without a certificate".to_owned());
+    }
+    if compared.may_lose_data_access() {
+        design
+            .untried_changes
+            .push("runAsUser, without an fsGroup for the existing data,".to_owned());
     }
     if !has_api_devices
         && design

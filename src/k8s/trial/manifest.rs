@@ -1,5 +1,5 @@
 //! Builds the trial's pod from a pod template. Every field is copied by an allowlist, so the pod has
-//! no claim, sidecar, hook, probe or port, and none of the labels that select a server.
+//! no claim, hook, probe or port, and none of the labels that select a server. Its sidecars run no code.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, Volume};
 use serde_json::{Map, Value, json};
@@ -18,6 +18,9 @@ pub(super) const LABEL: &str = "baoctl.openbao.org/trial";
 /// The temporary volume with the trial's configuration and storage.
 pub(super) const DIRECTORY: &str = "/baoctl-trial";
 const VOLUME: &str = "baoctl-trial";
+/// The command of an *inert* container. It does not exist, so the kubelet pulls the image and resolves the
+/// variables and mounts, and then fails to start it.
+pub(super) const NO_PROGRAM: &str = "/baoctl-trial-runs-no-code";
 /// The longest life of the pod, if the end of its connection goes unnoticed.
 const DEADLINE_SECONDS: u32 = 15 * 60;
 /// How long the container waits for baoctl to connect.
@@ -74,6 +77,10 @@ fn mounts(container: &Container, volume: &str) -> bool {
 
 fn is_sidecar(container: &Container) -> bool {
     container.restart_policy.as_deref() == Some("Always")
+}
+
+pub(super) fn is_inert(container: &Value) -> bool {
+    container["command"][0] == NO_PROGRAM
 }
 
 fn picked(object: &impl serde::Serialize, fields: &[&str]) -> Value {
@@ -169,7 +176,7 @@ impl<'a> Selection<'a> {
         all.filter(|it| it.name != CONTAINER && !self.init_containers.contains(it))
     }
 
-    fn has_start_hook(&self) -> bool {
+    pub(super) fn has_start_hook(&self) -> bool {
         self.server
             .lifecycle
             .as_ref()
@@ -211,7 +218,7 @@ impl<'a> Selection<'a> {
     fn omitted(&self) -> Vec<String> {
         let containers = self
             .omitted_containers()
-            .map(|it| format!("container {}", clean(&it.name)));
+            .map(|it| format!("the code of container {}", clean(&it.name)));
         let hook = self
             .has_start_hook()
             .then(|| "the postStart hook".to_owned());
@@ -321,13 +328,25 @@ impl<'a> Selection<'a> {
             .chain([own_mount])
             .collect();
         let mut spec = picked(self.spec, POD_FIELDS);
-        spec["containers"] = json!([server]);
+        // An init container that fails would end the pod, so each inert one runs beside the server.
+        let inert = self.omitted_containers().map(|it| {
+            let mut inert = container(it);
+            inert["command"] = json!([NO_PROGRAM]);
+            inert
+        });
+        // The server comes last, because it waits only briefly for baoctl, and the others' pulls take time.
+        spec["containers"] = inert.chain([server]).collect();
         spec["initContainers"] = init_containers.collect();
         spec["volumes"] = self.pod_volumes();
         spec["affinity"] = json!({
             "nodeAffinity": self.node_affinity(placement.node),
             "podAffinity": self.spec.affinity.as_ref().map(|it| &it.pod_affinity),
         });
+        // Without their selectors, these only require that a node has their labels.
+        let spreading = self.spec.topology_spread_constraints.iter().flatten();
+        spec["topologySpreadConstraints"] = spreading
+            .map(|it| picked(it, &["maxSkew", "topologyKey", "whenUnsatisfiable"]))
+            .collect();
         spec["hostname"] = json!(placement.like);
         spec["restartPolicy"] = json!("Never");
         spec["activeDeadlineSeconds"] = json!(DEADLINE_SECONDS);
@@ -350,7 +369,13 @@ impl<'a> Selection<'a> {
 
     fn pod_volumes(&self) -> Value {
         let empty = |name: &str| json!({ "name": name, "emptyDir": {} });
-        let containers = || self.init_containers.iter().chain([&self.server]);
+        let containers = || {
+            self.spec
+                .init_containers
+                .iter()
+                .flatten()
+                .chain(&self.spec.containers)
+        };
         // A claim template hides a later volume of the same name.
         let is_first = |it: &&Volume| self.volume(&it.name) == Some(it);
         let used = self.volumes.iter().filter(is_first);
@@ -527,10 +552,7 @@ mod tests {
             "podAntiAffinity",
             "component",
             "agent-inject",
-            "unseal-keys",
-            "unsealer",
-            "chown",
-            "proxy",
+            "restartPolicy\":\"Always",
             "postStart",
             "readinessProbe",
             "containerPort",
@@ -540,7 +562,13 @@ mod tests {
         ] {
             assert!(!text.contains(word), "{word}: {text}");
         }
-        let (spec, server) = (&pod["spec"], &pod["spec"]["containers"][0]);
+        let spec = &pod["spec"];
+        let (server, others) = spec["containers"]
+            .as_array()
+            .and_then(|it| it.split_last())
+            .expect("containers");
+        assert_eq!(others.iter().filter(|it| is_inert(it)).count(), 3, "{text}");
+        assert!(others.len() == 3 && text.contains("unseal-keys"), "{text}");
         assert_eq!(
             [&spec["serviceAccountName"], &server["image"]],
             ["prod", "new"]

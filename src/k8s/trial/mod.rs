@@ -5,7 +5,9 @@ mod design;
 mod labels;
 mod launcher;
 mod manifest;
+mod memory;
 mod network;
+mod probes;
 mod scheduler;
 mod shell;
 mod volumes;
@@ -31,7 +33,10 @@ use self::{
 };
 use super::{
     adapter::Kube,
-    client::{errors::one_line, wire},
+    client::{
+        errors::{clean, one_line},
+        wire,
+    },
     names::core_path,
     server_config::{CHART_COPY, CHART_PLACEHOLDERS, ConfigInput, RealConfig, Source},
     workload::pods,
@@ -41,13 +46,15 @@ use crate::{
         audit_device::AuditDevice,
         destination::Address,
         names::PodName,
+        other_container::{ContainerKind, OtherContainer},
+        probe::{ProbeRun, Target},
         redact::{REDACTED, redacted, without_audit_entries},
         sanitize::without_escapes,
         server_details::Digest,
         storage::innermost,
         trial::{self, Control, Design, Stage, Witness},
         version::Version,
-        workload,
+        workload::{self, ContainerState},
     },
     ports::{
         Clock, PortError, WriteMode,
@@ -73,11 +80,10 @@ pub(crate) struct KubeTrial<'a, C> {
     has_had_pod: Cell<bool>,
     /// Whether a quota has left the last pod less than the template's memory limit.
     has_less_memory: Cell<bool>,
-    /// Empty if a server is spare.
     growths: Vec<scheduler::Growth>,
     vantage: network::Vantage,
     /// The ConfigMaps and Secrets as they were when the trial was designed.
-    sources: BTreeMap<Source, Digest>,
+    sources: BTreeMap<Source, Option<Digest>>,
     like: PodName,
     /// The paths of the new audit devices. `None` leaves every device out.
     new_devices: Option<BTreeSet<String>>,
@@ -105,6 +111,8 @@ struct Prepared {
     names: Vec<String>,
     join_files: Vec<String>,
     credentials: Vec<String>,
+    /// The port of each real listener, and the one that it has in the trial.
+    ports: Vec<(u16, u16)>,
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -158,8 +166,9 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     /// Names a ConfigMap or Secret that has changed since the trial was designed.
     pub(crate) async fn changed_source(&self) -> Option<String> {
         let now = self.kube.source_digests(&self.change.manifests[0]).await;
-        let has_changed =
-            |(source, old): &(&Source, &Digest)| now.get(source).is_some_and(|it| it != *old);
+        let has_changed = |(source, old): &(&Source, &Option<Digest>)| {
+            now.get(source).is_some_and(|it| it != *old)
+        };
         Some(self.sources.iter().find(has_changed)?.0.to_string())
     }
 
@@ -185,6 +194,20 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             .await
             .run(script, self.kube.clock.as_ref())
             .await
+    }
+
+    /// The lines of a program's output, without credentials.
+    fn printable(&self, mut text: String) -> Vec<String> {
+        let prepared = self.prepared.borrow();
+        for credential in &prepared.credentials {
+            text = text.replace(credential, REDACTED);
+        }
+        for (number, name) in prepared.names.iter().enumerate() {
+            text = text.replace(&launcher::real_file(number), name);
+        }
+        let text = without_escapes(&redacted(&without_audit_entries(&text)));
+        let lines = text.lines().map(|it| one_line(it, LONGEST_LINE));
+        lines.filter(|it| !it.is_empty()).collect()
     }
 
     async fn create_from(&self, manifests: &[Value; 2], purpose: Purpose) -> Result<(), PortError> {
@@ -268,6 +291,36 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     }
 }
 
+/// The runtime's error for a container that it could not start.
+fn start_error(pod: &Pod, name: &str) -> Option<String> {
+    let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
+    let state = statuses.iter().find(|it| it.name == name)?.state.as_ref()?;
+    let ended = state.terminated.as_ref()?;
+    matches!(
+        ended.reason.as_deref()?,
+        "StartError" | "ContainerCannotRun"
+    )
+    .then(|| ended.message.clone())?
+}
+
+/// Whether an inert container has yet to get as far as its command. CRI-O looks for that before it starts
+/// one. If the runtime has failed earlier, for example at a limit, `container` gets that error.
+fn is_unresolved(container: &mut OtherContainer, pod: &Pod) -> bool {
+    let names_program = |message: &String| message.contains(manifest::NO_PROGRAM);
+    if let Some(error) = start_error(pod, &container.name).filter(|it| !names_program(it)) {
+        container.state = ContainerState::Waiting {
+            reason: "StartError".to_owned(),
+            message: Some(clean(&error)),
+        };
+    }
+    container.kind != ContainerKind::Sidecar
+        || match &container.state {
+            ContainerState::Terminated { .. } => false,
+            ContainerState::Waiting { message, .. } => !message.as_ref().is_some_and(names_program),
+            ContainerState::Absent | ContainerState::Running { .. } => true,
+        }
+}
+
 fn write_file(path: &str, text: &str) -> String {
     format!("printf %s {} >{path}\n", word(text))
 }
@@ -285,13 +338,16 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
     async fn observe(&self) -> Result<Option<workload::Pod>, PortError> {
         let pod = self.kube.trial_pod().await?;
         let ours = pod.filter(|it| it.uid() == *self.kube.trial_uid.borrow());
-        let Some(mut pod) = ours.and_then(|it| pods::parse_as(&it, 0)) else {
+        let Some((mut pod, object)) = ours.and_then(|it| Some((pods::parse_as(&it, 0)?, it)))
+        else {
             return Ok(None);
         };
         if pod.node == self.design.node && !self.runs_control.get() {
             self.ran_beside_server.set(true);
         }
-        if !pod.ready {
+        pod.other_containers
+            .retain_mut(|it| is_unresolved(it, &object));
+        if !pod.container_ready {
             pod.warnings = self.kube.warnings_about(&pod.pod.uid).await;
         }
         Ok(Some(pod))
@@ -302,7 +358,8 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
     }
 
     async fn configure(&self) -> Result<Configured, PortError> {
-        let shell = Shell::open(&self.kube.api(), &self.design.pod).await?;
+        let mut shell = Shell::open(&self.kube.api(), &self.design.pod).await?;
+        shell.hold_pod().await?;
         self.session.replace(Some(Rc::new(Mutex::new(shell))));
         let (mut real, mut names, mut unusable) = (RealConfig::default(), Vec::new(), None);
         let mut script = format!("set -e; umask 022; mkdir -m 777 {DIRECTORY}/raft\n");
@@ -329,7 +386,10 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
             Some(new) if new.contains(&it.path) => !self.runs_control.get(),
             Some(_) => !it.is_sink(),
         };
-        let (leading, audit_devices) = real.to_lead(&format!("{DIRECTORY}/raft"), keeps);
+        let mut probes = self.design.changed_probes.iter();
+        let has_listeners = probes.any(|it| matches!(it.target, Target::Command(_)));
+        let (leading, audit_devices) =
+            real.to_lead(&format!("{DIRECTORY}/raft"), keeps, has_listeners);
         script.push_str(&write_file(&launcher::file(Stage::Lead), &leading));
         script.push_str(&write_file(
             &launcher::file(Stage::Verify),
@@ -358,6 +418,7 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
             names,
             join_files: real.join_files(),
             credentials: real.credentials(),
+            ports: real.moved_ports(),
         }));
         Ok(Configured {
             unusable,
@@ -397,25 +458,16 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
     }
 
     async fn output(&self) -> Result<Output, PortError> {
-        let (mut text, exit_code) = self
-            .shell()?
-            .lock()
-            .await
-            .poll(self.kube.clock.as_ref())
-            .await?;
-        let prepared = self.prepared.borrow().clone();
-        for credential in &prepared.credentials {
-            text = text.replace(credential, REDACTED);
-        }
-        for (number, name) in prepared.names.iter().enumerate() {
-            text = text.replace(&launcher::real_file(number), name);
-        }
-        let text = without_escapes(&redacted(&without_audit_entries(&text)));
-        let lines = text.lines().map(|it| one_line(it, LONGEST_LINE));
+        let shell = self.shell()?;
+        let (text, exit_code) = shell.lock().await.poll(self.kube.clock.as_ref()).await?;
         Ok(Output {
-            lines: lines.filter(|it| !it.is_empty()).collect(),
+            lines: self.printable(text),
             exit_code,
         })
+    }
+
+    async fn run_probe(&self, command: &[String]) -> Result<ProbeRun, PortError> {
+        Box::pin(self.run_beside_server(command)).await
     }
 
     fn switch_to_control(&self) -> Option<Control> {

@@ -155,6 +155,21 @@ impl Vantage {
     }
 }
 
+/// Removes the `new_devices` whose sink is a sidecar that a running server reaches. That sidecar does not
+/// run in the trial's pod.
+pub(super) fn omit_sinks_in_sidecars(design: &mut Design, new_devices: &mut BTreeSet<String>) {
+    for reach in &design.destinations {
+        if let Purpose::Audit(path) = &reach.destination.purpose
+            && reach.server == Witness::Has
+            && reach.destination.address.is_local()
+        {
+            new_devices.remove(path);
+            design.audit_sinks.retain(|it| it != path);
+            design.reached_devices.insert(path.clone());
+        }
+    }
+}
+
 /// Adds the policies and sidecars that apply to only one of the two pods. `labels` are the trial's.
 pub(super) async fn compare<C: Clock + 'static>(
     kube: &Kube<C>,

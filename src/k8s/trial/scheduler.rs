@@ -7,7 +7,7 @@ use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolumeClaim};
 use kube::ResourceExt as _;
 use serde_json::{Map, Value, json};
 
-use super::{KubeTrial, admission::Purpose};
+use super::{KubeTrial, admission::Purpose, manifest};
 use crate::{
     k8s::{
         adapter::Kube,
@@ -32,10 +32,11 @@ pub(super) struct Growth {
     node: String,
     increase: Amounts,
     total: Amounts,
+    /// The nodes of the other servers, if the template keeps the servers apart.
+    excluded_nodes: Vec<String>,
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns none if a server is spare.
     pub(super) async fn growths(
         &self,
         live: &StatefulSet,
@@ -43,16 +44,22 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<Vec<Growth>, PortError> {
         let (workload, mut growths) = (rollout.workload, Vec::new());
         let pods = self.pods(Freshness::Watched).await?;
-        for server in workload.outdated().filter(|_| workload.replicas <= 2) {
+        for server in workload.outdated() {
             let pod = server.pod.name.clone();
             let running = pods.iter().find(|it| it.name_any() == pod.as_str());
             if let Some((running, node)) = running.zip(server.node.clone()) {
                 let compared = Box::pin(self.compare(live, rollout, running)).await?;
+                let others = workload.pods.iter().filter(|_| compared.repels_own_kind());
+                let excluded_nodes = others
+                    .filter_map(|it| it.node.clone())
+                    .filter(|it| *it != node)
+                    .collect();
                 growths.extend(compared.growth()?.map(|(increase, total)| Growth {
                     pod,
                     node,
                     increase,
                     total,
+                    excluded_nodes,
                 }));
             }
         }
@@ -91,8 +98,8 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 )
             };
             // A policy can refuse the increase alone.
-            let here =
-                [&growth.increase, &growth.total].map(|it| on_node(pod(it, &[]), &growth.node));
+            let here = [&growth.increase, &growth.total]
+                .map(|it| with_node_rule(pod(it, &[]), "In", &growth.node));
             let why = self.ask(here, Purpose::Scheduler).await?;
             if why.contains(ACCEPTS)
                 || why.contains("Too many pods") && !why.contains("Insufficient")
@@ -100,10 +107,14 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 continue;
             }
             let (claims, _) = self.bound_claims(&growth.pod).await?;
-            let anywhere = requesting(
+            let mut anywhere = requesting(
                 unschedulable(self.change.manifests[0].clone(), &claims),
                 &growth.total,
             );
+            // The scheduler would not report an anti-affinity, which it evaluates after the affinity.
+            for node in &growth.excluded_nodes {
+                anywhere = with_node_rule(anywhere, "NotIn", node);
+            }
             let why = self
                 .ask([anywhere.clone(), anywhere], Purpose::Scheduler)
                 .await?;
@@ -181,7 +192,7 @@ fn requesting(mut pod: Value, amounts: &Amounts) -> Value {
     pod
 }
 
-fn on_node(mut pod: Value, node: &str) -> Value {
+fn with_node_rule(mut pod: Value, operator: &str, node: &str) -> Value {
     let rule = &mut pod["spec"]["affinity"]["nodeAffinity"]
         ["requiredDuringSchedulingIgnoredDuringExecution"];
     let mut terms = rule["nodeSelectorTerms"]
@@ -190,7 +201,7 @@ fn on_node(mut pod: Value, node: &str) -> Value {
         .unwrap_or_else(|| vec![json!({})]);
     for term in &mut terms {
         let mut fields = term["matchFields"].as_array().cloned().unwrap_or_default();
-        fields.push(json!({ "key": "metadata.name", "operator": "In", "values": [node] }));
+        fields.push(json!({ "key": "metadata.name", "operator": operator, "values": [node] }));
         term["matchFields"] = fields.into();
     }
     rule["nodeSelectorTerms"] = terms.into();
@@ -202,6 +213,9 @@ fn on_node(mut pod: Value, node: &str) -> Value {
 fn unschedulable(mut pod: Value, claims: &[String]) -> Value {
     let spec = &mut pod["spec"];
     spec["initContainers"] = json!([]);
+    if let Some(containers) = spec["containers"].as_array_mut() {
+        containers.retain(|it| !manifest::is_inert(it));
+    }
     spec["affinity"]["podAffinity"] = json!({
         "requiredDuringSchedulingIgnoredDuringExecution": [{
             "labelSelector": { "matchLabels": { "baoctl.openbao.org/no-such-pod": "true" } },

@@ -1,5 +1,5 @@
 //! A shell in the trial's pod. Scripts reach it on standard input, so the configuration appears in
-//! no object, argument or audit log. The pod ends when the connection closes.
+//! no object, argument or audit log.
 
 use std::time::Duration;
 
@@ -56,18 +56,20 @@ impl Shell {
         let mut process = process.map_err(|error| exec_error(name, error))?;
         let streams = process.stdin().zip(process.stdout());
         let (input, output) = streams.ok_or_else(|| lost("it has no streams"))?;
-        let mut shell = Self {
+        Ok(Self {
             process,
             input: Box::new(input),
             output: Box::new(output),
             received: Vec::new(),
-        };
-        shell
-            .send(&format!(
-                "trap 'kill 1' EXIT HUP PIPE; : >{DIRECTORY}/held\n"
-            ))
-            .await?;
-        Ok(shell)
+        })
+    }
+
+    /// Keeps the pod running until this shell's connection closes.
+    pub(super) async fn hold_pod(&mut self) -> Result<(), PortError> {
+        self.send(&format!(
+            "trap 'kill 1' EXIT HUP PIPE; : >{DIRECTORY}/held\n"
+        ))
+        .await
     }
 
     async fn send(&mut self, text: &str) -> Result<(), PortError> {

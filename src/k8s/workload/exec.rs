@@ -39,7 +39,6 @@ impl<C: Clock + 'static> Kube<C> {
         command: &[&str],
     ) -> Result<String, PortError> {
         let run = async {
-            #[cfg(test)]
             if self.has_plain_exec.get() {
                 return self.plain_exec(pod, command).await;
             }
@@ -68,13 +67,12 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// Sends the command as an ordinary request, whose response is the command's output.
-    #[cfg(test)]
     async fn plain_exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
         let namespace = &self.reference.namespace;
         let request =
             http::Request::post(format!("/api/v1/namespaces/{namespace}/pods/{pod}/exec"))
                 .body(serde_json::json!(command).to_string().into_bytes())
-                .expect("a valid request");
+                .map_err(|error| PortError::Other(error.to_string()))?;
         let output = self.own.request_text(request).await;
         output.map_err(|error| port_error("exec", error))
     }

@@ -10,7 +10,10 @@ use k8s_openapi::{
 use kube::ResourceExt;
 
 use crate::{
-    k8s::{client::errors::clean, names::CONTAINER},
+    k8s::{
+        client::errors::{capped, clean},
+        names::CONTAINER,
+    },
     model::{
         names::{PodName, PodRef},
         other_container::{ContainerKind, OtherContainer},
@@ -21,6 +24,8 @@ use crate::{
 
 /// The maximum length of a string that is kept in full, in characters.
 const LONGEST: usize = 400;
+/// The scheduler lists a reason for each group of nodes, and the rules need all of them.
+const LONGEST_OF_SCHEDULER: usize = 16_000;
 
 /// Parses the pod. Returns `None` if it does not belong to this StatefulSet.
 pub(crate) fn parse(
@@ -79,7 +84,12 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
         ready_since: ready_since(pod),
         unschedulable: condition(status, "PodScheduled")
             .filter(|scheduled| scheduled.status == "False")
-            .map(|scheduled| clean(scheduled.message.as_deref().unwrap_or("no reason given"))),
+            .map(|it| {
+                capped(
+                    it.message.as_deref().unwrap_or("no reason given"),
+                    LONGEST_OF_SCHEDULER,
+                )
+            }),
         image: server.and_then(|server| server.image.as_ref()).map(text),
         labels: pod.labels().clone().into(),
         plain_http: server.is_some_and(is_plain),
@@ -249,6 +259,20 @@ mod tests {
         });
         let pod: Pod = serde_json::from_value(pod).expect("a pod");
         parse(&pod, "prod", "set", &LabelSelector::default())
+    }
+
+    #[test]
+    fn a_long_message_of_the_scheduler_keeps_its_last_reason() {
+        let message = "1 node(s) had an untolerated taint, ".repeat(40) + "1 Insufficient cpu";
+        let pod = json!({
+            "metadata": { "name": "prod-0", "uid": "1" },
+            "spec": { "containers": [{ "name": CONTAINER, "image": "a" }] },
+            "status": { "conditions": [
+                { "type": "PodScheduled", "status": "False", "message": message },
+            ] },
+        });
+        let pod = parse_as(&serde_json::from_value(pod).expect("a pod"), 0);
+        assert_eq!(pod.expect("a server").unschedulable, Some(message));
     }
 
     /// Pods are orphaned if their StatefulSet is deleted with `--cascade=orphan` and recreated.

@@ -239,7 +239,8 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
         &[],
     ];
     // Without `defaultRepository`, a release writes the target's image to the spec.
-    const IGNORED_BY_ALL: [&str; 1] = [".defaultRepository"];
+    // Without `configWrittenAt`, it checks the configuration again when it resumes, as it always does.
+    const IGNORED_BY_ALL: [&str; 2] = [".defaultRepository", ".target.configWrittenAt"];
     for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
         let [released, now] = schemas(release, "event")
             .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));

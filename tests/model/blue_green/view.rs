@@ -140,6 +140,7 @@ impl Fixed {
                 version: target.clone(),
                 image: image(target),
                 admitted_image: None,
+                config_written_at: None,
                 revision: None,
                 replicas: u32::from(self.world.n),
                 cluster_uid: "cr".to_owned(),

@@ -237,8 +237,6 @@ fn each_field_of_the_supplement_is_read_from_a_released_record() {
             uses_step_down_job,
             restarts_for_config,
             has_stopped_early,
-            // Stored only as a part of `last_halt`.
-            config_written_at: _,
             cures,
         } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
         let found = [

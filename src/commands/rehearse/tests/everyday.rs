@@ -11,9 +11,8 @@ use crate::{
         rbac::{Account, for_cluster},
         rehearse::process::USER,
     },
-    model::{assessment::ProblemId, exit_code::ExitCode, remark, rights::Purpose},
+    model::{assessment::ProblemId, remark, rights::Purpose},
     sim::{
-        executor::Ended,
         kubernetes::{Key, Kind},
         repair::Scratch,
     },
@@ -448,7 +447,7 @@ fn a_proposal_needs_a_held_rollout_unless_the_role_may_only_read() {
 }
 
 #[test]
-fn a_configuration_that_arrives_during_the_run_fails_the_command() {
+fn a_configuration_that_arrives_during_the_run_is_applied_too() {
     let mut cluster = pipeline(3, "");
     append(&cluster, DEBUG);
     let old = cluster.uids();
@@ -463,9 +462,6 @@ fn a_configuration_that_arrives_during_the_run_fails_the_command() {
         pods.iter().any(|it| it.ready && !old.contains(&it.uid))
             && (world.kubernetes).edit(&key, json!({ "data": { FILE: text } }), "helm", now)
     }));
-    assert_eq!(cluster.paste(UPGRADE), Ended::With(ExitCode::Halted));
-    let steps = cluster.result().error.expect("an error").next_steps;
-    let command = steps[0].command.as_ref().expect("a command").to_string();
-    assert_eq!(restarts(&mut cluster, &command), 1);
+    assert_eq!(restarts(&mut cluster, UPGRADE), 3);
     assert_eq!(restarts(&mut cluster, UPGRADE), 0);
 }

@@ -297,16 +297,17 @@ fn status_offers_to_take_over_a_rollout() {
 }
 
 #[test]
-fn a_second_template_change_replaces_no_upgraded_pod() {
+fn a_second_template_change_is_checked_and_applied_by_the_same_command() {
     let mut cluster = held(
         "leader: 0",
         &fault("event: podReady, pod: prod-1", "restartRollout: {}"),
     );
-    assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    assert_eq!(cluster.violations(), []);
     let before = pods(&cluster);
     cluster.wait(MINUTE);
+    assert_eq!(cluster.paste(UPGRADE), DONE, "{}", cluster.report());
     assert_eq!(pods(&cluster), before);
-    cluster.assert_resumes("");
 }
 
 #[test]

@@ -35,7 +35,7 @@ const ELECTED: &str = "acquired lock, enabling active";
 const SETUP_COMPLETE: &str = "post-unseal setup complete";
 const AS_STANDBY: &str = "read-only post-unseal";
 /// Part of the error with which an elected server gives up its leadership.
-pub(crate) const REGISTRATION_ERROR: &str = "failed to set up declarative plugins";
+const REGISTRATION_ERROR: &str = "failed to set up declarative plugins";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
 

@@ -56,6 +56,7 @@ fn record(cluster: &Cluster) -> RunRecord {
             version: Version::new(2, 7, 2),
             image: IMAGE.to_owned(),
             admitted_image: None,
+            config_written_at: None,
             revision: None,
             replicas: 3,
             cluster_uid: cluster.uid.clone(),

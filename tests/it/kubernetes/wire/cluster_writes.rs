@@ -27,6 +27,7 @@ fn record() -> RunRecord {
             version: Version::new(2, 7, 2),
             image: "i:2.7.2".to_owned(),
             admitted_image: None,
+            config_written_at: None,
             revision: None,
             replicas: 3,
             cluster_uid: "u".to_owned(),

@@ -1,0 +1,48 @@
+//! Reads the configuration again just before a step that depends on it.
+
+use std::time::Duration;
+
+use futures::future::try_join_all;
+
+use super::{reconcile::Engine, run_state::RunState};
+use crate::{
+    decide::{Decision, safety::checked_input, waiting::timeouts},
+    engine::Kube,
+    model::observation::Observation,
+    ports::{BaoNodes, Clock, Replacements, within},
+};
+
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+    /// Returns `decision` unchanged, unless the run's input is no longer the one that was checked.
+    pub(super) async fn with_input_compared(
+        &self,
+        kube: &dyn Replacements,
+        run_state: &mut RunState,
+        observed: &Observation,
+        decision: Decision,
+    ) -> Decision {
+        let (world, checked) = (self.world(run_state, observed), &run_state.checked);
+        let mut halt = checked_input::already_applied(&decision, &world, checked)
+            .or_else(|| checked_input::has_recovered(&decision, &world, checked));
+        if halt.is_none() && checked_input::is_needed(&decision, &world) {
+            let sources = &checked.config.0;
+            let read = try_join_all(sources.keys().map(|it| kube.source_version(it)));
+            let versions = match within(self.ports.clock, TIMEOUT, read).await {
+                Ok(versions) => versions,
+                Err(error) => {
+                    let wait = Decision::unseen("the servers' configuration", &error.to_string());
+                    return timeouts::bounded(wait, &world);
+                }
+            };
+            let changed = sources
+                .iter()
+                .zip(&versions)
+                .find(|((_, old), new)| old != new);
+            halt = changed.map(|((source, _), _)| checked_input::changed(source));
+        }
+        run_state.has_other_input = halt.is_some();
+        halt.map_or(decision, Decision::Halt)
+    }
+}
