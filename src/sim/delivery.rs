@@ -132,6 +132,7 @@ impl World {
         let mut view = self.view();
         view.snapshot = self.snapshot_seen();
         view.hook_owed = self.hook_owed();
+        view.input = self.input_seen();
         view
     }
 

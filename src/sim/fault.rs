@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{crash::Side, duration_text, fault_target::FaultTarget, written_to::WrittenTo};
+use super::{
+    commits::Part, crash::Side, duration_text, fault_target::FaultTarget, written_to::WrittenTo,
+};
 
 /// An injectable fault. The F numbers refer to `docs/development/faults.md`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,6 +128,11 @@ pub enum Fault {
     Unpause {},
     /// F62: another user runs `baoctl pause`.
     RequestPause {},
+    /// F63: Helm applies another commit to a chart cluster. A second one to the same part reverts it.
+    Commit {
+        /// What the commit changes.
+        to: Part,
+    },
     /// F30: another user changes `spec.version`.
     SetVersion {
         /// The new version.
@@ -310,6 +317,7 @@ impl Fault {
             Self::SetPartition { .. } => &[28],
             Self::Unpause {} => &[29],
             Self::RequestPause {} => &[62],
+            Self::Commit { .. } => &[63],
             Self::SetVersion { .. } => &[30],
             Self::Sealed { .. } => &[32],
             Self::RefuseTransfer { .. } => &[33],

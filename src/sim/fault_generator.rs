@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::model::{version::Version, waiver::Waiver};
 
 use super::{
+    commits::Part,
     crash::Side,
     fault::{Fault, Seconds},
     fault_target::FaultTarget,
@@ -59,7 +60,7 @@ pub fn draw(scenario: &Scenario, amount: &Amount, rng: &mut SimRng) -> Vec<Plann
         .collect();
     if *amount == Amount::All {
         for (number, chance) in ADDED {
-            if rng.permille(chance) {
+            if (number != COMMIT || scenario.cluster.is_chart()) && rng.permille(chance) {
                 drawn.push(planned(number, rng));
             }
         }
@@ -122,10 +123,13 @@ pub const DRAWN: [u8; 30] = [
     39, 43, 49, 50, 51,
 ];
 
+/// The F number of a commit, which only a chart cluster can get.
+const COMMIT: u8 = 63;
+
 /// Additional random faults, as pairs of F number and probability per thousand. Each is chosen
 /// independently after the main pool, so that a regression seed keeps its faults and can only gain
 /// more.
-pub const ADDED: [(u8, u64); 10] = [
+pub const ADDED: [(u8, u64); 11] = [
     (52, 80),
     (53, 80),
     (55, 30),
@@ -136,6 +140,7 @@ pub const ADDED: [(u8, u64); 10] = [
     (60, 30),
     (61, 30),
     (62, 30),
+    (COMMIT, 200),
 ];
 
 /// The F numbers that can be generated for `amount`.
@@ -243,6 +248,13 @@ fn fault(number: u8, scenario: &Scenario, rng: &mut SimRng) -> Fault {
         60 => Fault::RestartRollout {},
         61 => Fault::IgnoreStepDowns { on },
         62 => Fault::RequestPause {},
+        COMMIT => Fault::Commit {
+            to: if rng.permille(700) {
+                Part::Config
+            } else {
+                Part::Template
+            },
+        },
         _ => Fault::Crash {
             side: Side::ALL[usize::try_from(rng.below(3)).unwrap_or(0)],
             away: None,

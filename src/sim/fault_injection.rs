@@ -101,6 +101,7 @@ impl World {
                 self.edit(Kind::OpenBaoCluster, json!({ "spec": { "paused": false } }));
             }
             Fault::RequestPause {} => self.request_pause(),
+            Fault::Commit { to } => self.commit(*to),
             Fault::RestartRollout {} => {
                 let asked = json!({ "kubectl.kubernetes.io/restartedAt": now.wall().to_string() });
                 let template = json!({ "metadata": { "annotations": asked } });

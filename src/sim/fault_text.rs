@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use super::{crash::Side, fault::Fault, fault_target::FaultTarget, written_to::WrittenTo};
+use super::{
+    commits::Part, crash::Side, fault::Fault, fault_target::FaultTarget, written_to::WrittenTo,
+};
 
 impl Fault {
     /// Describes the fault: its F numbers, its effect and, if known, the affected pod.
@@ -89,6 +91,8 @@ impl Fault {
             Self::SetPartition { to } => format!("another user sets the partition to {to}"),
             Self::Unpause {} => "another user unpauses the operator".to_owned(),
             Self::RequestPause {} => "another user requests a pause".to_owned(),
+            Self::Commit { to: Part::Config } => "a commit changes the configuration".to_owned(),
+            Self::Commit { to: Part::Template } => "a commit changes the pod template".to_owned(),
             Self::RestartRollout {} => "another user triggers a rollout restart".to_owned(),
             Self::SetVersion { to } => format!("another user sets the version to {to}"),
             Self::Sealed { .. } => format!("{whom} stays sealed when it next starts"),

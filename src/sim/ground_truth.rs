@@ -59,7 +59,7 @@ impl World {
     }
 
     /// The stored run record, from the OpenBaoCluster or, in a Helm chart cluster, from the Lease.
-    pub(super) fn recorded(&self) -> Option<&str> {
+    pub(crate) fn recorded(&self) -> Option<&str> {
         let holds = self.resource().or_else(|| self.lease())?;
         let annotations = holds.get("metadata")?.get("annotations")?;
         annotations.get("baoctl.openbao.org/run")?.as_str()

@@ -7,6 +7,7 @@
 mod answer;
 pub mod api;
 pub mod clock;
+pub mod commits;
 pub mod crash;
 mod delivery;
 pub mod duration_text;

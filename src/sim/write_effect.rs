@@ -153,7 +153,7 @@ impl World {
                 .effects(request.method(), &path, view, before)
                 .iter()
                 .all(|it| matches!(it, WriteEffect::Partition { .. }));
-        if is_pause || path.ends_with("/serviceaccounts") {
+        if is_pause || path.ends_with("/serviceaccounts") || only_annotates_pod(request) {
             return;
         }
         let conditional = is_conditional(request) || makes(request, before);
@@ -383,6 +383,15 @@ fn is_conditional(request: &Request<Bytes>) -> bool {
         || body
             .as_array()
             .is_some_and(|ops| ops.iter().any(|op| op["op"] == "test"))
+}
+
+/// An annotation of a pod restarts nothing, so a command writes it without the Lease.
+fn only_annotates_pod(request: &Request<Bytes>) -> bool {
+    let body = serde_json::from_slice::<Value>(request.body()).unwrap_or_default();
+    let fields = body["metadata"].as_object().into_iter().flatten();
+    request.uri().path().contains("/pods/")
+        && body.as_object().is_some_and(|it| it.len() == 1)
+        && fields.map(|it| it.0.as_str()).eq(["annotations", "uid"])
 }
 
 #[cfg(test)]

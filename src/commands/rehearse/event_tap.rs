@@ -142,6 +142,17 @@ impl Renderer for EventTap {
             self.world.lock().oracle.halts();
             told.halt = Some(halt.reason);
         }
+        if let EventKind::Planned { .. } = &event.event {
+            let mut world = self.world.lock();
+            world.hear_plan();
+            if told
+                .halt
+                .take_if(|it| *it == HaltReason::TargetChanged)
+                .is_some()
+            {
+                world.oracle.resumes();
+            }
+        }
         if matches!(event.event, EventKind::LeaderChanged { planned: true, .. })
             || matches!(&event.event, EventKind::PodDone { timings, .. } if timings.total_ms() > 0)
         {

@@ -23,6 +23,12 @@ impl Kubernetes {
         pod.config_copy = text.map(|it| it.replace("HOSTNAME", &pod.key.name).into());
     }
 
+    /// The name of each pod whose server has started, and the configuration that it has read.
+    pub(in crate::sim) fn config_copies(&self) -> impl Iterator<Item = (String, String)> {
+        let pods = self.pods.values();
+        pods.filter_map(|it| Some((it.key.name.clone(), it.config_copy.as_ref()?.to_string())))
+    }
+
     /// Runs the only command that an upgrade needs in a container.
     pub(super) fn exec(&self, key: &Key, command: &Value) -> Result<Answer, Refusal> {
         let pod = self

@@ -61,6 +61,10 @@ impl Oracle {
                 format!("rolled back after the point of no return: {effect:?}"),
             );
         }
+        if let WriteEffect::Release { pod, .. } | WriteEffect::StepDown { pod } = effect {
+            let moves_leader = matches!(effect, WriteEffect::StepDown { .. });
+            self.on_checked_input(pod, moves_leader, before, now);
+        }
         match effect {
             WriteEffect::Release { pod, uid } => self.released(pod, uid, before, now),
             WriteEffect::Partition { from, to } => self.partition(*from, *to, before, now),

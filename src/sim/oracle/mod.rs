@@ -7,6 +7,7 @@
 mod acts;
 mod blue_green;
 mod claims;
+mod input;
 mod release;
 mod repetition;
 mod reported;
@@ -30,6 +31,7 @@ use std::{
 
 use super::sim_time::SimTime;
 
+pub use input::InputSeen;
 pub use repetition::Ending;
 pub use rules::Rule;
 pub(super) use safeguard::SavedSnapshot;
@@ -168,6 +170,7 @@ pub struct Oracle {
     /// The members that baoctl demoted and has not promoted or removed since.
     taken: BTreeSet<String>,
     claims: claims::Claims,
+    inputs: input::Inputs,
     snapshots: safeguard::Snapshots,
     /// The run may replace every pod a second time, for the operator's template.
     has_second_rollout: bool,

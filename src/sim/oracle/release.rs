@@ -135,7 +135,7 @@ impl Oracle {
     }
 
     /// Whether the pod's server hangs in baoctl's step-down, and the others have a quorum.
-    fn blocks_election(&self, pod: &str, before: &View, now: SimTime) -> bool {
+    pub(super) fn blocks_election(&self, pod: &str, before: &View, now: SimTime) -> bool {
         let asked = self.stepped_down.as_ref().is_some_and(|(of, _)| of == pod);
         let hangs = before.nodes.iter().any(|it| it.pod == pod && it.hangs);
         let voters = || before.nodes.iter().filter(|node| node.voter);

@@ -30,6 +30,11 @@ impl Oracle {
         self.halted = true;
     }
 
+    /// Records that the current process has passed its checks again after a halt.
+    pub fn resumes(&mut self) {
+        self.halted = false;
+    }
+
     /// S15: checks that a halted run makes no disruptive write until it is resumed.
     pub(super) fn goes_on(&mut self, effect: &WriteEffect, now: SimTime) {
         let disturbs = matches!(

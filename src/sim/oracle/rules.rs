@@ -168,6 +168,13 @@ const RULES: &[Rule] = &[
         unjudged: None,
     },
     Rule {
+        id: "S21",
+        of: Of::Rolling,
+        says: "on a chart cluster, a pod stops and leadership moves only with the template and \
+               the configuration that were checked",
+        unjudged: None,
+    },
+    Rule {
         id: "R1",
         of: Of::Rolling,
         says: "the pod template changes only after the rollout is observed to be locked",

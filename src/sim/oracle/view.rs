@@ -1,6 +1,6 @@
 //! The subset of the simulation's actual state that the invariant checker reads.
 
-use super::SnapshotSeen;
+use super::{InputSeen, SnapshotSeen};
 
 /// The voters' StatefulSet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -86,6 +86,8 @@ pub struct View {
     pub declared: String,
     /// The snapshot requirement and status. Set only when a write is checked.
     pub snapshot: SnapshotSeen,
+    /// The input of a chart cluster. Set only when a write is checked.
+    pub input: Option<InputSeen>,
     /// Whether the pre-promotion hook has yet to succeed. Set only when a write is checked.
     pub hook_owed: bool,
     /// Whether an irreversible upgrade has passed the point of no return, so old servers cannot

@@ -15,7 +15,7 @@ use crate::{
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
 
 /// Each fault lasts longer than any wait of a run.
-const FAULTS: [&str; 45] = [
+const FAULTS: [&str; 46] = [
     "crash: {}",
     "suspend: { for: 60s }",
     "secondDriver: {}",
@@ -39,6 +39,7 @@ const FAULTS: [&str; 45] = [
     "setPartition: { to: 0 }",
     "unpause: {}",
     "requestPause: {}",
+    "commit: { to: config }",
     "setVersion: { to: 2.6.3 }",
     "sealed: { on: standby }",
     "cannotLead: {}",

@@ -3,6 +3,7 @@
 mod api_outage;
 mod audit_stanzas;
 mod blue_green;
+mod checked_input;
 mod cluster;
 mod compatibility;
 mod configurations;

@@ -43,6 +43,6 @@ fn the_invariant_list_matches_the_invariants_that_the_code_checks() {
     for id in &judged {
         assert!(known.contains(id.as_str()), "{id} is in no catalogue");
     }
-    // S1 to S20, R1 to R8, G1 to G9, L1 to L7.
-    assert_eq!(known.len(), 20 + 8 + 9 + 7);
+    // S1 to S21, R1 to R8, G1 to G9, L1 to L7.
+    assert_eq!(known.len(), 21 + 8 + 9 + 7);
 }
