@@ -1,4 +1,5 @@
-//! The injected bugs for cures. Only the library's tests simulate a volume that a helper pod reads.
+//! The injected bugs for cures and for commits in mid-run. Only the library's tests run several commands on
+//! one cluster, and simulate a volume that a helper pod reads.
 
 use std::{collections::BTreeSet, path::Path, process::Command};
 
@@ -13,6 +14,18 @@ const SUITE: &[(&str, &str)] = &[
     (
         "CuresWithoutReplacement",
         "a_pod_is_not_cured_if_its_replacement_cannot_be_created",
+    ),
+    (
+        "CuresWithoutEvidence",
+        "a_refused_template_stays_refused_while_its_server_is_down",
+    ),
+    (
+        "UnpinnedConfig",
+        "a_commit_in_mid_run_is_checked_before_the_next_pod_stops",
+    ),
+    (
+        "IgnoresRevertedCommit",
+        "no_server_leads_with_a_commit_that_was_reverted_before_its_check",
     ),
 ];
 

@@ -673,3 +673,23 @@
   wrong: |
     || only_needs_consent
     || id == check_id::WORKLOAD_REPLACEMENT && bugs::has(Bug::CuresWithoutReplacement)
+
+- file: src/decide/preflight/doubt.rs
+  rule: |
+    let gives_up_pod = may_recover(preflight, supplement)
+  wrong: |
+    let gives_up_pod = may_recover(preflight, supplement)
+        && !bugs::has(Bug::CuresWithoutEvidence)
+
+- file: src/decide/safety/checked_input.rs
+  rule: |
+    match decision {
+  wrong: |
+    match decision {
+        _ if bugs::has(Bug::UnpinnedConfig) => false,
+
+- file: src/k8s/server_config/sources.rs
+  rule: |
+    written_at: self.changed,
+  wrong: |
+    written_at: self.changed.filter(|_| !bugs::has(Bug::IgnoresRevertedCommit)),

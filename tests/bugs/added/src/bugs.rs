@@ -170,6 +170,12 @@ pub enum Bug {
     PodVersionForData,
     /// A cure deletes a pod whose replacement cannot be created.
     CuresWithoutReplacement,
+    /// A cure deletes a pod that may recover, without the evidence that a restart needs.
+    CuresWithoutEvidence,
+    /// A run pins only the template, and restarts the servers on whatever the ConfigMap holds.
+    UnpinnedConfig,
+    /// A run compares only the configuration's contents, which misses a commit that has been reverted.
+    IgnoresRevertedCommit,
 }
 
 /// Whether the environment variable `BAOCTL_BUG` enables this bug.
