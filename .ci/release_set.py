@@ -21,7 +21,7 @@ REQUIRED = {
     """,
     "the chart with one server and three, with Shamir and auto-unseal": """
         doubts-one-server everyday-one-server everyday-three-shamir chart-rolling chart/chart-killed chart-keys-killed
-        chart-within-2.7
+        chart-within-2.7 checked-*
         chart-imitation rolling-update-leader-1 rolling-update-killed guided-default guided-patch pipeline-chart
         seal-production trial-shamir replacement-one-server maintenance-journey fleet-terminal
     """,

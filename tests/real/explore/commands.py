@@ -108,7 +108,9 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
         message = (result.get("error") or {}).get("message") or result.get("message") or ""
         world.say(f"  {run.name} exits {code}: {message[:400]}")
         if code in HALTED and has_downtime and _warned_of_failing_container(world, run.stderr):
-            world.exemptions.append("a new container fails without a spare server, after a warning that names it")
+            world.exemptions.append(
+                "a new container fails without a spare server, after a trial that has named it as not tried"
+            )
             watch.may_stay_down = True
     if code in REFUSED:
         if kept is not None:
@@ -123,8 +125,8 @@ def change(world: World, words: list[str], kill: int | None = None) -> Document:
 
 
 def _warned_of_failing_container(world: World, output: str) -> bool:
-    # A trial must not run arbitrary containers, so a warning before the plan is all that baoctl can give.
-    warning = " ".join(re.findall(r"config\.untested .*", output.partition("plan for")[0]))
+    # A trial must not run arbitrary containers, so baoctl can only say that it has not tried their code.
+    warning = " ".join(re.findall(r"not tried: .*", output))
     return any(it.description.startswith("values with failing-") and re.search(it.clue, warning) for it in world.faults)
 
 

@@ -11,8 +11,8 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                mounts, none_can_lead, operated, operator_paths, operator_role, pasted, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver,
-               cures, doubts, egress, everyday, everyday_standalone, everyday_surroundings,
-               gitops, gitops_namespace, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes,
+               checked_input, cures, doubts, egress, everyday, everyday_standalone, everyday_surroundings,
+               gitops, gitops_namespace, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes, valid_changes,
                unattended, unattended_operator,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, write_gap)
@@ -24,6 +24,7 @@ def all_scenarios():
             *reverts.SCENARIOS, *cures.SCENARIOS, *everyday_standalone.SCENARIOS, *everyday_surroundings.SCENARIOS,
             *gitops.SCENARIOS, *gitops_namespace.SCENARIOS, *gitops_storage.SCENARIOS,
             *unattended.SCENARIOS, *unattended_operator.SCENARIOS, *doubts.SCENARIOS,
+            *checked_input.SCENARIOS, *valid_changes.SCENARIOS,
             *interrupted.SCENARIOS, *shapes.SCENARIOS,
             *restore.SCENARIOS, *snapshots.SCENARIOS, *broken.SCENARIOS, *pod_trouble.SCENARIOS, *going_back.SCENARIOS,
             *candidates.SCENARIOS, *pinned.SCENARIOS, *disturbed.SCENARIOS, *rights.SCENARIOS,

@@ -51,7 +51,8 @@ def halts(ctx: Context, cause: str, bad: Mapping[str, Any], corrected: Mapping[s
     before, leader = pod_uids(cluster), cluster.leader()
     cluster.helm_upgrade(**bad)
     with served(ctx, cluster, OLD) as beside:
-        result = user.start("upgrade rolling", "--yes").finish(HALTED, seconds=180).result
+        # The trial would refuse a wrong probe before any pod gets it.
+        result = user.start("upgrade rolling", "--yes", "--no-trial").finish(HALTED, seconds=180).result
         check_mentions(result["halt"], cause)
         kept = [it.name for it in cluster.nodes() if it.uid == before[it.name] and not it.leaving]
         check(len(kept) == 2 and leader in kept, f"the run kept {kept}, and the leader was {leader}")

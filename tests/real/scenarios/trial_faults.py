@@ -178,7 +178,8 @@ def other_changes(ctx: Context) -> Entry:
     with untouched(cluster):
         result = user.run("preflight", "--to", NEW, "--trial", "--allow-downtime", *IRREVERSIBLE, expect=REFUSED)
         expect(result, "fail", "auth/corp/")
-        expect(result, "warn", "token_reviewer_jwt", "bao.reviewer-token")
+        expect(result, "fail", "token_reviewer_jwt", "bao.reviewer-token")
+        cluster.admin("POST", "auth/kubernetes/config", {"kubernetes_host": settings["kubernetes_host"]})
         for config, text in (
             ('max_lease_ttl = "soon"\n', "soon"),
             (missing, "/missing.crt"),

@@ -161,9 +161,10 @@ def containers(ctx: Context) -> Entry:
                 slices = ctx.stack.kubectl("get", "-n", NAMESPACE, "endpointslices", "-o", "json").stdout
                 check(POD not in slices, "a Service selects the trial's pod")
                 check(not Node(pod | {"spec": cluster.object("pods", "prod-0")["spec"]}, None).health(), "it listens")
-            expect(run.finish().result, "pass", "container unneeded, container agent")
-        names = [it["name"] for it in pod["spec"]["initContainers"] + pod["spec"]["containers"]]
-        check(names == ["plugins", "openbao"], f"the pod has the containers {names}")
+            expect(run.finish().result, "pass", "the code of container unneeded, the code of container agent")
+        containers = pod["spec"]["initContainers"] + pod["spec"]["containers"]
+        names = [it["name"] for it in containers if it["command"] != ["/baoctl-trial-runs-no-code"]]
+        check(names == ["plugins", "openbao"], f"the pod runs the containers {names}")
         check(cluster.peers() == {"prod-0": True}, f"Raft lists {cluster.peers()}")
     return entry(OLD, OLD, replicas=1, exit_code=0)
 

@@ -35,7 +35,7 @@ def _resources(cpu: str) -> dict[str, dict[str, str]]:
 
 
 def template(ctx: Context) -> Entry:
-    """The plan names each change without secret values, and only new containers cause a warning."""
+    """The plan names each change without secret values."""
     user = Tried(ctx, to=OLD, replicas=1, resources=_resources("100m"))
     cluster = user.cluster
     with untouched(cluster):
@@ -56,8 +56,7 @@ def template(ctx: Context) -> Entry:
     check_mentions(changes, "requests.cpu", "100m", "200m", "SHIPPER_PASSWORD", "max_lease_ttl")
     check("memory" not in str(changes), f"the plan lists a change to the memory: {changes}")
     check(not any(it in str(result) for it in ("not-for-output", "987h")), f"a value is printed: {result}")
-    for container in ("prepare", "shipper"):
-        expect(result, "warn", container, "config.untested")
+    expect(result, "pass", "", "config.untested")
     user.upgrade(DOWNTIME)
     check_secret(cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)
