@@ -275,7 +275,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             SealKey::Same | SealKey::Different => Data::Shamir,
         };
         Ok(Coverage {
-            version,
+            version: version.map(Box::new),
             audit_devices: configured.audit_devices.iter().cloned().collect(),
             doubtful_probes,
             data,

@@ -312,7 +312,7 @@ pub(crate) fn is_only_occupied(message: &str) -> bool {
 /// What a successful trial has shown.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Coverage {
-    pub(crate) version: Option<Version>,
+    pub(crate) version: Option<Box<Version>>,
     /// The paths of the audit devices that the server created.
     pub(crate) audit_devices: BTreeSet<String>,
     /// For each changed probe that has neither passed nor failed, the reason.

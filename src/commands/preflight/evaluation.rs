@@ -376,10 +376,8 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             record: session.kubernetes.kube.supplement.borrow().clone(),
         };
         let mut findings = check_with(&preflight, &supplement, &evidence);
-        if findings
-            .iter()
-            .any(|it| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn)
-        {
+        let is_seal = |it: &&Finding| it.id == check_id::BAO_AUTO_UNSEAL;
+        if (findings.iter().filter(is_seal)).any(|it| it.verdict == Verdict::Warn) {
             let failure = Box::pin(unseal_test::check_connection(session, &survey.observed)).await;
             update(&mut findings, Vec::from_iter(failure));
         }

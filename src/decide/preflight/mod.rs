@@ -128,6 +128,7 @@ pub struct Invoker<'a> {
 /// Further inputs of the checks. They are separate because adding fields to the public
 /// [`Preflight`] would break its callers.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
     pub(crate) login_failure: Option<LoginFailure>,

@@ -32,6 +32,7 @@ use crate::{
         change::{Aspect, Shown},
         cluster::Cluster,
         names::{PodName, Pool},
+        probe::Probe,
         server_details::{ConfigDetails, Digest, ServerDetails},
         trial::{self, Control, Design, Outcome, Unchanged},
     },
@@ -93,9 +94,7 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         candidate: Candidate<'_>,
     ) -> Result<KubeTrial<'_, C>, PortError> {
-        let Candidate {
-            cluster, rollout, ..
-        } = candidate;
+        let (cluster, rollout) = (candidate.cluster, candidate.rollout);
         let (workload, proposed) = (rollout.workload, rollout.proposed);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
@@ -151,25 +150,11 @@ impl<C: Clock + 'static> Kube<C> {
         let mut control = None;
         if let Some(running) = running {
             let compared = Box::pin(self.compare(&current, rollout, running)).await?;
-            add_changes(
-                &mut design,
-                &compared,
-                (image, &details),
-                api_devices.is_some(),
-            );
-            let mut old = self.probes_of(&name, &compared.old_spec());
-            if details
-                .running
-                .as_ref()
-                .is_some_and(|it| !it.is_partial && it.listeners != details.next.listeners)
-            {
-                old.clear();
-            }
-            probes::select(
-                &mut design,
-                (&old, &compared.probes),
-                selection.has_start_hook(),
-            );
+            let has_table = api_devices.is_some();
+            add_changes(&mut design, &compared, (image, &details), has_table);
+            let old = self.working_probes(&compared, &details);
+            let has_hook = selection.has_start_hook();
+            probes::select(&mut design, (&old, &compared.probes), has_hook);
             if design.alters(&Aspect::Memory) && !candidate.has_spare {
                 let untested = Box::pin(memory::untested_limit(self, &name, server)).await;
                 design.untried_changes.extend(untested);
@@ -184,19 +169,13 @@ impl<C: Clock + 'static> Kube<C> {
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
-        let growths = Box::pin(self.growths(&current, rollout)).await?;
-        let (pods, labels) = (
-            (running.map(AsRef::as_ref), template),
-            selection.labels(placement.cluster, placement.labels),
-        );
+        let pods = (running.map(AsRef::as_ref), template);
+        let labels = selection.labels(placement.cluster, placement.labels);
         let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
         Box::pin(vantage.test_destinations(self, &details, &mut design)).await;
-        let mut tried_devices = candidate.new_devices.cloned();
-        if let Some(paths) = tried_devices.as_mut().filter(|_| candidate.has_spare) {
-            network::omit_sinks_in_sidecars(&mut design, paths);
-        }
         Ok(KubeTrial {
             kube: self,
+            new_devices: tried_devices(&candidate, &mut design),
             design,
             sources: self.source_digests(&change.manifests[0]).await,
             change,
@@ -204,15 +183,22 @@ impl<C: Clock + 'static> Kube<C> {
             runs_control: Cell::new(false),
             ran_beside_server: Cell::new(false),
             has_had_pod: Cell::new(false),
-            growths,
+            growths: Box::pin(self.growths(&current, rollout)).await?,
             has_less_memory: Cell::new(false),
             vantage,
             like: name,
-            new_devices: tried_devices,
             api_devices: api_devices.unwrap_or_default(),
             session: RefCell::default(),
             prepared: RefCell::new(Rc::default()),
         })
+    }
+
+    /// The probes that the running server passes. They say nothing about other listeners.
+    fn working_probes(&self, compared: &Comparison, details: &ServerDetails) -> Vec<Probe> {
+        match &details.running {
+            Some(it) if !it.is_partial && it.listeners != details.next.listeners => Vec::new(),
+            _ => self.probes_of(&details.pod, &compared.old_spec()),
+        }
     }
 
     fn variant(
@@ -356,6 +342,15 @@ impl<C: Clock + 'static> Kube<C> {
         }
         digests
     }
+}
+
+/// The paths of the new audit devices that the trial's server gets.
+fn tried_devices(candidate: &Candidate<'_>, design: &mut Design) -> Option<BTreeSet<String>> {
+    let mut paths = candidate.new_devices?.clone();
+    if candidate.has_spare {
+        network::omit_sinks_in_sidecars(design, &mut paths);
+    }
+    Some(paths)
 }
 
 fn add_changes(

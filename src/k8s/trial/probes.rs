@@ -41,12 +41,12 @@ pub(super) fn select(design: &mut Design, (old, new): (&[Probe], &[Probe]), has_
 /// Replaces each number that is the port of a real listener with the port that it has in the trial.
 fn with_ports(text: &str, ports: &[(u16, u16)]) -> String {
     let characters: Vec<char> = text.chars().collect();
-    let parts = characters.chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    let chunks = characters.chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
     let moved = |part: String| match ports.iter().find(|it| it.0.to_string() == part) {
         Some((_, port)) => port.to_string(),
         None => part,
     };
-    parts.map(|it| moved(it.iter().collect())).collect()
+    chunks.map(|it| moved(it.iter().collect())).collect()
 }
 
 impl<C: Clock + 'static> KubeTrial<'_, C> {
