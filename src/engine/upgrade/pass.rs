@@ -250,7 +250,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
         run_state.supplement.borrow_mut().has_stopped_early = true;
         let record = Box::new(RunRecord {
-            default_repository: None,
             until_no_return: false,
             ..self.run.clone()
         });

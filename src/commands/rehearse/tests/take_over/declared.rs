@@ -415,3 +415,17 @@ fn an_unset_spec_image_stays_unset() {
         }
     });
 }
+
+#[test]
+fn an_unset_spec_image_stays_unset_after_a_stop_before_the_point_of_no_return() {
+    on_a_thread(|| {
+        let mut cluster = cluster(ROLLING, None);
+        cluster.world.lock().unset_spec_image(&cluster.scenario);
+        cluster.wait(Duration::from_secs(10));
+        let upgrade = "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way \
+                       --allow-no-snapshot --until-point-of-no-return";
+        assert_eq!(cluster.paste(upgrade), Ended::With(ExitCode::Paused));
+        assert_eq!(cluster.paste("baoctl resume prod -n vault"), DONE);
+        assert_eq!(cluster.object(RESOURCE)["spec"].get("image"), None);
+    });
+}
