@@ -385,6 +385,10 @@ mod tests {
             title(&result),
             format!("{begun} 1 of 3 pods replaced in 25 s, 0 leader changes")
         );
+        assert_eq!(
+            so_far(&result).pop().as_deref(),
+            Some("completed pods: prod-2")
+        );
         result.pods = vec![pod(0)];
         assert_eq!(
             title(&result),
@@ -395,5 +399,7 @@ mod tests {
             title(&result),
             "vault/prod runs 2.7.2 (previously 2.6.2): 1 pod in 25 s, 0 leader changes"
         );
+        result.pods.push(pod(5000));
+        assert!(title(&result).contains("1 of 2 pods replaced"));
     }
 }

@@ -261,6 +261,30 @@ fn a_doubt_does_not_stop_the_revert_of_a_server_that_is_down() {
 }
 
 #[test]
+fn a_server_that_recovers_after_the_checks_gets_those_of_a_serving_one() {
+    let mut cluster = pipeline(1, "");
+    let image = set_tag(&cluster, "2.6.3");
+    cluster.world.lock().kubernetes.faults().crashing = [(image, 1)].into();
+    assert_ne!(cluster.paste(DOWNTIME), DONE);
+    cluster.world.lock().kubernetes.faults().crashing.clear();
+    set_hook(&cluster, true);
+    // The kubelet starts the server again while the run waits for the Lease.
+    cluster.wait(Duration::from_secs(20));
+    let now = cluster.world.lock().now();
+    let lease = json!({ "spec": { "holderIdentity": "baoctl/other/1", "leaseDurationSeconds": 60, "renewTime": now.wall().to_string() } });
+    cluster.edit(Kind::Lease, "baoctl-prod", lease);
+    let before = cluster.uids();
+    assert_eq!(cluster.paste(DOWNTIME), HALTED, "{}", cluster.report());
+    let warnings = cluster.result().warnings.join("\n");
+    assert!(
+        warnings.contains("recovered since the checks"),
+        "{warnings}"
+    );
+    assert!(cluster.finding("config.untested").verdict.stops());
+    assert_eq!(cluster.uids(), before);
+}
+
+#[test]
 fn only_the_first_pod_waits_for_a_liveness_command() {
     let seconds = |delay: Option<u64>| {
         let mut cluster = with_faults(3, &[]);
