@@ -200,12 +200,9 @@ def seal_key(ctx: Context) -> Entry:
 
     mount(secrets.token_hex(32))
     check("/seal/key has changed" in str(assessment(pipeline).get("notes")), "status does not report the key")
-    result = pipeline.upgrade().finish().result
-    check("/seal/key has changed" in str(result["warnings"]), f"the step does not report the key: {result}")
-    error = Baoctl(ctx, *result["nextSteps"][0]["command"]["args"], **pipeline.writer).finish(3).result["error"]
-    check("cannot decrypt" in str(error), f"the printed trial reports {error}")
-    error = pipeline.upgrade("--unattended").finish(3).result["error"]
-    check("cannot decrypt" in str(error), f"a timer reports {error}")
+    for flags in ((), ("--unattended",)):
+        error = str(pipeline.upgrade(*flags).finish(3).result["error"])
+        check("cannot decrypt" in error and "/seal/key has changed" in error, f"the step reports {error}")
     mount(key)
     pipeline.upgrade("--unattended").finish()
     mount(secrets.token_hex(32))

@@ -233,7 +233,7 @@ def pod_changes(ctx: Context) -> Entry:
         until(lambda: (user.pod() or {}).get("status", {}).get("phase") == "Running", 60, "the trial runs")
         config = cluster.values.config() + "\n" + audit_file("log", "/var/log/audit.log")
         cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: config}})
-        expect(run.finish(REFUSED).result, "fail", "prod-config changed")
+        expect(run.finish(REFUSED).result, "fail", "an audit device cannot be initialized")
         cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: cluster.values.config()}})
 
     # This only causes a warning, because an autoscaler could add such a node.

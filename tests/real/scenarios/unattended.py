@@ -114,7 +114,7 @@ def quota(ctx: Context) -> Entry:
         release.tick(3, says="cannot become leader")
         set_quota(release, {"limits.cpu": "2", "limits.memory": "768Mi"})
         cluster.helm_upgrade(extra_config="", resources={**limits, "limits": {"cpu": "1", "memory": "16Mi"}})
-        release.tick(3, says="its memory limit")
+        release.tick(3, says="already uses")
         cluster.helm_upgrade(image_of(TO), resources={**limits, "requests": {"cpu": "100m"}})
         release.tick(restarts=1)
         key = _overwrite_key(release)
@@ -225,14 +225,15 @@ def tenant(ctx: Context) -> Entry:
 
 
 def halt(ctx: Context) -> Entry:
-    """A run halts on a key that was overwritten with the commit, and continues once that Secret is reverted."""
+    """A run stops at a key that was overwritten with the commit, and continues once that Secret is reverted."""
     with Release(ctx) as release:
         cluster = release.cluster
         release.install(extraArgs=["--start-timeout=40s"])
         release.create_login()
-        for commit, has_recovered in (("first", False), ("second", True)):
+        # These commits need no trial of the seal, which would find the key.
+        for cpu, has_recovered in (("30m", False), ("20m", True)):
             key = _overwrite_key(release)
-            cluster.helm_upgrade(image_of(TO), labels=(("commit", commit),))
+            cluster.helm_upgrade(image_of(TO), resources={"requests": {"cpu": cpu}})
             release.tick(6, says="fails to unseal", restarts=1)
             release.tick(6, says=_WRONG_KEY)
             _set_key(release, key)
@@ -240,6 +241,14 @@ def halt(ctx: Context) -> Entry:
                 release.kubectl("delete", "pod", next(it.name for it in cluster.nodes() if not it.ready))
                 cluster.wait()
             release.tick(restarts=2 if has_recovered else 3)
+        # A run that is out of time records no halt.
+        release.install(extraArgs=["--timeout=30s"])
+        key = _overwrite_key(release)
+        cluster.helm_upgrade(resources={"requests": {"cpu": "10m"}})
+        release.tick(124, restarts=1)
+        _set_key(release, key)
+        release.install(extraArgs=[])
+        release.tick(restarts=3)
         check_applied(cluster)
     return entry(FROM, TO, exit_code=0)
 
