@@ -16,8 +16,6 @@ pub mod program;
 pub mod rbac;
 pub(crate) mod recovery;
 pub mod rehearse;
-#[doc(hidden)]
-mod released;
 pub mod reports;
 pub mod resume;
 pub(crate) mod standing_flags;
@@ -63,9 +61,6 @@ use self::{
     upgrade::UpgradeCommand,
     version_data::VersionDataArgs,
 };
-
-#[doc(hidden)]
-pub use self::released::*;
 
 /// Upgrade and repair OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
 ///

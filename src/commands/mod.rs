@@ -13,7 +13,6 @@ mod process;
 mod rbac;
 mod recordings;
 mod rehearse;
-mod released;
 mod repair;
 mod request;
 mod snapshot;
@@ -57,8 +56,6 @@ use crate::{
 };
 
 pub use self::process::defect;
-#[doc(hidden)]
-pub use self::released::*;
 
 /// Parses and runs the command line `arguments`, which starts with the program's name, and returns
 /// the exit code.

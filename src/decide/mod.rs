@@ -3,18 +3,17 @@
 pub(crate) mod assessment;
 pub mod blue_green;
 pub(crate) mod diagnosis;
-pub(crate) mod facts;
+pub mod facts;
 pub(crate) mod fleet;
-pub(crate) mod observed;
-pub(crate) mod operator;
+pub mod observed;
+pub mod operator;
 pub(crate) mod planning;
 pub mod preflight;
-mod released;
 pub(crate) mod repair;
 pub mod run_choice;
 pub(crate) mod safety;
 pub(crate) mod steps;
-pub(crate) mod strategy;
+pub mod strategy;
 pub(crate) mod stuck_upgrade;
 pub(crate) mod trial;
 pub(crate) mod waiting;
@@ -27,8 +26,6 @@ mod example_parts;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use self::released::*;
 use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt};
 
 /// The result of one pass of the decision loop.
@@ -36,7 +33,7 @@ use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt
 pub enum Decision {
     /// Perform this action, then observe again.
     Act(Action),
-    /// No action is safe now. [`requeue::after`] returns how long to wait before observing again.
+    /// No action is safe now. `requeue::after` returns how long to wait before observing again.
     Wait {
         /// Every reason for the wait.
         blockers: Vec<Blocker>,

@@ -37,7 +37,7 @@ impl ColourParts {
     /// # Errors
     ///
     /// Blue's configuration is not in the format that the operator generates.
-    pub(crate) fn green_text_for(
+    pub(crate) fn green_text(
         &self,
         cluster: &Cluster,
         blue: &Revision,

@@ -69,7 +69,6 @@ pub mod raft;
 pub mod record;
 pub(crate) mod record_supplement;
 pub(crate) mod redact;
-mod released;
 pub(crate) mod remark;
 pub(crate) mod repair;
 pub(crate) mod replacement;

@@ -16,7 +16,7 @@ pub(crate) type SharedSupplement = Rc<RefCell<RecordSupplement>>;
 /// `None` until it is read or determined. While a field is `None`, writing the record leaves the
 /// field's stored value unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct RecordSupplement {
+pub struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
     /// The UIDs of green's volume claims that may be left over from before this upgrade, because
     /// the upgrade is not known to have created them.

@@ -26,8 +26,6 @@ pub mod preflight_table;
 pub mod prompt;
 pub(crate) mod questions;
 pub mod rehearsal_table;
-#[doc(hidden)]
-mod released;
 pub(crate) mod repair;
 pub(crate) mod repair_progress;
 pub mod report;
@@ -57,9 +55,6 @@ use self::{
     plain::Plain,
     style::{Look, Tone},
 };
-
-#[doc(hidden)]
-pub use self::released::*;
 
 /// Renders a command's events as they occur, then its result. An error means that the output is no
 /// longer writable, and the run then stops at its next safe point.

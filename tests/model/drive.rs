@@ -2,7 +2,11 @@
 
 use baoctl::{
     decide::{
-        Decision, broken::Broken, history::History, operation_lock, rolling, world::World as Given,
+        Decision,
+        observed::{broken::Broken, history::History},
+        operator::operation_lock,
+        strategy,
+        world::World as Given,
     },
     model::{
         action::{Action, Hold, ReleaseBy},
@@ -141,7 +145,7 @@ impl Drive {
             let given = Given {
                 run: &run,
                 driver_change: baoctl::model::intent::DriverChange::None,
-                start_timeout: baoctl::decide::limits::START_TIMEOUT,
+                start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
                 observed: &observed,
                 history: &history,
                 now: NOW,
@@ -180,14 +184,17 @@ impl Drive {
         let mut history = history.clone();
         let mut observed = observed.clone();
         self.mutant.bend_facts(&mut observed, &mut history);
-        let decision = rolling::decide(&Given {
-            run,
-            driver_change: baoctl::model::intent::DriverChange::None,
-            start_timeout: baoctl::decide::limits::START_TIMEOUT,
-            observed: &observed,
-            history: &history,
-            now: NOW,
-        });
+        let decision = strategy::decide(
+            &Given {
+                run,
+                driver_change: baoctl::model::intent::DriverChange::None,
+                start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
+                observed: &observed,
+                history: &history,
+                now: NOW,
+            },
+            &Default::default(),
+        );
         self.mutant.bend_decision(decision, &observed, run)
     }
 

@@ -7,11 +7,13 @@ use std::{
 };
 
 use baoctl::{
-    decide::history::{
-        History, LeaderSince as HistoryLeaderSince, Reading as HistoryReading, Refusal, StepDown,
-        Unpaused,
+    decide::observed::{
+        history::{
+            History, LeaderSince as HistoryLeaderSince, Reading as HistoryReading, Refusal,
+            StepDown, Unpaused,
+        },
+        recent_commits::{Commit, Commits},
     },
-    decide::recent_commits::{Commit, Commits},
     model::{
         blue_green::BlueGreenSpec,
         cluster::{
@@ -243,7 +245,7 @@ impl Fixed {
             observed.disruptions_allowed =
                 Fact::Known(Some(i32::from(ready == usize::from(self.n))));
         }
-        if baoctl::decide::leadership::leader(&observed).is_err() {
+        if baoctl::decide::facts::leadership::leader(&observed).is_err() {
             observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
         }
         observed

@@ -7,7 +7,7 @@ use crate::{
     decide::{
         facts::versions::may_be_one_way,
         operator::hand_over,
-        planning::{outline::outline_with, without_leader_move},
+        planning::{outline::outline, without_leader_move},
         run_choice::work::Run,
         safety::verification,
     },
@@ -35,7 +35,7 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     let (session, record, survey) = (checks.session, &*run.record, &evaluation.survey);
     let plan = if run.cures().is_empty() {
         let stored = session.kubernetes.kube.supplement.borrow();
-        outline_with(record, survey, &evaluation.order_reason, &stored)
+        outline(record, survey, &evaluation.order_reason, &stored)
     } else {
         let cluster = &session.cluster.reference;
         without_leader_move::of_cure(cluster, run, &survey.observed, &checks.reading.evidence)

@@ -64,7 +64,7 @@ pub(super) fn made(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> O
     }
     let wanted = sides
         .parts
-        .green_text_for(cluster, &sides.run.blue)
+        .green_text(cluster, &sides.run.blue)
         .and_then(Result::ok);
     Some(Decision::Act(match (sides.config(green), wanted) {
         (Some(config), Some(wanted)) if config.text == wanted => Action::CreateStatefulSet {

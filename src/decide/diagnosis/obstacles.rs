@@ -83,13 +83,15 @@ mod tests {
     };
 
     use super::*;
-    use crate::decide::in_the_way::in_the_way;
 
     #[test]
     fn every_obstacle_to_resuming_is_listed_with_a_remedy() {
         let mut world = Example::three("2.6.2");
         let run = world.run.clone();
-        assert_eq!(in_the_way(None, &run, &world.observed), [""; 0]);
+        assert_eq!(
+            crate::model::next_step::lines(&obstacles(None, &run, &world.observed)),
+            [""; 0]
+        );
         if let Fact::Known(membership) = &mut world.observed.membership {
             membership.peers[1].voter = false;
             // The Helm chart's servers have random ids (H5).
@@ -100,11 +102,14 @@ mod tests {
             reason: "ErrImagePull".into(),
             message: None,
         };
-        let lines = in_the_way(None, &run, &world.observed);
+        let lines = crate::model::next_step::lines(&obstacles(None, &run, &world.observed));
         assert_eq!(lines.len(), 2, "{lines:?}");
         assert!(lines[0].ends_with("server_id=a3f1"), "{lines:?}");
         assert!(lines[1].contains("prod-2 (not Ready"), "{lines:?}");
         let about = PodName::of("prod", 2);
-        assert_eq!(in_the_way(Some(&about), &run, &world.observed).len(), 1);
+        assert_eq!(
+            crate::model::next_step::lines(&obstacles(Some(&about), &run, &world.observed)).len(),
+            1
+        );
     }
 }

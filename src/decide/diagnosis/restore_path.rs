@@ -161,14 +161,14 @@ pub(crate) fn next_steps(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{decide::restore_path::steps, model::version::Version};
+    use crate::model::next_step;
 
     fn steps_text(snapshot: Option<&SnapshotRecord>) -> String {
         let cluster = ClusterRef {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
         };
-        steps(&Version::new(2, 6, 2), snapshot, &cluster).join("\n")
+        next_step::lines(&next_steps(&"2.6.2", snapshot, &cluster, Downgrade::Denied)).join("\n")
     }
 
     #[test]

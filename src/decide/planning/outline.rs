@@ -34,7 +34,7 @@ use crate::{
 };
 
 /// Lists what is left to do for a run.
-pub(crate) fn outline_with(
+pub(crate) fn outline(
     run: &RunRecord,
     survey: &Survey,
     order_reason: &str,

@@ -39,7 +39,7 @@ pub struct Access {
 }
 
 /// The Kubernetes permissions that the run needs, each with its reason.
-pub(crate) fn permissions_with(
+pub(crate) fn permissions(
     resource: &Cluster,
     access: &Access,
     run: &RunRecord,

@@ -33,7 +33,6 @@ mod quota;
 mod raft;
 pub(crate) mod read_only;
 mod refused_template;
-mod released;
 mod replacement;
 mod reviewer_token;
 mod scaling;
@@ -48,8 +47,6 @@ mod version;
 mod without_raft;
 mod workload;
 
-#[doc(hidden)]
-pub use self::released::*;
 pub(crate) use self::{
     occasion::{Restart, Subject},
     problems::without_change,

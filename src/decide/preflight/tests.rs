@@ -21,7 +21,7 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{CHECKS, Evidence, Invoker, Preflight, Supplement, check, check_with},
+        preflight::{CHECKS, Evidence, Invoker, Preflight, Supplement, check_with},
     },
     model::{
         action::Action,
@@ -187,19 +187,7 @@ impl Healthy {
 
 #[test]
 fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
-    let fine = Healthy::new();
-    let findings = check(&Preflight {
-        intent: &fine.intent,
-        run: &fine.run,
-        resuming: false,
-        survey: &fine.survey,
-        as_operator: false,
-        maintenance: false,
-        invoker: Invoker {
-            user: &fine.run.user,
-            asked: false,
-        },
-    });
+    let findings = Healthy::new().findings(|_| {});
     let stops: Vec<_> = findings
         .iter()
         .filter(|finding| finding.verdict.stops())

@@ -10,7 +10,8 @@ use crate::model::{fact::Fact, record_supplement::RecordSupplement, run_kind::Ru
 
 /// The next step of a run. Each call applies the same rules to the current observation, so no step
 /// counter is stored and a run can resume at any point.
-pub(crate) fn decide(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
+#[must_use]
+pub fn decide(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     timeouts::bounded(next(world, supplement), world)
 }
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use super::{
-    break_pod, codes,
+    advice, break_pod, codes,
     template::{perform, upgraded},
 };
 use crate::{
-    decide::{Decision, advice::advice, example::Example, observed::history::Refusal},
+    decide::{Decision, example::Example, observed::history::Refusal},
     model::{
         blocker::Blocker,
         budget::DisruptionBudget,
@@ -44,17 +44,8 @@ fn halted(world: &mut Example) -> Halt {
     }
 }
 
-fn next_steps(world: &mut Example, halt: &Halt) -> String {
-    let cluster = world.cluster().reference.clone();
-    let lines = advice(
-        halt,
-        true,
-        &cluster,
-        &world.run,
-        &world.observed,
-        world.start_timeout,
-    );
-    lines.join("\n")
+fn next_steps(world: &Example, halt: &Halt) -> String {
+    advice(halt, world).join("\n")
 }
 
 #[test]
@@ -80,7 +71,7 @@ fn a_budget_that_never_allows_an_eviction_halts_at_once() {
     let halt = halted(&mut world);
     assert_eq!(halt.reason, HaltReason::EvictionBlocked);
     assert!(halt.message.contains("team never allows"), "{halt:?}");
-    assert!(next_steps(&mut world, &halt).contains("edit pdb team"));
+    assert!(next_steps(&world, &halt).contains("edit pdb team"));
 }
 
 #[test]
@@ -103,7 +94,7 @@ fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_remedy() {
 
     let halt = halted(&mut world);
     assert_eq!(halt.reason, HaltReason::EvictionBlocked);
-    let next = next_steps(&mut world, &halt);
+    let next = next_steps(&world, &halt);
     assert!(
         next.contains("patch pdb team") && next.contains("AlwaysAllow"),
         "{next}"
@@ -115,7 +106,7 @@ fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_remedy() {
 fn the_advice_for_a_leaderless_chart_cluster_keeps_the_on_delete_strategy() {
     let mut world = chart();
     world.claims(0, false);
-    let next = next_steps(&mut world, &Halt::new(HaltReason::NoLeader, "no leader"));
+    let next = next_steps(&world, &Halt::new(HaltReason::NoLeader, "no leader"));
     assert!(
         next.contains("kubectl -n vault delete pod prod-2"),
         "{next}"
@@ -152,7 +143,7 @@ fn an_idle_cluster_without_a_token_asks_for_a_write() {
 
     world.pass(world.start_timeout.max(Duration::from_secs(600)));
     let halt = halted(&mut world);
-    let next = next_steps(&mut world, &halt);
+    let next = next_steps(&world, &halt);
     assert!(
         next.contains("bao write") && next.contains("--token-file"),
         "{next}"

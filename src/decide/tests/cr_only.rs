@@ -9,6 +9,7 @@ use crate::{
         cluster::OperationLock,
         fact::Fact,
         intent::{DriverChange, Order},
+        upgrade_line::UpgradeLine,
     },
 };
 
@@ -112,12 +113,18 @@ fn the_suggested_resume_command_includes_the_required_flags() {
     let cluster = world.cluster().reference.clone();
     let line = "baoctl resume prod -n vault --take-over";
     world.run.took_over = true;
-    assert_eq!(world.run.resume_line(&cluster), format!("{line} --cr-only"));
+    assert_eq!(
+        world.run.resume_command(&cluster).to_string(),
+        format!("{line} --cr-only")
+    );
     world.run.cr_only = false;
     assert_eq!(
-        world.run.resume_line(&cluster),
+        world.run.resume_command(&cluster).to_string(),
         "baoctl resume prod -n vault"
     );
     // Without a run record the operator owns the upgrade again, so `--take-over` is required.
-    assert_eq!(world.run.begin_line(&cluster, None), line);
+    assert_eq!(
+        UpgradeLine::to_start(&world.run, &cluster).to_string(),
+        line
+    );
 }

@@ -34,13 +34,18 @@ mod unhealthy_servers;
 use std::time::Duration;
 
 use super::{Decision, example::Example};
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    blocker::Blocker,
-    fact::Fact,
-    intent::Order,
-    names::Pool,
-    workload::{ContainerState, UpdateStrategy},
+use crate::{
+    decide::diagnosis::{advice::Halted, halt_cause::Diagnosis},
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        blocker::Blocker,
+        fact::Fact,
+        halt::Halt,
+        intent::Order,
+        names::Pool,
+        next_step,
+        workload::{ContainerState, UpdateStrategy},
+    },
 };
 
 impl Example {
@@ -135,4 +140,16 @@ fn alone(order: Order) -> Example {
     world.history.published = Some((1, Vec::new()));
     world.settle();
     world
+}
+
+/// The next steps after a halt, one line each.
+fn advice(halt: &Halt, world: &Example) -> Vec<String> {
+    let halted = Halted {
+        halt,
+        image_in_question: true,
+        cluster: &world.observed.cluster.known().expect("a cluster").reference,
+        run: &world.run,
+        observed: &world.observed,
+    };
+    next_step::lines(&halted.after(Diagnosis::default(), world.start_timeout))
 }

@@ -9,7 +9,7 @@ use crate::{
         example::{Example, image, start},
         observed::operator_idle::acknowledged,
         operator::operation_lock::is_under_way,
-        rolling,
+        strategy,
         world::World,
     },
     model::{
@@ -50,10 +50,13 @@ fn halts(world: &mut Example) -> HaltReason {
 
 /// The next decision with `--take-over`, which allows taking the operator's lock.
 fn taking_over(world: &Example) -> Decision {
-    rolling::decide(&World {
-        driver_change: DriverChange::FromOperator,
-        ..world.world()
-    })
+    strategy::decide(
+        &World {
+            driver_change: DriverChange::FromOperator,
+            ..world.world()
+        },
+        &Default::default(),
+    )
 }
 
 /// An unfinished run that this process has just started to resume.

@@ -4,7 +4,7 @@ use crate::{
     decide::{
         example::{Example, image},
         example_parts::survey,
-        outline::outline,
+        planning::outline::outline,
     },
     model::{
         fact::Fact,
@@ -17,7 +17,12 @@ use crate::{
 };
 
 fn plan(world: &Example) -> Plan {
-    outline(&world.run, &survey(&world.observed), "asked for")
+    outline(
+        &world.run,
+        &survey(&world.observed),
+        "asked for",
+        &Default::default(),
+    )
 }
 
 /// An idle cluster with the given leader ordinal and pod order.

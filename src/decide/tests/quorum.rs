@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, quorum, steps::next_pod},
+    decide::{Decision, example::Example, safety::quorum, steps::next_pod},
     model::{
         action::Action,
         fact::Fact,
         halt::HaltReason,
         intent::Order,
         names::{PodName, Pool},
+        next_step,
         raft::{Autopilot, Membership, Peer},
         workload::UpdateStrategy,
     },
@@ -104,7 +105,10 @@ fn a_voter_can_be_taken_down_only_if_a_quorum_remains() {
 fn each_orphaned_voter_is_reported_with_a_remove_peer_command() {
     let mut world = Example::three("2.6.2");
     left_over(&mut world, &["prod-4", "bao-x"]);
-    let lines = quorum::removals(membership(&mut world.clone()), &world.observed);
+    let lines = next_step::lines(&quorum::removal_steps(
+        membership(&mut world.clone()),
+        &world.observed,
+    ));
     assert!(lines[0].contains("prod-4, which was a pod of this StatefulSet"));
     assert!(lines[0].ends_with("bao operator raft remove-peer prod-4"));
     assert!(lines[1].contains("matches no pod"));
@@ -137,7 +141,10 @@ fn remove_peer_is_not_suggested_for_a_peer_that_could_be_a_running_server() {
     }
     let members = membership(&mut world.clone()).clone();
     assert_eq!(quorum::strangers(&members, &world.observed).len(), 3);
-    assert_eq!(quorum::removals(&members, &world.observed), [""; 0]);
+    assert_eq!(
+        next_step::lines(&quorum::removal_steps(&members, &world.observed)),
+        [""; 0]
+    );
 }
 
 /// Makes a server a permanent non-voter.

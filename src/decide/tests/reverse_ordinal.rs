@@ -1,9 +1,10 @@
 //! Tests of reverse-ordinal order, the operator's order, which first moves leadership to ordinal 0.
 
+use super::advice;
 use std::time::Duration;
 
 use crate::{
-    decide::{Decision, advice::advice, example::Example, facts::limits::START_TIMEOUT},
+    decide::{Decision, example::Example},
     model::{action::Action, fact::Fact, halt::HaltReason},
 };
 
@@ -70,8 +71,7 @@ fn reverse_ordinal_halts_if_four_step_downs_do_not_make_ordinal_0_leader() {
         panic!("a halt")
     };
     assert_eq!(halt.reason, HaltReason::LeaderNotFirst);
-    let on = world.cluster().reference.clone();
     let line = "baoctl upgrade rolling prod -n vault --to 2.7.2 --order leader-last";
-    let next = advice(&halt, true, &on, &world.run, &world.observed, START_TIMEOUT).join("\n");
+    let next = advice(&halt, &world).join("\n");
     assert!(next.contains(line), "{next}");
 }

@@ -169,7 +169,7 @@ fn green_config(
     colours: &BlueGreenRun,
     parts: &ColourParts,
 ) -> Result<String, PortError> {
-    let text = parts.green_text_for(cluster, &colours.blue);
+    let text = parts.green_text(cluster, &colours.blue);
     match known(text.as_ref(), "blue's configuration")? {
         Ok(text) => Ok(text.clone()),
         Err(error) => Err(unlike(error)),

@@ -10,7 +10,7 @@ use crate::{
     decide::{
         facts::{cluster_ids, downtime},
         planning::{
-            permissions::{Access, permissions_with, to_hold_rollout},
+            permissions::{Access, permissions, to_hold_rollout},
             planned_writes,
         },
     },
@@ -59,7 +59,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let cluster = observed.cluster.known();
     let removal = downtime::removal(run, &observed);
     let mut wanted = cluster.map_or_else(Vec::new, |cluster| {
-        permissions_with(cluster, access, run, removal)
+        permissions(cluster, access, run, removal)
     });
     wanted.extend(to_hold_rollout(run, &observed));
     let leader = cluster_ids::leader_for_token(&observed).cloned();

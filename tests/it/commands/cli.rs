@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use baoctl::{
     cli::{self, Cli},
-    decide::limits::START_TIMEOUT,
+    decide::facts::limits::START_TIMEOUT,
     model::exit_code::ExitCode,
 };
 use serde_json::Value;

@@ -4,21 +4,11 @@ use std::time::Duration;
 
 use baoctl::{
     cli::{Cli, duration},
-    decide::preflight::{Invoker, Preflight, check},
     k8s::OperatorAccount,
-    model::{
-        fact::Fact,
-        intent::{Intent, OrderChoice, StepDownVia},
-        names::ClusterRef,
-        observation::Observation,
-        record::RunRecord,
-        survey::Survey,
-        version::Version,
-    },
+    model::{names::ClusterRef, version::Version},
     ui::style::printable,
 };
 use clap::Parser;
-use jiff::Timestamp;
 use proptest::{
     collection::vec,
     prelude::{Strategy, any},
@@ -166,112 +156,4 @@ fn random_command_lines_do_not_panic_the_parser() {
         }
         Ok(())
     });
-}
-
-fn run(from: &Version, to: &Version, image: &str) -> RunRecord {
-    let record = serde_json::json!({
-        "v": 1, "id": "1", "user": "jane", "startedAt": "2026-11-23T10:00:00Z",
-        "from": from, "order": "leader-last",
-        "target": { "version": to, "image": image, "replicas": 3, "clusterUid": "1" },
-    });
-    serde_json::from_value(record).expect("a record")
-}
-
-fn survey() -> Survey {
-    fn unknown<T>() -> Fact<T> {
-        Fact::Unknown("not asked".to_owned())
-    }
-    Survey {
-        observed: Observation {
-            at: Timestamp::UNIX_EPOCH,
-            cluster: unknown(),
-            voters: unknown(),
-            read_replicas: unknown(),
-            other_colour: unknown(),
-            colour_parts: unknown(),
-            hook: unknown(),
-            nodes: std::collections::BTreeMap::new(),
-            candidates: std::collections::BTreeMap::new(),
-            membership: unknown(),
-            disruptions_allowed: unknown(),
-            budget: None,
-            active_jobs: unknown(),
-        },
-        server_version: unknown(),
-        clock_skew_s: unknown(),
-        permissions: Vec::new(),
-        dry_runs: Vec::new(),
-        config: unknown(),
-        servers: unknown(),
-        services: unknown(),
-        backends: None,
-        login: unknown(),
-        idle_entry: Fact::Known(true),
-        autopilot: Fact::Known(None),
-        forwards: Vec::new(),
-        login_deferred: false,
-        no_trust: None,
-        lease_holder: unknown(),
-        room: unknown(),
-        claims: Fact::Known(Vec::new()),
-        kube_nodes: Fact::Known(None),
-        free_bytes: Fact::Known(None),
-        last_snapshot_bytes: None,
-        certificate: unknown(),
-    }
-}
-
-#[test]
-fn the_downgrade_check_blocks_only_older_targets_for_random_versions() {
-    let reference = ClusterRef {
-        namespace: "vault".to_owned(),
-        name: "prod".to_owned(),
-    };
-    let strategy = (version(), version(), text());
-    feed(
-        "pairs of versions, images",
-        &strategy,
-        |(from, to, image)| {
-            let or = |text: &str, other: Version| text.parse().unwrap_or(other);
-            let from = or(&from, Version::new(2, 6, 2));
-            let to = or(&to, Version::new(2, 7, 2));
-            let run = run(&from, &to, &image);
-            let intent = Intent {
-                cluster: reference.clone(),
-                version: to.clone(),
-                image: None,
-                order: OrderChoice::Auto,
-                waivers: Vec::new(),
-                snapshot: None,
-                step_down: StepDownVia::Direct,
-                take_over: false,
-                end_pause: false,
-            };
-            let survey = survey();
-            let findings = check(&Preflight {
-                intent: &intent,
-                run: &run,
-                resuming: false,
-                survey: &survey,
-                as_operator: false,
-                maintenance: false,
-                invoker: Invoker {
-                    user: &run.user,
-                    asked: false,
-                },
-            });
-            for finding in &findings {
-                // Skip the finding that quotes the image. A real image name comes from the user or
-                // is already sanitized by the adapter.
-                if finding.id != "version.image-tag" {
-                    fit(&finding.message, 1000)?;
-                }
-            }
-            let verdict = |id: &str| findings.iter().find(|finding| finding.id == id);
-            ensure(
-                (to < from) == verdict("version.no-downgrade").is_some_and(|f| f.verdict.stops()),
-                || format!("{from} to {to}"),
-            )
-        },
-    );
 }

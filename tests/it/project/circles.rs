@@ -66,7 +66,7 @@ fn the_cycle_checker_finds_a_cycle_and_resolves_relative_imports() {
 fn imports() -> BTreeMap<Path, Vec<Path>> {
     let is_test = |file: &str| ["tests", "example"].iter().any(|it| file.contains(it));
     let sources = sources().into_iter();
-    let sources = sources.filter(|(_, file, _)| !is_test(file) && !file.ends_with("/released.rs"));
+    let sources = sources.filter(|(_, file, _)| !is_test(file));
     sources
         .map(|(_, file, code)| {
             let code = code.split("\nmod tests {").next().unwrap_or_default();

@@ -72,9 +72,7 @@ fn each_layer_imports_only_its_allowed_layers() {
             wrong.push(format!("{file}: super::super:: hides where it leads"));
         }
         let globs = code.replace("use super::*;", "");
-        let globs = globs.replace("pub use self::released::*;", "");
-        // `released.rs` may use globs, because it re-exports moved modules under their old paths.
-        if globs.contains("::*;") && !file.ends_with("/released.rs") {
+        if globs.contains("::*;") {
             wrong.push(format!("{file}: a glob import hides dependencies"));
         }
     }

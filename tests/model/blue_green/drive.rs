@@ -1,7 +1,7 @@
 //! Models baoctl's upgrade loop: calls the real `decide` on model states and applies its actions.
 
 use baoctl::{
-    decide::{Decision, limits::START_TIMEOUT, rolling, world::World as Given},
+    decide::{Decision, facts::limits::START_TIMEOUT, strategy, world::World as Given},
     model::{
         action::{Action, ColourPart, MemberChange},
         halt::HaltReason,
@@ -92,14 +92,17 @@ impl Drive {
             abandoned: state.current == baoctl::model::blue_green::Colour::Blue,
         });
         let run = self.fixed.run(record);
-        let decision = rolling::decide(&Given {
-            run: &run,
-            driver_change: baoctl::model::intent::DriverChange::None,
-            start_timeout: START_TIMEOUT,
-            observed: &observed,
-            history: &history,
-            now: NOW,
-        });
+        let decision = strategy::decide(
+            &Given {
+                run: &run,
+                driver_change: baoctl::model::intent::DriverChange::None,
+                start_timeout: START_TIMEOUT,
+                observed: &observed,
+                history: &history,
+                now: NOW,
+            },
+            &Default::default(),
+        );
         self.mutant
             .bend_decision(decision, state, (self.world, &self.fixed))
     }

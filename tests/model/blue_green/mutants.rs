@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use baoctl::{
-    decide::{Decision, history::History},
+    decide::{Decision, observed::history::History},
     model::{
         action::{Action, MemberChange},
         blue_green::Colour,

@@ -4,9 +4,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use baoctl::{
     decide::{
-        history::{History, LeaderSince as HistoryLeaderSince, MemberRequest, Reading, StepDown},
-        leadership,
-        recent_commits::{Commit, Commits},
+        facts::leadership,
+        observed::{
+            history::{
+                History, LeaderSince as HistoryLeaderSince, MemberRequest, Reading, StepDown,
+            },
+            recent_commits::{Commit, Commits},
+        },
     },
     model::{
         action::MemberChange,

@@ -39,7 +39,8 @@ impl Stage {
             }
             Action::CreateConfig { .. } => {
                 let blue = self.blue.clone();
-                let text = self.parts().green_text("prod", &blue);
+                let cluster = self.world.cluster().clone();
+                let text = self.parts().green_text(&cluster, &blue);
                 let text = text.expect("blue's").expect("the operator's form");
                 self.parts().green_config = Some(file("green", &text));
             }

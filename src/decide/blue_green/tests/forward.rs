@@ -5,7 +5,7 @@ use super::{
     stage::{Stage, file},
 };
 use crate::{
-    decide::{Decision, example::image, in_the_way::in_the_way},
+    decide::{Decision, diagnosis::obstacles::obstacles, example::image},
     model::{
         action::{Action, MemberChange},
         blue_green::BlueGreenPhase,
@@ -268,7 +268,11 @@ fn a_reverted_spec_version_or_image_halts_the_run() {
             "{decision:?}"
         );
         // The advice must include the patch command, or a resumed run would halt again.
-        let lines = in_the_way(None, &stage.world.run, &stage.world.observed);
+        let lines = crate::model::next_step::lines(&obstacles(
+            None,
+            &stage.world.run,
+            &stage.world.observed,
+        ));
         assert!(
             lines
                 .iter()

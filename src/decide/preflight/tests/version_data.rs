@@ -3,7 +3,10 @@
 use super::*;
 use crate::{
     decide::preflight::{Evidence, Supplement, check_with},
-    model::version_data::{VersionData, tests::with_rows},
+    model::{
+        version::Version,
+        version_data::{VersionData, tests::with_rows},
+    },
 };
 
 fn upgrade(from: &str, to: &str) -> Healthy {
@@ -124,4 +127,30 @@ fn a_discontinued_image_is_explained() {
     assert!(underived.remedy.is_some_and(|it| it.contains("PKCS#11")));
     assert_eq!(finding("r.io/openbao-hsm:2.7.2").verdict, Verdict::Warn);
     assert_eq!(finding("r.io/openbao:2.7.2").verdict, Verdict::Pass);
+}
+
+#[test]
+fn only_an_older_target_is_refused_as_a_downgrade() {
+    let versions = [
+        "0.0.0",
+        "2.6.2-beta1",
+        "2.6.2",
+        "2.6.10",
+        "2.7.0",
+        "3.0.0",
+        "18446744073709551615.0.0",
+    ]
+    .map(|it| it.parse::<Version>().expect(it));
+    for from in &versions {
+        for to in &versions {
+            let verdict = Healthy::new().verdict("version.no-downgrade", |it| {
+                it.run.from = from.clone();
+                it.run.newest_active = None;
+                it.run.target.version = to.clone();
+                it.intent.version = to.clone();
+                it.world.observed.nodes.clear();
+            });
+            assert_eq!(verdict.stops(), to < from, "{from} to {to}");
+        }
+    }
 }

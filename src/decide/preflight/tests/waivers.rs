@@ -2,7 +2,7 @@
 
 use super::{Healthy, Mutation};
 use crate::{
-    decide::preflight::{Invoker, Preflight, check},
+    decide::preflight::{Invoker, Preflight},
     model::{fact::Fact, finding::Verdict, waiver::Waiver},
 };
 
@@ -121,19 +121,8 @@ fn checks_that_need_a_token_are_skipped_if_the_login_is_deferred() {
     let mut fine = Healthy::new();
     fine.survey.login_deferred = true;
     fine.survey.login = Fact::Unknown("no account yet".to_owned());
-    fine.survey.observed.membership = Fact::Unknown("no account yet".to_owned());
-    let findings = check(&Preflight {
-        intent: &fine.intent,
-        run: &fine.run,
-        resuming: false,
-        survey: &fine.survey,
-        as_operator: false,
-        maintenance: false,
-        invoker: Invoker {
-            user: &fine.run.user,
-            asked: false,
-        },
-    });
+    fine.world.observed.membership = Fact::Unknown("no account yet".to_owned());
+    let findings = fine.findings(|_| {});
     let skipped: Vec<&str> = findings
         .iter()
         .filter(|finding| finding.verdict == Verdict::Skipped)

@@ -10,9 +10,9 @@ use crate::{
         blue_green::on_a_thread,
         cluster::{DONE, REFUSED},
     },
-    decide::{
+    decide::planning::{
         permissions::{Access, permissions},
-        planning::planned_writes::writes,
+        planned_writes::writes,
     },
     model::action::Action,
     sim::kubernetes::Kind,
@@ -74,7 +74,13 @@ fn an_abort_does_not_require_permission_to_create_statefulsets() {
             let dry_runs = writes(&example.run, &example.observed);
             let creates = |it: &Action| matches!(it, Action::CreateStatefulSet { .. });
             assert_eq!(dry_runs.iter().any(creates), !is_abort);
-            let mut needed = permissions(&resource, &access, &example.run).into_iter();
+            let mut needed = permissions(
+                &resource,
+                &access,
+                &example.run,
+                crate::model::action::ReleaseBy::Eviction,
+            )
+            .into_iter();
             let may_create = needed.any(|it| it.verb == "create" && it.resource == "statefulsets");
             assert_eq!(may_create, !is_abort);
         }
