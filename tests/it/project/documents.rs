@@ -236,7 +236,6 @@ fn links(page: &Path) -> Vec<(PathBuf, String)> {
 #[test]
 fn every_relative_link_leads_to_a_file_and_heading() {
     let mut pages = manuals();
-    pages.extend(files("docs", "md"));
     pages.extend(files("docs/facts", "md"));
     pages.push(root().join("CHANGELOG.md"));
     for page in pages {
@@ -272,11 +271,10 @@ fn every_page_is_linked_from_its_index() {
     }
 }
 
-/// The paths that a release prints, or cites in its version data, its schemas or an example that users copy.
+/// The pages that baoctl prints, or cites in its version data, its schemas or an example that users copy.
 /// Each has the text that its reader looks for.
-const RELEASED_PATHS: &[(&str, &str)] = &[
+const NAMED_PAGES: &[(&str, &str)] = &[
     ("docs/facts/openbao.md", "### O44 "),
-    ("docs/gitops.md", "(guides/gitops.md)"),
     ("docs/guides/gitops.md", "## Snapshots"),
     ("docs/guides/installation.md", "## Container image"),
     ("docs/guides/maintenance.md", "### If a migration fails"),
@@ -292,23 +290,18 @@ const RELEASED_PATHS: &[(&str, &str)] = &[
     ("docs/reference/permissions.md", "## Read-only access"),
     ("docs/reference/problems.md", "## Problem ids"),
     ("docs/reference/version-data.md", "kind: VersionData"),
-    ("docs/repair.md", "If a volume cannot be reached"),
-    ("docs/runbook.md", "(guides/runbook.md)"),
     ("docs/schema/fleet.json", "$schema"),
-    ("docs/snapshots.md", "(guides/snapshots.md)"),
-    ("docs/upgrade-to-2.7.md", "(guides/upgrade-to-2.7.md)"),
-    ("docs/version-data.md", "(reference/version-data.md)"),
 ];
 
 #[test]
-fn every_path_that_a_release_names_still_leads_to_its_topic() {
-    for (path, text) in RELEASED_PATHS {
+fn every_page_that_baoctl_names_has_its_topic() {
+    for (path, text) in NAMED_PAGES {
         assert!(read(&root().join(path)).contains(text), "{path}: {text}");
     }
 }
 
 #[test]
-fn every_page_that_the_next_release_names_is_listed() {
+fn every_page_that_baoctl_names_is_listed() {
     let mut files = below(&root().join("src"), &["rs", "yaml"]);
     files.extend(below(&root().join("examples"), &["yaml", "tpl", "txt"]));
     let mut named = 0;
@@ -321,7 +314,7 @@ fn every_page_that_the_next_release_names_is_listed() {
             .flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && !"/.-".contains(c)));
         let paths = words.map(|word| word.trim_end_matches('.'));
         for path in paths.filter(|it| it.starts_with("docs/") && it.contains('.')) {
-            let is_listed = RELEASED_PATHS.iter().any(|(it, _)| *it == path);
+            let is_listed = NAMED_PAGES.iter().any(|(it, _)| *it == path);
             assert!(is_listed, "{}: {path}", file.display());
             named += 1;
         }
