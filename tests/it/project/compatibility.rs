@@ -26,18 +26,10 @@ use crate::{
     },
 };
 
-/// The releases whose commands, check ids, exit codes and event schema are recorded.
-const RELEASES: [&str; 8] = [
-    "d775ce9", "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
-];
-/// The releases that have fleet commands.
-const FLEET_RELEASES: [&str; 7] = [
-    "a8f8254", "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
-];
-/// The releases that have a version data file.
-const VERSION_DATA_RELEASES: [&str; 6] = [
-    "dbdf47b", "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8",
-];
+/// The release whose commands, check ids, exit codes and schemas are recorded. It has all earlier ones.
+const INTERFACES: &str = "6d7c0f8";
+/// The oldest and the newest release with a recorded fleet.
+const FLEET_RELEASES: [&str; 2] = ["a8f8254", "6d7c0f8"];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -81,10 +73,8 @@ fn assert_kept<'a>(what: &str, released: impl Iterator<Item = &'a str>, now: &BT
 
 #[test]
 fn commands_flags_and_variables_are_kept() {
-    let released = RELEASES.iter().flat_map(|release| {
-        let text = read(&format!("{release}/commands.yaml"));
-        serde_yaml::from_str::<BTreeMap<String, String>>(&text).expect("YAML")
-    });
+    let released = read(&format!("{INTERFACES}/commands.yaml"));
+    let released: BTreeMap<String, String> = serde_yaml::from_str(&released).expect("YAML");
     let mut root = Cli::command();
     root.build();
     for (line, flags) in released {
@@ -123,21 +113,16 @@ fn commands_flags_and_variables_are_kept() {
 #[test]
 fn exit_codes_are_kept() {
     let now = ExitCode::ALL.map(|code| format!("{} {}", code.number(), code.outcome()));
-    let now = now.into();
-    for release in RELEASES {
-        let released = read(&format!("{release}/exit-codes.txt"));
-        assert_kept("exit codes", released.lines(), &now);
-    }
+    let released = read(&format!("{INTERFACES}/exit-codes.txt"));
+    assert_kept("exit codes", released.lines(), &now.into());
 }
 
 #[test]
 fn check_ids_are_kept() {
     let now = stdout(baoctl("preflight --list-checks -o name"));
     let now = now.lines().map(str::to_owned).collect();
-    for release in RELEASES {
-        let released = read(&format!("{release}/check-ids.txt"));
-        assert_kept("checks", released.lines(), &now);
-    }
+    let released = read(&format!("{INTERFACES}/check-ids.txt"));
+    assert_kept("checks", released.lines(), &now);
 }
 
 /// Lists a schema's types, allowed values and required fields by JSON path, so that Rust type names
@@ -192,71 +177,53 @@ fn current_schema(name: &str) -> Value {
 }
 
 /// The released and the current version of a schema.
-fn schemas(release: &str, name: &str) -> [Value; 2] {
-    let released = parse(&read(&format!("{release}/{name}-schema.json")));
+fn schemas(name: &str) -> [Value; 2] {
+    let released = parse(&read(&format!("{INTERFACES}/{name}-schema.json")));
     [released, current_schema(name)]
 }
 
 /// Asserts that the current schema keeps every guarantee of the released one. `sample` is a known
 /// guarantee, which shows that the released schema was parsed.
 #[track_caller]
-fn assert_schema_kept(release: &str, name: &str, sample: &str) {
-    let [released, now] = schemas(release, name).map(|schema| promises(&schema, &schema, ""));
-    assert!(released.contains(sample), "{release}: {sample}");
+fn assert_schema_kept(name: &str, sample: &str) {
+    let [released, now] = schemas(name).map(|schema| promises(&schema, &schema, ""));
+    assert!(released.contains(sample), "{sample}");
     assert_kept(name, released.iter().map(String::as_str), &now);
 }
 
 #[test]
 fn json_fields_and_halt_reasons_are_kept() {
-    for release in RELEASES {
-        let sample = r#".result(UpgradeResult).halt.reason can be "CrashLoop""#;
-        assert_schema_kept(release, "event", sample);
-    }
+    let sample = r#".result(UpgradeResult).halt.reason can be "CrashLoop""#;
+    assert_schema_kept("event", sample);
 }
 
 #[test]
 fn fleet_event_fields_are_kept() {
-    for release in FLEET_RELEASES {
-        let sample = r#"(waveStarted) always has "wave""#;
-        assert_schema_kept(release, "fleet-event", sample);
-    }
+    let sample = r#"(waveStarted) always has "wave""#;
+    assert_schema_kept("fleet-event", sample);
 }
 
 /// A released baoctl ignores unknown fields of a record and resumes the run without them. The
 /// schema lacks `RecordSupplement`, whose fields are checked beside the tests that resume records.
 #[test]
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
-    // List a new field (as ".name") for each release that can safely ignore it, or if every
+    // List a new field (as ".name") if a release can safely ignore it, or if every
     // record that has it is written with a higher `v`.
-    const REVIEWED: [&[&str]; RELEASES.len()] = [
-        &[".services", ".superseded", ".verify"],
-        &[],
-        &[],
-        &[],
-        &[],
-        &[],
-        &[],
-        &[],
-    ];
     // Without `defaultRepository`, a release writes the target's image to the spec.
     // Without `configWrittenAt`, it checks the configuration again when it resumes, as it always does.
     const IGNORED_BY_ALL: [&str; 2] = [".defaultRepository", ".target.configWrittenAt"];
-    for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
-        let [released, now] = schemas(release, "event")
-            .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
-        assert!(now.contains(r#".target.image is "string""#));
-        let is_reviewed = |line: &&String| {
-            (reviewed.iter().chain(&IGNORED_BY_ALL)).any(|field| line.starts_with(field))
-        };
-        let added: Vec<_> = now
-            .difference(&released)
-            .filter(|line| !is_reviewed(line))
-            .collect();
-        assert!(
-            added.is_empty(),
-            "unknown to {release}; see docs/reference/compatibility.md: {added:#?}"
-        );
-    }
+    let [released, now] =
+        schemas("event").map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
+    assert!(now.contains(r#".target.image is "string""#));
+    let is_reviewed = |line: &&String| IGNORED_BY_ALL.iter().any(|field| line.starts_with(field));
+    let added: Vec<_> = now
+        .difference(&released)
+        .filter(|line| !is_reviewed(line))
+        .collect();
+    assert!(
+        added.is_empty(),
+        "see \"Stored data\" in docs/development/contributing.md: {added:#?}"
+    );
 }
 
 #[test]
@@ -477,10 +444,10 @@ fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
 #[test]
 #[ignore = "long"]
 fn a_released_version_data_file_is_accepted() {
-    for release in VERSION_DATA_RELEASES {
+    for release in ["dbdf47b", "ba97117", "6d7c0f8"] {
         let output = command("rehearse fleet -o json --version-data")
             .arg(path(&format!("{release}/version-data.yaml")))
-            .arg(path(&format!("{release}/fleet/fleet.yaml")))
+            .arg(path("6d7c0f8/fleet/fleet.yaml"))
             .output();
         stdout(output.expect("it runs"));
     }

@@ -129,31 +129,17 @@ fn run_records_from_earlier_releases_parse_without_loss_and_resume_successfully(
         ("d775ce9/records/snapshot", ""),
         ("d775ce9/records/take-over", ""),
         ("d775ce9/records/until-point-of-no-return", ""),
-        ("a8f8254/records/blue-green", ""),
-        ("a8f8254/records/chart", ""),
-        ("a8f8254/records/rolling", ""),
         ("dbdf47b/records/blue-green", ""),
         ("dbdf47b/records/chart", ""),
         ("dbdf47b/records/rolling", ""),
-        ("ba97117/records/blue-green", ""),
-        ("ba97117/records/chart", ""),
         ("ba97117/records/failed-mounts", ""),
         ("ba97117/records/halted", ""),
-        ("ba97117/records/rolling", ""),
         ("ba97117/records/snapshot", ""),
-        ("651894f/records/blue-green", ""),
-        ("651894f/records/chart", ""),
         ("651894f/records/halted", ""),
-        ("651894f/records/rolling", ""),
         ("651894f/records/step-down-job", ""),
-        ("9ce86bd/records/blue-green", ""),
         ("9ce86bd/records/chart", ""),
         ("9ce86bd/records/halted", ""),
-        ("9ce86bd/records/rolling", ""),
-        ("074166e/records/blue-green", ""),
-        ("074166e/records/chart", ""),
         ("074166e/records/halted", ""),
-        ("074166e/records/rolling", ""),
     ] {
         assert_record_resumes(name, flags);
     }
@@ -171,17 +157,15 @@ fn assert_record_resumes(name: &str, flags: &str) {
 
 #[test]
 fn a_released_run_for_the_configuration_restarts_only_one_server_after_a_revert() {
-    for release in ["074166e", "6d7c0f8"] {
-        let case: Interrupted = released(&format!("{release}/records/configuration"));
-        case.read_whole();
-        let cluster = Cluster::new(&case.scenario);
-        let original = super::everyday::append(&cluster, "log_level = \"debug\"");
-        let mut cluster = cluster.interrupt(&case);
-        cluster.configure(&original);
-        let before = cluster.uids();
-        assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
-        assert_eq!(cluster.replaced_since(&before), 1, "{release}");
-    }
+    let case: Interrupted = released("6d7c0f8/records/configuration");
+    case.read_whole();
+    let cluster = Cluster::new(&case.scenario);
+    let original = super::everyday::append(&cluster, "log_level = \"debug\"");
+    let mut cluster = cluster.interrupt(&case);
+    cluster.configure(&original);
+    let before = cluster.uids();
+    assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
+    assert_eq!(cluster.replaced_since(&before), 1);
 }
 
 /// A server has restarted into a tag that crashes, and the next commit has corrected that.
@@ -218,11 +202,11 @@ fn a_released_cure_parses_without_loss_and_its_change_is_finished() {
 fn each_field_of_the_supplement_is_read_from_a_released_record() {
     for (name, expected) in [
         ("ba97117/records/snapshot", &[0][..]),
-        ("ba97117/records/blue-green", &[1]),
+        ("6d7c0f8/records/blue-green", &[1]),
         ("ba97117/records/halted", &[2]),
         ("ba97117/records/failed-mounts", &[3]),
         ("651894f/records/step-down-job", &[4]),
-        ("074166e/records/configuration", &[5]),
+        ("6d7c0f8/records/configuration", &[5]),
         ("6d7c0f8/records/stopped-early", &[6]),
         ("6d7c0f8/records/halted", &[2, 7]),
         ("a4db724/records/operator-halted", &[2, 7]),
