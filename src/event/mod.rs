@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     action::Action, blocker::Blocker, cluster_health::ClusterHealth, finding::Finding, halt::Halt,
-    health_fields, names::PodName, plan::Plan, record::SnapshotRecord, verification::VerifyPhase,
+    names::PodName, plan::Plan, record::SnapshotRecord, verification::VerifyPhase,
     version::Version,
 };
 pub use timings::PodTimings;
@@ -139,8 +139,6 @@ pub enum EventKind {
     /// also reports the first observation.
     HealthChanged {
         /// The leader, the quorum and the state of each voter.
-        #[serde(flatten, with = "health_fields")]
-        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
     /// No server reports being the leader.
@@ -278,15 +276,11 @@ pub enum EventKind {
         /// The cause of the halt, with evidence and next steps.
         halt: Halt,
         /// The leader, the quorum and the state of each voter.
-        #[serde(flatten, with = "health_fields")]
-        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
     /// The run finished.
     Finished {
         /// The leader, the quorum and the state of each voter.
-        #[serde(flatten, with = "health_fields")]
-        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
         /// The number of leader changes during the run.
         leader_moves: u32,

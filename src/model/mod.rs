@@ -37,7 +37,6 @@ pub mod fleet;
 pub mod green;
 pub mod halt;
 pub(crate) mod halt_cause;
-pub(crate) mod health_fields;
 pub mod hook;
 pub(crate) mod http_status;
 pub mod image;

@@ -184,6 +184,11 @@ fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
         json!({ "struck": [], "never": [] }),
     );
     add("/result/rehearsal", "invariants", json!([]));
+    for (pointer, object) in [("/event", event), ("/result", result)] {
+        if let Some(health) = object.get("standing") {
+            add(pointer, "health", health.clone());
+        }
+    }
     // Release 001a41e did not record the value of the StatefulSet's update partition, but always
     // set it to the number of replicas.
     if event["action"]["hold"] == "partition" {

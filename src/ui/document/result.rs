@@ -13,7 +13,6 @@ use crate::{
         exit_code::ExitCode,
         finding::{Finding, Verdict},
         halt::Halt,
-        health_fields,
         intent::Order,
         names::{ClusterRef, PodName},
         next_step::{self, NextStep},
@@ -91,15 +90,6 @@ pub struct UpgradeResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halted_at: Option<Timestamp>,
     /// The cluster's leader and quorum.
-    #[serde(
-        flatten,
-        serialize_with = "health_fields::serialize",
-        deserialize_with = "health_fields::deserialize_optional"
-    )]
-    #[cfg_attr(
-        test,
-        schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
-    )]
     pub health: Option<ClusterHealth>,
     /// The suggested commands to run next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -12,7 +12,6 @@ use crate::model::{
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
     fact::Fact,
-    health_fields,
     names::{ClusterRef, PodName},
     next_step::{self, NextStep},
     observation::Observation,
@@ -89,15 +88,6 @@ pub struct UpgradeStatus {
     /// The Degraded condition, if its status is True.
     pub degraded: Option<Condition>,
     /// The cluster's leader and quorum.
-    #[serde(
-        flatten,
-        serialize_with = "health_fields::serialize",
-        deserialize_with = "health_fields::deserialize_optional"
-    )]
-    #[cfg_attr(
-        test,
-        schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
-    )]
     pub health: Option<ClusterHealth>,
     /// The pods, grouped by StatefulSet, with the read replicas last.
     pub pods: Vec<PodStatus>,

@@ -188,7 +188,8 @@ fn schemas(name: &str) -> [Value; 2] {
 fn assert_schema_kept(name: &str, sample: &str) {
     let [released, now] = schemas(name).map(|schema| promises(&schema, &schema, ""));
     assert!(released.contains(sample), "{sample}");
-    assert_kept(name, released.iter().map(String::as_str), &now);
+    let released = released.iter().filter(|it| !it.contains(".standing"));
+    assert_kept(name, released.map(String::as_str), &now);
 }
 
 #[test]
@@ -226,26 +227,6 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     );
 }
 
-#[test]
-fn the_deprecated_standing_field_has_the_same_value_as_health() {
-    let stream = stdout(baoctl("rehearse rolling --to 2.7.2 --speed max -o ndjson"));
-    let lines: Vec<Value> = stream.lines().rev().map(parse).collect();
-    let server = Server::start("standing", "name: x\nto: 2.7.2\n");
-    let status = server.run("status prod -n vault -o yaml").stdout;
-    let status: Value = serde_yaml::from_slice(&status).expect("YAML");
-    for object in [&lines[0]["result"], &lines[1]["event"], &status] {
-        assert_eq!(object["standing"]["voters"], 3, "{object}");
-        assert_eq!(object["standing"], object["health"]);
-    }
-    let schema = current_schema("event");
-    for kind in ["UpgradeResult", "UpgradeStatus"] {
-        assert_eq!(
-            schema["$defs"][kind]["properties"]["standing"]["deprecated"],
-            true
-        );
-    }
-}
-
 #[track_caller]
 fn assert_contains(whole: &Value, part: &Value, path: &str) {
     match part {
@@ -272,10 +253,10 @@ fn recordings_from_released_versions_replay_without_losing_fields() {
                 .output()
                 .expect("it runs"),
         );
-        // `hold` is the only value that replay converts to a new format. These clusters have three
-        // voters.
+        // Replay converts `hold` and `standing` to their current forms. These clusters have three voters.
         let recorded = fs::read_to_string(&file).expect("a recording");
         let recorded = recorded.replace(r#""hold":"partition""#, r#""hold":{"partition":3}"#);
+        let recorded = recorded.replace(r#""standing":"#, r#""health":"#);
         let [replayed, recorded] =
             [replayed, recorded].map(|text| text.lines().skip(1).map(parse).collect::<Value>());
         assert_contains(&replayed, &recorded, &file.to_string_lossy());
