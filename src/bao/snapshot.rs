@@ -230,6 +230,7 @@ pub(super) async fn save(
         bytes: verified.bytes,
         sha256: verified.sha256,
         at: clock.wall(),
+        version: None,
     })
 }
 

@@ -325,6 +325,7 @@ fn verified(
         at: modified
             .and_then(|it| Timestamp::try_from(it).ok())
             .unwrap_or_default(),
+        version: None,
     };
     Ok((opened, Snapshot { record, contents }))
 }

@@ -21,7 +21,6 @@ use crate::model::{
     observation::Observation,
     raft::Membership,
     record::RunRecord,
-    record_supplement::RecordSupplement,
     workload::{Pod, UpdateStrategy, Workload},
 };
 
@@ -122,30 +121,16 @@ impl Example {
             active_jobs: Fact::Known(Vec::new()),
         };
         let run = RunRecord {
-            v: RunRecord::FORMAT,
-            id: "20261123-abcd".to_owned(),
-            user: "alice".to_owned(),
-            started_at: start(),
-            from: version.parse().expect("a version"),
             from_image: Some(image(version)),
-            target: target(replicas),
             order: Order::ReverseOrdinal,
-            paused_before: None,
-            snapshot_wanted: None,
-            snapshot: None,
-            waivers: Vec::new(),
             newest_active: Some(version.parse().expect("a version")),
-            abandoned: None,
-            superseded: None,
-            took_over: false,
-            cr_only: false,
-            default_repository: None,
-            until_no_return: false,
-            verify: false,
-            template_image: None,
-            restarts: Vec::new(),
-            services: Vec::new(),
-            blue_green: None,
+            ..RunRecord::new(
+                "20261123-abcd".to_owned(),
+                "alice".to_owned(),
+                start(),
+                version.parse().expect("a version"),
+                target(replicas),
+            )
         };
         Self {
             observed,
@@ -242,7 +227,7 @@ impl Example {
 
     /// Returns the next decision, and records it in the history if it is a wait.
     pub(super) fn decide(&mut self) -> Decision {
-        let decision = strategy::decide(&self.world(), &RecordSupplement::default());
+        let decision = strategy::decide(&self.world());
         if let Decision::Wait { blockers } = &decision {
             self.history.wait(blockers, self.now);
         }

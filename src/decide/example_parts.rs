@@ -215,6 +215,7 @@ pub(super) fn blue_green_run(blue: Revision, green: Revision) -> BlueGreenRun {
         cut_over_at: None,
         delete_leftover_volumes: false,
         delete_blue_volumes: false,
+        earlier_claims: None,
     }
 }
 

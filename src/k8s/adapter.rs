@@ -35,7 +35,6 @@ use crate::{
         evidence::TargetPorts,
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
-        record_supplement::SharedSupplement,
         server_details::ServerDetails,
     },
     ports::{Clock, Freshness, PortError, SendBy},
@@ -96,7 +95,7 @@ pub struct Kube<C> {
     pub(super) profile: OnceCell<OperatorProfile>,
     /// The annotations of baoctl's Lease, as last read or written.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
-    pub(crate) supplement: SharedSupplement,
+
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
     /// The part of the last read of the Services that the public `Service` has no field for.
     pub(super) target_ports: RefCell<TargetPorts>,
@@ -146,7 +145,7 @@ impl<C: Clock + 'static> Kube<C> {
             chart_hold: RefCell::default(),
             profile: OnceCell::new(),
             notes: RefCell::default(),
-            supplement: SharedSupplement::default(),
+
             server_details: RefCell::default(),
             target_ports: RefCell::default(),
             config_copies: RefCell::default(),

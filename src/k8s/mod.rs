@@ -46,8 +46,6 @@ pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster, namespaces};
 pub use operator::{account::find_operator, schema::Schema};
 pub(crate) use replacement::{Comparing, Rollout};
-#[cfg(test)]
-pub(crate) use run_record::rewritten;
 pub(crate) use server_config::{Manifests, RenderedObjects, parse_config};
 pub(crate) use support::{Collection, Redactor};
 pub(crate) use trial::{Candidate, KubeTrial};

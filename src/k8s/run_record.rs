@@ -1,24 +1,16 @@
 //! Converts the run record to and from the text of its annotation. Other baoctl releases read and
 //! write the same annotation.
 
-use kube::ResourceExt as _;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean, layout::RunStore},
+    k8s::client::errors::clean,
     model::{
-        cluster::Cluster,
-        fact::Fact,
-        names::{PodName, is_name},
-        pause::PauseRequest,
-        record::RunRecord,
-        record_supplement::{LastHalt, RecordSupplement, SnapshotSource},
-        repair::Repair,
-        sanitize::sanitized,
-        waiver::Waiver,
+        fact::Fact, names::is_name, pause::PauseRequest, record::RunRecord, repair::Repair,
+        sanitize::sanitized, waiver::Waiver,
     },
-    ports::{Clock, Freshness, PortError},
+    ports::PortError,
 };
 
 /// A change to the stored run record or pause request.
@@ -108,99 +100,21 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
     for text in texts {
         *text = sanitized(text, LONGEST_IN_RECORD);
     }
+    if let Some(halt) = &mut record.last_halt {
+        halt.reason = clean(&halt.reason);
+        halt.message = sanitized(&halt.message, LONGEST_IN_RECORD);
+    }
+    if !record.cures.iter().all(|it| is_name(it.as_str())) {
+        record.cures.clear();
+    }
     record
 }
 
-impl<C: Clock + 'static> Kube<C> {
-    /// Loads the extra fields that are stored with the unfinished run's record: the OpenBao version
-    /// of the snapshot, the volume claims that predate a blue/green upgrade, and the last halt.
-    pub(crate) async fn load_supplement(&self, cluster: &Cluster) -> Result<(), PortError> {
-        let annotations = match self.layout().store {
-            RunStore::Resource => self.object_of(cluster).await?.annotations().clone(),
-            RunStore::Lease => (*self.notes(Freshness::Watched).await?).clone(),
-        };
-        let text = annotations.get(RunRecord::ANNOTATION);
-        let stored = text.and_then(|text| serde_json::from_str(text).ok());
-        self.supplement
-            .replace(supplement_of(&stored.unwrap_or_default()));
-        Ok(())
-    }
-
-    /// The text to store in place of the `stored` record.
-    pub(super) fn record_text(&self, record: &RunRecord, stored: Option<&String>) -> String {
-        to_text(record, &self.supplement.borrow(), stored)
-    }
-}
-
-/// Reads a stored record and writes it again, without the fields that this version does not know.
-#[cfg(test)]
-pub(crate) fn rewritten(stored: &Value) -> (RecordSupplement, Value) {
-    let record = RunRecord::deserialize(stored).expect("a record");
-    let supplement = supplement_of(stored);
-    let text = to_text(&record, &supplement, None);
-    (supplement, serde_json::from_str(&text).expect("JSON"))
-}
-
-fn supplement_of(stored: &Value) -> RecordSupplement {
-    let snapshot = &stored["snapshot"];
-    let version = Deserialize::deserialize(&snapshot["version"]).ok();
-    let source = snapshot["sha256"].as_str().zip(version);
-    RecordSupplement {
-        snapshot_source: source.map(|(sha256, version)| SnapshotSource {
-            sha256: sha256.to_owned(),
-            version,
-        }),
-        earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
-        failed_mounts: Vec::deserialize(&stored["failedMounts"]).ok(),
-        uses_step_down_job: stored["usesStepDownJob"].as_bool(),
-        restarts_for_config: stored["restartsForConfig"] == true,
-        last_halt: LastHalt::deserialize(&stored["lastHalt"])
-            .ok()
-            .map(|halt| LastHalt {
-                reason: clean(&halt.reason),
-                message: sanitized(&halt.message, LONGEST_IN_RECORD),
-                ..halt
-            }),
-        has_stopped_early: stored["hasStoppedEarly"] == true,
-        cures: Vec::<PodName>::deserialize(&stored["cures"])
-            .ok()
-            .filter(|pods| pods.iter().all(|it| is_name(it.as_str())))
-            .unwrap_or_default(),
-    }
-}
-
-fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&String>) -> String {
+/// The text to store in place of the `stored` record.
+pub(super) fn to_text(record: &RunRecord, stored: Option<&String>) -> String {
     let mut value = json!(record);
-    if let Some(version) = supplement.snapshot_version(record) {
-        value["snapshot"]["version"] = json!(version);
-    }
-    if let (Some(_), Some(claims)) = (&record.blue_green, &supplement.earlier_claims) {
-        value["blueGreen"]["earlierClaims"] = json!(claims);
-    }
-    if let Some(paths) = &supplement.failed_mounts {
-        value["failedMounts"] = json!(paths);
-    }
-    if let Some(uses_job) = supplement.uses_step_down_job {
-        value["usesStepDownJob"] = json!(uses_job);
-    }
-    if supplement.restarts_for_config {
-        value["restartsForConfig"] = json!(true);
-    }
-    if supplement.has_stopped_early {
-        value["hasStoppedEarly"] = json!(true);
-    }
-    if let Some(halt) = &supplement.last_halt {
-        value["lastHalt"] = json!(halt);
-    }
     if let Some(stored) = stored {
         keep_unknown_fields(record, stored, &mut value);
-    }
-    // A cure can continue as an ordinary run, so the stored list must not outlast it.
-    if let Some(fields) = value.as_object_mut() {
-        fields.remove("cures");
-    }
-    if !supplement.cures.is_empty() {
-        value["cures"] = json!(supplement.cures);
     }
     value.to_string()
 }
@@ -241,24 +155,64 @@ fn copy_unknown(stored: &Value, known: &Value, record: &mut Value) {
 mod tests {
     use super::*;
 
-    #[test]
-    fn unknown_fields_stay_with_the_run_and_snapshot_they_describe() {
-        let mut stored = json!({
+    fn stored_record() -> Value {
+        json!({
             "v": 1, "id": "1", "user": "ci", "startedAt": "2026-12-01T10:00:00Z",
             "from": "2.6.2", "order": "leader-last", "untilNoReturn": true, "tookOver": false,
             "target": { "version": "2.7.2", "image": "i", "replicas": 3, "clusterUid": "u" },
             "snapshot": { "file": "a", "index": 1, "bytes": 1, "sha256": "", "at": "2026-12-01T10:00:00Z" },
-        });
+        })
+    }
+
+    fn rewrite(stored: &Value, change: fn(&mut RunRecord)) -> Value {
+        let text = stored.to_string();
+        let Fact::Known(Some(mut record)) = parse(&text) else {
+            panic!("cannot read {text}")
+        };
+        change(&mut record);
+        serde_json::from_str(&to_text(&record, Some(&text))).expect("JSON")
+    }
+
+    #[test]
+    fn a_write_keeps_what_it_does_not_change_and_can_end_a_cure() {
+        let mut stored = stored_record();
+        stored["failedMounts"] = json!(["ldap/"]);
+        stored["lastHalt"] =
+            json!({ "reason": "Future", "message": "m", "at": "2026-12-01T10:00:00Z" });
+        stored["snapshot"]["version"] = json!("2.6.2");
+        stored["cures"] = json!(["prod-1"]);
+        assert_eq!(rewrite(&stored, |_| {}), stored);
+        assert_eq!(rewrite(&stored, |it| it.cures.clear()).get("cures"), None);
+    }
+
+    #[test]
+    fn a_malformed_optional_field_is_ignored() {
+        let plain = parse(&stored_record().to_string());
+        for (field, value) in [
+            ("cures", json!(["not a name"])),
+            ("cures", json!(1)),
+            ("failedMounts", json!({})),
+            ("hasStoppedEarly", json!("yes")),
+            ("lastHalt", json!({ "reason": 1 })),
+            ("restartsForConfig", json!(null)),
+            ("usesStepDownJob", json!([])),
+        ] {
+            let mut stored = stored_record();
+            stored[field] = value;
+            stored["snapshot"]["version"] = json!("latest");
+            assert_eq!(parse(&stored.to_string()), plain, "{stored}");
+        }
+    }
+
+    #[test]
+    fn unknown_fields_stay_with_the_run_and_snapshot_they_describe() {
+        let mut stored = stored_record();
         stored["future"] = json!(1);
         stored["snapshot"]["future"] = json!(2);
         let rewritten = |change: fn(&mut RunRecord)| -> Value {
             let mut record = RunRecord::deserialize(&stored).expect("a record");
             change(&mut record);
-            let text = to_text(
-                &record,
-                &RecordSupplement::default(),
-                Some(&stored.to_string()),
-            );
+            let text = to_text(&record, Some(&stored.to_string()));
             assert_eq!(parse(&text), Fact::Known(Some(record)));
             let written: Value = serde_json::from_str(&text).expect("JSON");
             json!([written["future"], written["snapshot"]["future"]])

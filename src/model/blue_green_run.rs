@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{blue_green::BlueGreenPhase, revision::Revision};
+use super::{blue_green::BlueGreenPhase, lenient, revision::Revision};
 
 /// The blue/green part of a run record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,9 +38,25 @@ pub struct BlueGreenRun {
     /// Whether blue's volumes are deleted when blue is removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_blue_volumes: bool,
+    /// The UIDs of green's volume claims that the upgrade is not known to have created. It is absent
+    /// until they have been determined.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub earlier_claims: Option<Vec<String>>,
 }
 
 impl BlueGreenRun {
+    /// The UIDs of green's claims that the run must not delete.
+    pub(crate) fn kept_claims(&self) -> &[String] {
+        match &self.earlier_claims {
+            Some(claims) if !self.delete_leftover_volumes => claims,
+            _ => &[],
+        }
+    }
+
     /// Returns true if the run may have reached its `--until` stage. For `--until ready`, the phase
     /// shows only that green is syncing. Only the servers can confirm that green is in sync.
     #[must_use]

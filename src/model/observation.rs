@@ -72,6 +72,11 @@ impl Observation {
         self.cluster.known()?.run.known()?.as_ref()
     }
 
+    /// The unfinished run, if it is a cure.
+    pub(crate) fn recorded_cure(&self) -> Option<&RunRecord> {
+        self.recorded_run().filter(|it| it.is_cure())
+    }
+
     /// Returns the StatefulSet of a pool, if it exists and could be read.
     #[must_use]
     pub fn workload(&self, pool: Pool) -> Option<&Workload> {

@@ -7,7 +7,8 @@ use super::{
     blue_green_run::BlueGreenRun,
     command::Command,
     intent::Order,
-    names::{ClusterRef, PodRef},
+    lenient,
+    names::{ClusterRef, PodName, PodRef},
     revision::Revision,
     service::TrackedService,
     upgrade_line::UpgradeLine,
@@ -102,9 +103,100 @@ pub struct RunRecord {
     /// The details of a blue/green run, absent for a rolling run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blue_green: Option<BlueGreenRun>,
+    /// The pods of a cure, whose run replaces no other. A release that ignores this finishes the whole
+    /// change as a resumed run.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    pub cures: Vec<PodName>,
+    /// Whether `restarts` comes from a changed configuration, and not from `--restart`. A release that
+    /// ignores this restarts those pods even if the change has been reverted.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub restarts_for_config: bool,
+    /// The mounts that did not work when the run began.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    pub failed_mounts: Vec<String>,
+    /// Whether the last process ran with `--step-down-via job`.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub uses_step_down_job: bool,
+    /// Whether the run has stopped for `--until-point-of-no-return`, which clears `untilNoReturn`.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub has_stopped_early: bool,
+    /// The most recent halt.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub last_halt: Option<LastHalt>,
 }
 
 impl RunRecord {
+    /// The record of a rolling upgrade without any option.
+    #[must_use]
+    pub const fn new(
+        id: String,
+        user: String,
+        started_at: Timestamp,
+        from: Version,
+        target: PinnedTarget,
+    ) -> Self {
+        Self {
+            v: Self::FORMAT,
+            id,
+            user,
+            started_at,
+            from,
+            from_image: None,
+            default_repository: None,
+            target,
+            order: Order::LeaderLast,
+            paused_before: None,
+            snapshot_wanted: None,
+            snapshot: None,
+            waivers: Vec::new(),
+            newest_active: None,
+            abandoned: None,
+            superseded: None,
+            took_over: false,
+            cr_only: false,
+            until_no_return: false,
+            verify: false,
+            template_image: None,
+            restarts: Vec::new(),
+            services: Vec::new(),
+            blue_green: None,
+            cures: Vec::new(),
+            restarts_for_config: false,
+            failed_mounts: Vec::new(),
+            uses_step_down_job: false,
+            has_stopped_early: false,
+            last_halt: None,
+        }
+    }
+
+    pub(crate) const fn is_cure(&self) -> bool {
+        !self.cures.is_empty()
+    }
+
     /// The value of `spec.image` that declares the target. The field stays unset if the operator derives
     /// the same image, because a later commit of only `spec.version` would otherwise keep this one.
     pub(crate) fn spec_image(&self) -> Option<&str> {
@@ -220,6 +312,20 @@ impl RunRecord {
     }
 }
 
+/// Why and when the run halted. The reason is a string, so that reasons from later releases can be
+/// read.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct LastHalt {
+    pub reason: String,
+    pub message: String,
+    pub at: Timestamp,
+    /// When the configuration with which the run has halted was written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_written_at: Option<Timestamp>,
+}
+
 /// Whether a run with `--set-image` has written its image to the pod template.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -291,4 +397,11 @@ pub struct SnapshotRecord {
     pub sha256: String,
     /// The time when the snapshot was verified.
     pub at: Timestamp,
+    /// The version of the server that wrote the snapshot of a run, if that is known.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub version: Option<Version>,
 }

@@ -331,9 +331,9 @@
 
 - file: src/decide/strategy/mod.rs
   rule: |
-    timeouts::bounded(next(world, supplement), world)
+    timeouts::bounded(next(world), world)
   wrong: |
-    timeouts::bounded(crate::decide::wrong::mutate(next(world, supplement), world), world)
+    timeouts::bounded(crate::decide::wrong::mutate(next(world), world), world)
 
 - file: src/decide/strategy/operator_rolling.rs
   rule: |

@@ -184,17 +184,14 @@ impl Drive {
         let mut history = history.clone();
         let mut observed = observed.clone();
         self.mutant.bend_facts(&mut observed, &mut history);
-        let decision = strategy::decide(
-            &Given {
-                run,
-                driver_change: baoctl::model::intent::DriverChange::None,
-                start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
-                observed: &observed,
-                history: &history,
-                now: NOW,
-            },
-            &Default::default(),
-        );
+        let decision = strategy::decide(&Given {
+            run,
+            driver_change: baoctl::model::intent::DriverChange::None,
+            start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
+            observed: &observed,
+            history: &history,
+            now: NOW,
+        });
         self.mutant.bend_decision(decision, &observed, run)
     }
 

@@ -29,7 +29,7 @@ use crate::{
             Invoker, Preflight, Restart, Subject, Supplement, check_with, read_only::is_read_only,
             trial,
         },
-        run_choice::work::{Run, Scope},
+        run_choice::work::Run,
         safety::{checked_input, irreversible, replacement, services},
         steps::order_choice,
     },
@@ -127,9 +127,11 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
     reading: &'a Reading,
     run: &mut Run,
 ) -> Checked<'a, T, C> {
-    let (first, cures) = (&reading.first, run.cures().to_vec());
+    let (first, cures) = (&reading.first, run.record.cures.clone());
     let avoids_file = match options.existing_file {
-        ExistingFile::Refuse => run.resumed || run.scope != Scope::Target,
+        ExistingFile::Refuse => {
+            run.resumed || run.record.restarts_for_config || run.record.is_cure()
+        }
         ExistingFile::Avoid => true,
         ExistingFile::Overwrite => {
             session.nodes.allow_overwriting();
@@ -222,7 +224,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
                 survey.backends = Box::pin(settings::plugin_mounts(session, &survey)).await;
             }
             if let Err(error) =
-                Box::pin(complete_supplement(session, record, &survey.observed)).await
+                Box::pin(find_earlier_claims(session, record, &survey.observed)).await
             {
                 // The green PVCs that predate the run could not be identified. Mark the blue/green
                 // objects as unknown, so that the run cannot delete a PVC of unknown origin.
@@ -373,7 +375,6 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             chart_hold: session.kubernetes.kube.chart_hold(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
-            record: session.kubernetes.kube.supplement.borrow().clone(),
         };
         let mut findings = check_with(&preflight, &supplement, &evidence);
         let is_seal = |it: &&Finding| it.id == check_id::BAO_AUTO_UNSEAL;
@@ -534,37 +535,33 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
     }
 }
 
-/// Loads the supplement, which is the extra data stored with the run record.
-///
-/// For a blue/green run, also fills in `earlier_claims` if it is not set. That field lists the PVCs
-/// that have the names of green's PVCs but may be left over from before the upgrade.
-async fn complete_supplement<T: Transport, C: Clock + 'static>(
+/// Lists the claims that have the names of green's but may be left over from before a blue/green upgrade,
+/// unless its record has them.
+async fn find_earlier_claims<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
-    run: &RunRecord,
+    run: &mut RunRecord,
     observed: &Observation,
 ) -> Result<(), PortError> {
-    let kube = &session.kubernetes.kube;
-    let Some(cluster) = observed.cluster.known() else {
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    let (Some(cluster), Some(colours), Some(parts)) =
+        (observed.cluster.known(), &mut run.blue_green, parts)
+    else {
         return Ok(());
     };
     let is_recorded = observed.recorded_run().is_some();
-    if is_recorded {
-        kube.load_supplement(cluster).await?;
-    }
-    let parts = observed.colour_parts.known().and_then(Option::as_ref);
-    let (Some(colours), Some(parts)) = (&run.blue_green, parts) else {
-        return Ok(());
-    };
-    if is_recorded && kube.supplement.borrow().earlier_claims.is_some() {
+    if is_recorded && colours.earlier_claims.is_some() {
         return Ok(());
     }
     let volumes = &parts.green_volumes;
-    let earlier = if (is_recorded || run.took_over) && !volumes.is_empty() {
-        kube.earlier_claims(cluster, colours, volumes).await?
+    colours.earlier_claims = Some(if (is_recorded || run.took_over) && !volumes.is_empty() {
+        session
+            .kubernetes
+            .kube
+            .earlier_claims(cluster, colours, volumes)
+            .await?
     } else {
         volumes.iter().map(|volume| volume.uid.clone()).collect()
-    };
-    kube.supplement.borrow_mut().earlier_claims = Some(earlier);
+    });
     Ok(())
 }
 

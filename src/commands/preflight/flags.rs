@@ -7,7 +7,10 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{
     decide::safety::irreversible,
     model::{
-        intent::Intent, names::ClusterRef, observation::Observation, record::RunRecord,
+        intent::{Intent, StepDownVia},
+        names::ClusterRef,
+        observation::Observation,
+        record::RunRecord,
         waiver::Waiver,
     },
 };
@@ -42,6 +45,7 @@ pub(crate) fn apply_to_record(
             run.waivers.push(waiver.clone());
         }
     }
+    run.uses_step_down_job = intent.step_down == StepDownVia::Job;
     let stored = observed.recorded_run();
     let starts_rollback = run.abandoned.is_some() && stored.is_none_or(|it| it.abandoned.is_none());
     if starts_rollback && intent.snapshot.is_some() && !intent.waives(&Waiver::AllowNoSnapshot) {
@@ -143,6 +147,7 @@ mod tests {
                 bytes: 1,
                 sha256: String::new(),
                 at: at("2026-11-16T08:00:00Z"),
+                version: None,
             });
             let intent = Intent {
                 cluster: world

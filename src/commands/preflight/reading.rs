@@ -34,7 +34,6 @@ use crate::{
         fact::Fact,
         observation::Observation,
         pending_change::{Pending, PendingChange},
-        record_supplement::RecordSupplement,
     },
     ports::{Clock, Inspection, Leases as _, of_requests, within},
 };
@@ -44,7 +43,7 @@ pub(crate) struct Reading {
     pub(crate) evidence: Evidence,
     /// The configuration with which the pods were compared, if they were.
     pub(crate) config: Option<ConfigVersion>,
-    stored: RecordSupplement,
+
     released_at: Option<Timestamp>,
 }
 
@@ -57,7 +56,7 @@ impl Reading {
                 ..Evidence::unread()
             },
             config: None,
-            stored: RecordSupplement::default(),
+
             released_at: None,
         }
     }
@@ -100,7 +99,7 @@ impl Reading {
         Facts {
             beginning: self.first.beginning(),
             evidence: &self.evidence,
-            stored: &self.stored,
+
             released_at: self.released_at,
         }
     }
@@ -115,24 +114,17 @@ impl Reading {
         let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
         loop {
             let first = &self.first;
-            self.stored = RecordSupplement::default();
-            if first.observed.recorded_run().is_some()
-                && (aim.heeds_halt() || first.observed.user_managed().is_some())
-            {
-                let load = kubernetes.kube.load_supplement(&first.cluster);
-                within(clock, of_requests(kubernetes.request_timeout), load).await?;
-                self.stored = kubernetes.kube.supplement.borrow().clone();
-            }
+
             let waited = clock.monotonic().saturating_sub(began);
             let is_settling = aim.policy.is_unattended()
                 && waited < unattended::SETTLES.unsigned_abs()
                 && unattended::is_settling(&first.observed)
                 && unattended::work_of_a_person(aim.policy, self.facts()).is_none()
                 && !first.cluster.has_unfinished_repair();
-            let is_curing = !self.stored.cures.is_empty()
+            let is_curing = first.observed.recorded_cure().is_some()
                 && aim.purpose != Purpose::CheckProposal
                 && waited < PATIENCE
-                && cure::is_undecided(&cure::without_its_record(&first.observed, &self.stored));
+                && cure::is_undecided(&cure::without_its_record(&first.observed));
             if !is_settling && !is_curing {
                 return Ok(());
             }
@@ -171,7 +163,7 @@ impl Reading {
         proposed: Option<&Pending>,
     ) -> bool {
         let (kubernetes, examiner) = (&session.kubernetes, session.examiner());
-        let observed = &*cure::without_its_record(&self.first.observed, &self.stored);
+        let observed = &*cure::without_its_record(&self.first.observed);
         if cure::suspects(observed).next().is_none() {
             return false;
         }
@@ -194,7 +186,7 @@ impl Reading {
 
     /// Whether only a volume can show the version from which this run starts.
     pub(crate) fn lacks_data_version(&self, run: &Run) -> bool {
-        !run.cures().is_empty()
+        run.record.is_cure()
             && !run.resumed
             && data_version::of_leader(&self.first.observed).is_none()
             && self.evidence.volume_version == VolumeVersion::NotRead
@@ -216,7 +208,7 @@ impl Reading {
             (None, Some(set)) => {
                 let own: Vec<_> = servers
                     .iter()
-                    .filter(|it| run.cures().contains(&it.pod))
+                    .filter(|it| run.record.cures.contains(&it.pod))
                     .collect();
                 let seen = (&first.cluster, &*run.record);
                 Box::pin(unrecorded::read_volumes(

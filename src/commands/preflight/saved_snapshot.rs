@@ -70,6 +70,7 @@ mod tests {
             bytes: 3,
             sha256: "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad".to_owned(),
             at: jiff::Timestamp::UNIX_EPOCH,
+            version: None,
         };
         let verdict = |is_waived| check(&saved, is_waived).map(|it| it.verdict);
         assert_eq!(verdict(false), Some(Verdict::Warn));

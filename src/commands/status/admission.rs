@@ -22,6 +22,7 @@ use crate::{
         cluster::Cluster,
         command::Command,
         evidence::Evidence,
+        fact::Fact,
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
@@ -78,16 +79,15 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         .nodes
         .has_refused_root_token()
         .then_some("--allow-root-token");
-    let stored = &kubernetes.kube.supplement.borrow().clone();
+
     let admission = Admission {
         facts: Facts {
             beginning,
             evidence,
-            stored,
             released_at: None,
         },
         newer_leader: assessment.newer_leader.clone(),
-        flags: access_flags(kubernetes, cluster, is_locked)
+        flags: access_flags(cluster, is_locked)
             .chain(root)
             .chain(required_flags(
                 cluster,
@@ -119,12 +119,8 @@ async fn is_locked<C: Clock + Clone + 'static>(
 }
 
 /// The flags without which a run cannot reach or change this cluster.
-fn access_flags<C>(
-    kubernetes: &KubeSession<C>,
-    cluster: &Cluster,
-    is_locked: bool,
-) -> impl Iterator<Item = &'static str> {
-    let uses_job = kubernetes.kube.supplement.borrow().uses_step_down_job == Some(true);
+fn access_flags(cluster: &Cluster, is_locked: bool) -> impl Iterator<Item = &'static str> {
+    let uses_job = matches!(&cluster.run, Fact::Known(Some(run)) if run.uses_step_down_job);
     let flags = [
         is_locked.then_some("--as-operator"),
         cluster.spec.plain_http.then_some("--allow-plain-http"),
@@ -141,12 +137,8 @@ pub(crate) async fn resume_command<C: Clock + Clone + 'static>(
     user: &str,
 ) -> Command {
     let is_locked = is_locked(kubernetes, cluster).await;
-    let load = kubernetes.kube.load_supplement(cluster);
-    if let Err(error) = within(&kubernetes.clock, kubernetes.request_timeout, load).await {
-        tracing::debug!(%error, "could not read how the run moves the leader");
-    }
-    let flags =
-        access_flags(kubernetes, cluster, is_locked).chain(required_flags(cluster, None, user));
+
+    let flags = access_flags(cluster, is_locked).chain(required_flags(cluster, None, user));
     typed::with_flags(run.resume_command(&cluster.reference), flags)
 }
 

@@ -281,13 +281,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
         status.advise(next);
-        if let Some(kind) = kind
-            && Box::pin(session.kubernetes.kube.load_supplement(cluster))
-                .await
-                .is_ok()
-            && !kind.replaces_operator()
+        if let Some(run) = observed.recorded_run()
+            && !run.kind().replaces_operator()
         {
-            status.degraded = last_halt(&session.kubernetes);
+            status.degraded = last_halt(run);
         }
     }
     if let Some(cluster) = observed
@@ -455,8 +452,8 @@ async fn report_repair<C: Clock + Clone + 'static>(
 }
 
 /// Returns the run's last recorded halt as a `Degraded` condition, like those of an OpenBaoCluster.
-fn last_halt<C>(kubernetes: &KubeSession<C>) -> Option<Condition> {
-    let halt = kubernetes.kube.supplement.borrow().last_halt.clone()?;
+fn last_halt(run: &RunRecord) -> Option<Condition> {
+    let halt = run.last_halt.clone()?;
     Some(Condition {
         kind: "Degraded".to_owned(),
         status: "True".to_owned(),

@@ -76,7 +76,7 @@ pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
 fn prompt_text(cluster: &str, run: &Run, way: &str) -> String {
-    let (resumed, cures, run) = (run.resumed, run.cures(), &*run.record);
+    let (resumed, cures, run) = (run.resumed, &run.record.cures, &*run.record);
     if !cures.is_empty() && !resumed {
         let pods: Vec<&str> = cures.iter().map(PodName::as_str).collect();
         return format!(

@@ -14,7 +14,7 @@ use crate::{
         operator::rendering,
         run_choice::{
             Goal, later_commit,
-            work::{Relabeling, Run, Scope},
+            work::{Relabeling, Run},
         },
     },
     engine::{
@@ -47,7 +47,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         first: FirstObservation,
         show: &mut Show,
     ) -> Result<Next, Exit> {
-        let (is_cure, earlier) = (!run.cures().is_empty(), show.result.run.clone());
+        let (is_cure, earlier) = (run.record.is_cure(), show.result.run.clone());
         let namespaces = Box::pin(self.namespaces_to_await(&run, &first.observed)).await;
         let next = match Box::pin(self.run_engine(run, first, &namespaces, show)).await? {
             RunEnd::BeforeStart => {
@@ -72,14 +72,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         show: &mut Show,
     ) -> Result<RunEnd, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
-        let (kube, cures) = (session.kubernetes.kube.as_ref(), run.cures().to_vec());
-        {
-            let mut stored = kube.supplement.borrow_mut();
-            stored.restarts_for_config =
-                !matches!(run.scope, Scope::Target) && run.record.is_restart();
-            stored.cures.clone_from(&cures);
-            stored.use_step_down(flags.step_down_via.into());
-        }
+        let (kube, cures) = (session.kubernetes.kube.as_ref(), run.record.cures.clone());
+
         self.begun.notify_one();
         let pause = first.cluster.pause_requested;
         let engine = Engine {
@@ -109,7 +103,6 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             inspectors,
             session.nodes.known_cleanup(),
             flags.step_down_timeout,
-            kube.supplement.clone(),
             run.checked,
         );
         let (outcome, mut supplement) = show.during(Box::pin(work)).await;
@@ -150,10 +143,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot.clone());
         show.result.leader_moves = outcome.leader_moves;
         show.result.health = Some(outcome.health);
-        {
-            let mut stored = kube.supplement.borrow_mut();
-            (stored.cures, stored.last_halt, stored.failed_mounts) = (Vec::new(), None, None);
-        }
+
         if let Some(halt) = overtaken {
             (show.result.halt, show.result.halted_at) = (None, None);
             show.result.advise(Vec::new());
@@ -175,9 +165,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// What a finished run leaves to the user.
     fn loose_ends(&self, run: &RunRecord) -> Vec<String> {
         let (cluster, kube) = (&self.session.cluster, &self.session.kubernetes.kube);
-        let is_useless = restorable(run, &kube.supplement.borrow())
-            .snapshot
-            .is_none();
+        let is_useless = restorable(run).snapshot.is_none();
         let late = run.snapshot.as_ref().filter(|_| is_useless).map(|it| {
             format!(
                 "{} was saved after {} had led, so {} cannot restore it",

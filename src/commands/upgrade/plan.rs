@@ -33,9 +33,8 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     }: &Checked<'_, T, C>,
 ) -> Plan {
     let (session, record, survey) = (checks.session, &*run.record, &evaluation.survey);
-    let plan = if run.cures().is_empty() {
-        let stored = session.kubernetes.kube.supplement.borrow();
-        outline(record, survey, &evaluation.order_reason, &stored)
+    let plan = if !run.record.is_cure() {
+        outline(record, survey, &evaluation.order_reason)
     } else {
         let cluster = &session.cluster.reference;
         without_leader_move::of_cure(cluster, run, &survey.observed, &checks.reading.evidence)

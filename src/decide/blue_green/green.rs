@@ -37,7 +37,7 @@ pub(super) fn made(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> O
         // Never reuse leftover volumes. A server that starts on one looks healthy but is not a Raft
         // member (O26). Delete the volumes if this upgrade created them or the user allowed it, and
         // otherwise halt.
-        let is_kept = |volume: &Volume| sides.kept_claims.contains(&volume.uid);
+        let is_kept = |volume: &Volume| sides.run.kept_claims().contains(&volume.uid);
         let is_own = sides.status.has_deployed(&revision) && !volumes.iter().any(is_kept);
         if !sides.run.delete_leftover_volumes && !is_own {
             let names: Vec<&str> = volumes.iter().map(|volume| volume.name.as_str()).collect();

@@ -44,13 +44,8 @@ pub(super) use self::unsafe_to_stop::is_changing_over;
 
 /// Decides the next step, once this run controls the cluster.
 #[must_use]
-pub(super) fn next(
-    world: &World<'_>,
-    cluster: &Cluster,
-    run: &BlueGreenRun,
-    kept_claims: &[String],
-) -> Decision {
-    let sides = match Sides::of(world, cluster, run, kept_claims) {
+pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> Decision {
+    let sides = match Sides::of(world, cluster, run) {
         Ok(sides) => sides,
         Err(unseen) => return led_unlisted(world, cluster).unwrap_or(unseen),
     };

@@ -25,7 +25,7 @@ pub(in crate::decide) fn must_retain(run: &BlueGreenRun, blue: &Workload) -> boo
 /// Whether a claim of the outgoing StatefulSet (blue, or green in a rollback) must survive the run.
 pub(super) fn is_kept(sides: &Sides<'_>, volume: &Volume) -> bool {
     if sides.back {
-        sides.kept_claims.contains(&volume.uid)
+        sides.run.kept_claims().contains(&volume.uid)
     } else {
         !sides.run.delete_blue_volumes
     }

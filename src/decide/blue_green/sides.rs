@@ -38,9 +38,6 @@ pub(super) struct Sides<'a> {
     pub parts: &'a ColourParts,
     /// The Raft configuration, as the leader reports it.
     pub members: &'a Membership,
-    /// The UIDs of the volume claims that have green's names but existed before the upgrade. A
-    /// rollback must not delete these claims.
-    pub kept_claims: &'a [String],
     /// The IDs of the servers that autopilot keeps as non-voters. It demotes any of them that is
     /// currently a voter.
     non_voters: &'a [String],
@@ -68,7 +65,6 @@ impl<'a> Sides<'a> {
         world: &World<'a>,
         cluster: &Cluster,
         run: &'a BlueGreenRun,
-        kept_claims: &'a [String],
     ) -> Result<Self, Decision> {
         let observed = world.observed;
         if let Fact::Unknown(why) = &observed.voters {
@@ -122,7 +118,6 @@ impl<'a> Sides<'a> {
             hook: cluster.spec.blue_green_spec.pre_promotion_hook.clone(),
             parts,
             members,
-            kept_claims,
             non_voters: &autopilot.non_voters,
         })
     }

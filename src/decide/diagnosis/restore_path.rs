@@ -10,15 +10,14 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         record::{RunRecord, SnapshotRecord},
-        record_supplement::RecordSupplement,
     },
 };
 
 /// Returns a copy of the run record for use in restore advice. The copy omits the snapshot if the
 /// run's original version cannot restore it, because it was taken after an irreversible upgrade.
-pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunRecord {
+pub(crate) fn restorable(run: &RunRecord) -> RunRecord {
     let mut run = run.clone();
-    let version = supplement.snapshot_version(&run);
+    let version = run.snapshot.as_ref().and_then(|it| it.version.as_ref());
     if version.is_some_and(|version| is_one_way(&run.from, version)) {
         run.snapshot = None;
     }
@@ -203,6 +202,7 @@ mod tests {
             bytes: 1,
             sha256: "ab12".to_owned(),
             at: "2026-11-18T11:07:40Z".parse().expect("a moment"),
+            version: None,
         };
         let told = steps_text(Some(&snapshot));
         assert!(

@@ -15,7 +15,6 @@ use crate::model::{
     names::PodName,
     node::Health,
     observation::Observation,
-    record_supplement::RecordSupplement,
     server_details::{SealSecret, ServerDetails},
     template_revision::TemplateRevision,
     workload::{ContainerState, Pod, Workload},
@@ -116,13 +115,9 @@ pub(crate) fn lacking_secret<'a>(
 
 /// The cluster without the record of an unfinished cure. The next cure is chosen from the servers alone,
 /// because the last one may have changed none of them, or all.
-pub(crate) fn without_its_record<'a>(
-    observed: &'a Observation,
-    stored: &RecordSupplement,
-) -> Cow<'a, Observation> {
+pub(crate) fn without_its_record(observed: &Observation) -> Cow<'_, Observation> {
     let mut observed = Cow::Borrowed(observed);
-    if !stored.cures.is_empty()
-        && observed.recorded_run().is_some()
+    if observed.recorded_cure().is_some()
         && let Fact::Known(cluster) = &mut observed.to_mut().cluster
     {
         cluster.run = Fact::Known(None);

@@ -25,7 +25,6 @@ use crate::{
         observation::Observation,
         plan::{Plan, PlanStep},
         record::RunRecord,
-        record_supplement::RecordSupplement,
         run_kind::RunKind,
         server_config::changes,
         survey::Survey,
@@ -34,14 +33,9 @@ use crate::{
 };
 
 /// Lists what is left to do for a run.
-pub(crate) fn outline(
-    run: &RunRecord,
-    survey: &Survey,
-    order_reason: &str,
-    supplement: &RecordSupplement,
-) -> Plan {
+pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
-    let plan = steps(run, survey, order_reason, supplement.kept_claims(run));
+    let plan = steps(run, survey, order_reason);
     Plan {
         step_down_fallback: hung_step_down::in_plan(run, &survey.observed)
             .filter(|_| plan.leader_moves > 0),
@@ -55,7 +49,7 @@ pub(crate) fn outline(
     }
 }
 
-fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[String]) -> Plan {
+fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     let observed = &survey.observed;
     let leader = leadership::leader(observed).ok().map(|leader| leader.pod);
     let reference = observed.cluster.known().map_or_else(
@@ -66,7 +60,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         |cluster| cluster.reference.clone(),
     );
     if let Some(colours) = &run.blue_green {
-        return outline_blue_green::outline(run, colours, observed, reference, kept_claims);
+        return outline_blue_green::outline(run, colours, observed, reference);
     }
     let mut draft = Draft {
         run,

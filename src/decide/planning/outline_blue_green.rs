@@ -30,7 +30,6 @@ pub(crate) fn outline(
     colours: &BlueGreenRun,
     observed: &Observation,
     cluster: ClusterRef,
-    kept_claims: &[String],
 ) -> Plan {
     let resource = observed.cluster.known();
     let leader = leadership::leader(observed).ok();
@@ -52,7 +51,6 @@ pub(crate) fn outline(
         replicas: observed.workload(Pool::ReadReplicas),
         hook: resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref()),
         cluster: &cluster.name,
-        kept_claims,
         steps: Vec::new(),
         point_of_no_return: None,
     };
@@ -95,7 +93,6 @@ struct Draft<'a> {
     replicas: Option<&'a Workload>,
     hook: Option<&'a PromotionHook>,
     cluster: &'a str,
-    kept_claims: &'a [String],
     steps: Vec<PlanStep>,
     point_of_no_return: Option<usize>,
 }
@@ -283,7 +280,7 @@ impl<'a> Draft<'a> {
         );
         let volumes = self.volumes(|parts| &parts.green_volumes).into_iter();
         let (created, kept): (Vec<_>, Vec<_>) =
-            volumes.partition(|volume| volume.is_deletable(self.kept_claims));
+            volumes.partition(|volume| volume.is_deletable(self.colours.kept_claims()));
         if !kept.is_empty() {
             self.add_step(format!(
                 "keep the volume claims that this upgrade did not create: {}",
@@ -306,7 +303,8 @@ impl<'a> Draft<'a> {
         let status = self.observed.cluster.known();
         let status = status.and_then(|cluster| cluster.status.blue_green.as_ref());
         let may_delete = self.colours.delete_leftover_volumes
-            || self.kept_claims.is_empty() && status.is_some_and(|it| it.has_deployed(green));
+            || self.colours.kept_claims().is_empty()
+                && status.is_some_and(|it| it.has_deployed(green));
         if may_delete && !has_member && !self.observed.has_green(green) {
             self.delete_claims("the leftover", self.volumes(|parts| &parts.green_volumes));
         }

@@ -36,7 +36,7 @@ pub(crate) fn of_cure(
         .pending_snapshot()
         .map(|it| format!("save a snapshot to {it}"));
     let mut steps: Vec<PlanStep> = read.into_iter().chain(save).map(PlanStep::says).collect();
-    steps.extend(run.cures().iter().map(|pod| PlanStep {
+    steps.extend(run.record.cures.iter().map(|pod| PlanStep {
         pod: Some(pod.clone()),
         pool: Some(Pool::Voters),
         ..PlanStep::says(if run.resumed {

@@ -11,7 +11,6 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         record::{RunRecord, SnapshotRecord},
-        record_supplement::RecordSupplement,
         waiver::Waiver,
     },
 };
@@ -32,7 +31,7 @@ pub(super) fn check(
     findings.push(in_progress(preflight));
     findings.push(match (&supplement.snapshot_file, &preflight.run.snapshot) {
         (Some(fault), _) if !space.verdict.stops() => fault.clone(),
-        (_, Some(taken)) => further_snapshot(preflight, taken, &supplement.record),
+        (_, Some(taken)) => further_snapshot(preflight, taken),
         (_, None) => snapshot(preflight, supplement),
     });
     findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
@@ -65,13 +64,9 @@ fn in_progress(preflight: &Preflight<'_>) -> Finding {
 const SNAPSHOT: &str = check_id::BACKUP_SNAPSHOT;
 
 /// The check for a run that already has a snapshot.
-fn further_snapshot(
-    preflight: &Preflight<'_>,
-    taken: &SnapshotRecord,
-    supplement: &RecordSupplement,
-) -> Finding {
+fn further_snapshot(preflight: &Preflight<'_>, taken: &SnapshotRecord) -> Finding {
     let run = preflight.run;
-    let version = supplement.snapshot_version(run);
+    let version = taken.version.as_ref();
     let by = version.map(|it| format!(" by {it}")).unwrap_or_default();
     let saved = format!(
         "already saved to {} at index {}{by}",

@@ -2,7 +2,7 @@
 
 use crate::model::{
     blue_green_run::BlueGreenRun, check_id, command::Command, fact::Fact, finding::Finding,
-    names::PodName, record_supplement::RecordSupplement, revision::Revision,
+    names::PodName, revision::Revision,
 };
 
 use super::{Preflight, evaluate_fact, quota};
@@ -28,20 +28,12 @@ pub const CHECKS: &[(&str, &str)] = &[
     (check_id::COLOURS_HOOK, "the pre-promotion hook can run"),
 ];
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &RecordSupplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let Some(run) = &preflight.run.blue_green else {
         return;
     };
     findings.push(blue(preflight, run));
-    findings.push(volumes(
-        preflight,
-        run,
-        supplement.kept_claims(preflight.run),
-    ));
+    findings.push(volumes(preflight, run));
     findings.push(quota::check(preflight));
     findings.push(certificate(preflight));
     findings.push(hook(preflight, run));
@@ -158,7 +150,7 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun, kept_claims: &[String]) -> Finding {
+fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: &str = check_id::COLOURS_VOLUMES;
     let observed = &preflight.survey.observed;
     let volumes = match &observed.colour_parts {
@@ -170,7 +162,7 @@ fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun, kept_claims: &[String]
         }
     };
     let names: Vec<&str> = (volumes.iter())
-        .filter(|volume| !preflight.resuming || kept_claims.contains(&volume.uid))
+        .filter(|volume| !preflight.resuming || run.kept_claims().contains(&volume.uid))
         .map(|volume| volume.name.as_str())
         .collect();
     match (names.is_empty(), preflight.resuming) {

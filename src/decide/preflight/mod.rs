@@ -79,7 +79,6 @@ use crate::model::{
     one_way_limit::OneWayLimit,
     pending_spec::PendingSpec,
     record::RunRecord,
-    record_supplement::RecordSupplement,
     remark,
     replacement::Replacement,
     reviewer_token::ReviewerToken,
@@ -131,7 +130,7 @@ pub(crate) struct Supplement {
     pub(crate) login_failure: Option<LoginFailure>,
     /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
     pub(crate) lacks_plain_http_consent: bool,
-    pub(crate) record: RecordSupplement,
+
     pub(crate) servers: Vec<ServerDetails>,
     pub(crate) backends: BackendDetails,
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
@@ -219,7 +218,7 @@ fn check_assessed(
     )));
     findings.push(replacement::untested(preflight, supplement));
     services::check(preflight, &mut findings);
-    blue_green::check(preflight, &supplement.record, &mut findings);
+    blue_green::check(preflight, &mut findings);
     nodes::check(preflight, &problems, evidence, &mut findings);
     nodes::advise_connection(preflight, supplement, evidence, &mut findings);
     findings.push(seal::service(

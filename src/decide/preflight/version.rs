@@ -23,7 +23,6 @@ use crate::{
         finding::{Finding, Verdict},
         next_step::NextStep,
         one_way_limit::OneWayLimit,
-        record_supplement::RecordSupplement,
         remark,
         run_kind::TargetSource,
         version::Version,
@@ -42,7 +41,7 @@ pub(super) fn check(
     let audit = super::audit::check(preflight, supplement);
     let plugins = plugins::check(preflight, supplement);
     let seal = seal::removed(preflight, supplement);
-    let (data, record) = (&supplement.versions, &supplement.record);
+    let data = &supplement.versions;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     // Whether the run is a rollback to its original version. That is allowed unless an irreversible
@@ -63,7 +62,7 @@ pub(super) fn check(
                  longer become leader"
             ),
         )
-        .steps(after_point_of_no_return(preflight, record))
+        .steps(after_point_of_no_return(preflight))
     } else {
         Finding::pass(
             check_id::VERSION_NO_DOWNGRADE,
@@ -230,11 +229,8 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
         ));
     }
     if supplement.subject.is_proposed() || run.kind().target_source() != TargetSource::Template {
-        return Finding::fail(ID, format!("{to} is older than {from}")).steps(by_snapshot(
-            preflight,
-            &supplement.record,
-            to,
-        ));
+        return Finding::fail(ID, format!("{to} is older than {from}"))
+            .steps(by_snapshot(preflight, to));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
@@ -244,7 +240,7 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
             format!("a {from} server has been the leader, so a {to} server can no longer lead");
         return Finding::fail(ID, message)
             .remedy(format!("Keep {from}, and correct only the other values"))
-            .steps(by_snapshot(preflight, &supplement.record, to));
+            .steps(by_snapshot(preflight, to));
     }
     Finding::fail(ID, message).remedy(format!(
         "Set the image back to {from} now, for example by rolling the Helm release back to that \
@@ -423,24 +419,17 @@ fn one_way(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
 }
 
 /// The next steps for a rollback that comes too late: finish the upgrade, or restore a snapshot.
-fn after_point_of_no_return(
-    preflight: &Preflight<'_>,
-    supplement: &RecordSupplement,
-) -> Vec<NextStep> {
+fn after_point_of_no_return(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let run = preflight.run;
     let mut steps = another_target::forward(run, &preflight.intent.cluster);
-    steps.extend(by_snapshot(preflight, supplement, &run.from));
+    steps.extend(by_snapshot(preflight, &run.from));
     steps
 }
 
 /// The steps to return to an older version. The data is not backward compatible, so that requires
 /// restoring a snapshot.
-fn by_snapshot(
-    preflight: &Preflight<'_>,
-    supplement: &RecordSupplement,
-    older: &Version,
-) -> Vec<NextStep> {
-    let snapshot = restore_path::restorable(preflight.run, supplement).snapshot;
+fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
+    let snapshot = restore_path::restorable(preflight.run).snapshot;
     let has_operator = preflight.run.kind().replaces_operator();
     restore_path::next_steps(
         older,

@@ -136,6 +136,7 @@ impl Case {
             bytes: 1,
             sha256: "a".to_owned(),
             at: start(),
+            version: None,
         };
         let contents = Contents {
             version: "2.6.2".parse().ok(),

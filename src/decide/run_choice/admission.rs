@@ -58,7 +58,7 @@ pub(crate) fn obstacle(
     };
     match next_work(aim, facts).map_err(Refused::into_refusal) {
         // Only the command itself can read the data's version.
-        Ok(Work::Run(run)) if run.cures().is_empty() => {
+        Ok(Work::Run(run)) if !run.record.is_cure() => {
             let newest = must_stay_on(&run.record, beginning, newer_leader)?;
             Some(Obstacle::Direction(vec![step_to_return_to(
                 newest, beginning,

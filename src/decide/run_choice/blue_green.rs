@@ -313,6 +313,7 @@ pub(super) fn plan_blue_green(
         cut_over_at: None,
         delete_leftover_volumes: options.delete_leftover_volumes,
         delete_blue_volumes: options.delete_blue_volumes,
+        earlier_claims: None,
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Beginning, Goal, Refusal, template,
-    work::{Aim, Facts, Purpose, Run, Scope},
+    work::{Aim, Facts, Purpose, Run},
 };
 use crate::{
     decide::{
@@ -24,9 +24,8 @@ use crate::{
 
 /// Returns `None` if no server is to be cured, and no cure is to be finished.
 pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refusal> {
-    let observed = &*cure::without_its_record(facts.beginning.observed, facts.stored);
-    let earlier =
-        (facts.beginning.observed.recorded_run()).filter(|_| !facts.stored.cures.is_empty());
+    let observed = &*cure::without_its_record(facts.beginning.observed);
+    let earlier = facts.beginning.observed.recorded_cure();
     let asked = match aim.goal {
         _ if aim.driver_change != DriverChange::None => return Ok(None),
         Goal::To {
@@ -57,32 +56,35 @@ pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refu
             record.waivers.clone_from(&earlier.waivers);
             record.snapshot.clone_from(&earlier.snapshot);
         }
-        pods.extend(facts.stored.cures.iter().cloned());
+        record.failed_mounts.clone_from(&earlier.failed_mounts);
+        record.last_halt.clone_from(&earlier.last_halt);
+        pods.extend(earlier.cures.iter().cloned());
         pods.sort_by_key(|it| (it.as_str().len(), it.clone()));
         pods.dedup();
     }
-    Ok(Some(Run::new(Box::new(record), false, Scope::Cure(pods))))
+    record.cures = pods;
+    record.restarts_for_config = record.is_restart();
+    Ok(Some(Run::new(Box::new(record), false)))
 }
 
 /// The recorded cure, if its pods only have to pass their gates. After another commit, it continues as any
 /// unfinished run does.
 fn awaiting_gates(run: &RunRecord, facts: Facts<'_>) -> Option<Run> {
-    let (set, pods) = (
-        facts.beginning.observed.voters.known()?,
-        &facts.stored.cures,
-    );
+    let set = facts.beginning.observed.voters.known()?;
     let is_replaced = |pod: &Pod| {
         let change = facts.evidence.pending.of_pod(&pod.pod.name);
         pod.terminating
             || gates::is_new(pod, set, run)
                 && !matches!(change, Some((_, PendingChange::Settings(_))))
     };
-    let mut own = set.pods.iter().filter(|it| pods.contains(&it.pod.name));
+    let mut own = set
+        .pods
+        .iter()
+        .filter(|it| run.cures.contains(&it.pod.name));
     let is_current = run.target.revision.as_ref() == Some(&set.update_revision)
         && run.target.replicas == set.replicas
         && run.target.cluster_uid == facts.beginning.cluster.uid;
-    (is_current && own.all(is_replaced))
-        .then(|| Run::new(Box::new(run.clone()), true, Scope::Cure(pods.clone())))
+    (is_current && own.all(is_replaced)).then(|| Run::new(Box::new(run.clone()), true))
 }
 
 /// The run starts from the version of the data, which the broken pods may never have reached.

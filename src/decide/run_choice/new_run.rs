@@ -157,39 +157,27 @@ impl Beginning<'_> {
             .and_then(|it| Some(repository(it.image.as_deref()?).to_owned()));
         let superseded = declared.filter(|it| *it != from && *it != version);
         RunRecord {
-            v: RunRecord::FORMAT,
-            id: id.to_owned(),
-            user: user.to_owned(),
-            started_at: now,
-            from,
             from_image,
-            target: PinnedTarget {
-                version,
-                image,
-                admitted_image: None,
-                config_written_at: None,
-                revision: None,
-                replicas: cluster.spec.replicas,
-                cluster_uid: cluster.uid.clone(),
-                cluster_id,
-            },
-            order: Order::LeaderLast,
             paused_before: cluster.paused_without_request(),
-            snapshot_wanted: None,
-            snapshot: None,
-            waivers: Vec::new(),
             newest_active,
-            abandoned: None,
             superseded,
-            took_over: false,
-            cr_only: false,
             default_repository,
-            until_no_return: false,
-            verify: false,
-            template_image: None,
-            restarts: Vec::new(),
-            services: Vec::new(),
-            blue_green: None,
+            ..RunRecord::new(
+                id.to_owned(),
+                user.to_owned(),
+                now,
+                from,
+                PinnedTarget {
+                    version,
+                    image,
+                    admitted_image: None,
+                    config_written_at: None,
+                    revision: None,
+                    replicas: cluster.spec.replicas,
+                    cluster_uid: cluster.uid.clone(),
+                    cluster_id,
+                },
+            )
         }
     }
 }

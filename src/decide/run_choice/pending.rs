@@ -2,7 +2,7 @@
 
 use super::{
     Beginning, Goal, Refusal, RunChoice, chart, template,
-    work::{Facts, Relabeling, Run, Scope, Work},
+    work::{Facts, Relabeling, Run, Work},
 };
 use crate::{
     decide::facts::{leadership, pod_failure},
@@ -49,11 +49,12 @@ pub(super) fn select(
     choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
 ) -> Result<Work, Refusal> {
     let (beginning, pending) = (&facts.beginning, &facts.evidence.pending);
-    let restarts_for_config = facts.stored.restarts_for_config;
+
     let Some(set) = beginning.observed.voters.known() else {
         return choose(goal).map(Work::from);
     };
     let stored = beginning.observed.recorded_run();
+    let restarts_for_config = stored.is_some_and(|it| it.restarts_for_config);
     let has_only_labels = stored.is_none() && pending.has_only_new_labels(set);
     let of_template = |version: Option<&Version>| {
         choose(&Goal::To {
@@ -93,7 +94,8 @@ pub(super) fn select(
                 return Ok(Work::from(nothing));
             };
             run.restarts = uids(false);
-            return Ok(Work::Run(Run::new(run, resumed, Scope::Configuration)));
+            run.restarts_for_config = true;
+            return Ok(Work::Run(Run::new(run, resumed)));
         }
         nothing => return Ok(Work::from(nothing)),
     };
@@ -128,12 +130,9 @@ pub(super) fn select(
             run.restarts.push(uid);
         }
     }
-    let scope = if run.is_restart() && !is_requested {
-        Scope::Configuration
-    } else {
-        Scope::Target
-    };
-    Ok(Work::Run(Run::new(run, resumed, scope)))
+    run.restarts_for_config = run.is_restart() && !is_requested;
+    run.cures.clear();
+    Ok(Work::Run(Run::new(run, resumed)))
 }
 
 fn select_for_labels(

@@ -82,7 +82,7 @@ pub(super) fn admit(
 /// The UIDs of the sealed pods that an unfinished run replaces again, once a trial has shown that their
 /// successors can unseal.
 pub(crate) fn to_retry(policy: &Policy, facts: Facts<'_>) -> Vec<String> {
-    let is_due = policy.is_unattended() && facts.stored.cures.is_empty();
+    let is_due = policy.is_unattended() && facts.beginning.observed.recorded_cure().is_none();
     let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.details());
     pods.iter()
         .filter(|_| is_due)
@@ -106,9 +106,7 @@ pub(super) fn replace_again(run: &mut RunRecord, uids: Vec<String>, observed: &O
 
 /// The work of a person, which only that person continues.
 pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refusal> {
-    let Facts {
-        beginning, stored, ..
-    } = facts;
+    let beginning = facts.beginning;
     let (cluster, set) = (beginning.cluster, beginning.observed.voters.known());
     let leave = |why: String| {
         Refusal::new(format!(
@@ -143,7 +141,7 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
     let run = beginning.observed.recorded_run()?;
     // A revert of the template is the decision that such a run waits for.
     let is_reverted = run.kind().is_on_chart() && set.is_some_and(|it| it.image == run.from_image);
-    let why = if (run.until_no_return || stored.has_stopped_early)
+    let why = if (run.until_no_return || run.has_stopped_early)
         && irreversible::is_ahead(run, beginning.observed)
         && !is_reverted
     {
@@ -189,7 +187,7 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
     let servers = facts.evidence.details();
     let run = observed.recorded_run()?;
     let released_at = facts.released_at?;
-    let halt = facts.stored.last_halt.as_ref();
+    let halt = run.last_halt.as_ref();
     let halt = halt.filter(|it| released_at.duration_since(it.at) < RELEASES);
     let (reason, message) = if cluster.platform().has_user_template() {
         let halt = halt?;

@@ -13,7 +13,6 @@ use crate::model::{
     pause::PauseRequest,
     pending_change::LabelChanges,
     record::RunRecord,
-    record_supplement::RecordSupplement,
 };
 
 /// What a command asks for.
@@ -42,8 +41,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) beginning: Beginning<'a>,
     /// It has the pending change. The rest is read only if the choice can depend on it.
     pub(crate) evidence: &'a Evidence,
-    /// The supplement of the unfinished run.
-    pub(crate) stored: &'a RecordSupplement,
+
     /// When the last process has released the Lease, unless one holds it.
     pub(crate) released_at: Option<Timestamp>,
 }
@@ -63,20 +61,9 @@ pub(crate) struct Run {
     pub(crate) record: Box<RunRecord>,
     /// Whether an earlier command has checked and recorded this run.
     pub(crate) resumed: bool,
-    pub(crate) scope: Scope,
+
     /// Empty until the checks have run.
     pub(crate) checked: CheckedInput,
-}
-
-/// Which pods a run replaces.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Scope {
-    /// Those that lack the target.
-    Target,
-    /// Those with an older configuration.
-    Configuration,
-    /// Only these, whose servers do not serve. The rest of the change is the next work.
-    Cure(Vec<PodName>),
 }
 
 #[derive(Debug)]
@@ -129,7 +116,12 @@ impl Refused {
 impl From<RunChoice> for Work {
     fn from(choice: RunChoice) -> Self {
         match choice {
-            RunChoice::Run { run, resumed } => Self::Run(Run::new(run, resumed, Scope::Target)),
+            RunChoice::Run { mut run, resumed } => {
+                // An unfinished cure or change of the configuration continues as a run for the whole target.
+                run.cures.clear();
+                run.restarts_for_config = false;
+                Self::Run(Run::new(run, resumed))
+            }
             RunChoice::Nothing(why) => Self::Nothing(why),
             RunChoice::EndPause(pause) => Self::EndPause(pause),
         }
@@ -137,20 +129,11 @@ impl From<RunChoice> for Work {
 }
 
 impl Run {
-    pub(crate) fn new(record: Box<RunRecord>, resumed: bool, scope: Scope) -> Self {
+    pub(crate) fn new(record: Box<RunRecord>, resumed: bool) -> Self {
         Self {
             record,
             resumed,
-            scope,
             checked: CheckedInput::default(),
-        }
-    }
-
-    /// The pods of a cure. Empty for any other run.
-    pub(crate) fn cures(&self) -> &[PodName] {
-        match &self.scope {
-            Scope::Cure(pods) => pods,
-            Scope::Target | Scope::Configuration => &[],
         }
     }
 }

@@ -26,8 +26,9 @@ use crate::{
 
 /// The next step of the run. The last step removes the run record, once a single observation shows
 /// every pod healthy and on the target (S8). It also restores the update strategy.
-/// A cure replaces only the pods in `cures`.
-pub(super) fn next(world: &World<'_>, cluster: &Cluster, cures: &[PodName]) -> Decision {
+/// A cure replaces only its own pods.
+pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
+    let cures = &world.run.cures;
     let replace = || match world.observed.voters.known() {
         Some(set) if !cures.is_empty() => common::record_new_facts(world)
             .or_else(|| irreversible::halt(world).map(Decision::Halt))
@@ -36,7 +37,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, cures: &[PodName]) -> D
             .or_else(|| no_old_leader::next(world))
             .or_else(|| statefulset_step::first(world)),
     };
-    steps_before_replacement(world, cluster, !cures.is_empty())
+    steps_before_replacement(world, cluster)
         .or_else(replace)
         .unwrap_or(Decision::Act(Action::RemoveRecord))
 }
@@ -44,11 +45,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, cures: &[PodName]) -> D
 /// The steps before any pod is replaced: checks that the template is still the one in the run
 /// record (S9), writes the record, waits for snapshot Jobs, and takes the snapshot. Returns `None`
 /// once the run can proceed to the pods.
-fn steps_before_replacement(
-    world: &World<'_>,
-    cluster: &Cluster,
-    is_cure: bool,
-) -> Option<Decision> {
+fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
     // then recreate it.
@@ -71,7 +68,7 @@ fn steps_before_replacement(
     if world.history.begun && stored.is_none() {
         // If every pod is upgraded, this run removed the record as its last step. Otherwise it was
         // removed externally.
-        return Some(if is_cure || all_pods_are_replaced(world, voters) {
+        return Some(if run.is_cure() || all_pods_are_replaced(world, voters) {
             Decision::Done
         } else {
             Decision::Halt(record_removed())
@@ -89,7 +86,7 @@ fn steps_before_replacement(
         }));
     }
     // A hold would recreate the pod from its earlier template, and no step-down follows that a Job could delay.
-    if is_cure {
+    if run.is_cure() {
         return preparing::snapshot(world);
     }
     if let Some(hold) = chart_partition::hold_between_pods(world, voters) {

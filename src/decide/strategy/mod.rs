@@ -6,27 +6,26 @@ mod operator_rolling;
 pub mod safe_point;
 
 use super::{Decision, blue_green, waiting::timeouts, world::World};
-use crate::model::{fact::Fact, record_supplement::RecordSupplement, run_kind::RunKind};
+use crate::model::{fact::Fact, run_kind::RunKind};
 
 /// The next step of a run. Each call applies the same rules to the current observation, so no step
 /// counter is stored and a run can resume at any point.
 #[must_use]
-pub fn decide(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
-    timeouts::bounded(next(world, supplement), world)
+pub fn decide(world: &World<'_>) -> Decision {
+    timeouts::bounded(next(world), world)
 }
 
-fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
+fn next(world: &World<'_>) -> Decision {
     let cluster = match &world.observed.cluster {
         Fact::Known(cluster) => cluster,
         Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
     };
     match (world.run.kind(), &world.run.blue_green) {
         (RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart, _) => {
-            chart_rolling::next(world, cluster, &supplement.cures)
+            chart_rolling::next(world, cluster)
         }
-        (_, Some(run)) => common::take_control_and_guard(world, cluster).unwrap_or_else(|| {
-            blue_green::next(world, cluster, run, supplement.kept_claims(world.run))
-        }),
+        (_, Some(run)) => common::take_control_and_guard(world, cluster)
+            .unwrap_or_else(|| blue_green::next(world, cluster, run)),
         (_, None) => common::take_control_and_guard(world, cluster)
             .unwrap_or_else(|| operator_rolling::next(world, cluster)),
     }

@@ -17,12 +17,7 @@ use crate::{
 };
 
 fn plan(world: &Example) -> Plan {
-    outline(
-        &world.run,
-        &survey(&world.observed),
-        "asked for",
-        &Default::default(),
-    )
+    outline(&world.run, &survey(&world.observed), "asked for")
 }
 
 /// An idle cluster with the given leader ordinal and pod order.
@@ -215,6 +210,7 @@ fn a_pending_snapshot_is_listed_before_the_spec_change() {
         bytes: 1,
         sha256: "00".to_owned(),
         at: world.run.started_at,
+        version: None,
     });
     assert!(!texts(&plan(&world)).contains(&wanted));
 }

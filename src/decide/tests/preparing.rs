@@ -95,6 +95,7 @@ fn the_snapshot_is_taken_once_from_a_stable_leader_before_the_spec_changes() {
         bytes: 1,
         sha256: "00".to_owned(),
         at: start(),
+        version: None,
     });
     assert!(declares(&mut world));
 }

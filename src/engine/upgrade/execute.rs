@@ -25,7 +25,6 @@ use crate::{
         observation::Observation,
         pause::PauseRequest,
         record::RunRecord,
-        record_supplement::{SharedSupplement, SnapshotSource},
         workload::{Pod, Workload},
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Progress, Workloads, WriteMode},
@@ -45,7 +44,6 @@ pub(super) struct Act<'a, K, B, C> {
     pub(super) stop: &'a Stop,
     /// The earlier `baoctl pause` request that this run removes from the cluster when it begins.
     pub(super) answers: Option<&'a PauseRequest>,
-    pub(super) supplement: SharedSupplement,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
@@ -237,7 +235,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             let why = "cancelled because the run is stopping";
             return Err(PortError::Other(why.to_owned()));
         };
-        let taken = taken?;
+        let mut taken = taken?;
+        taken.version = observed
+            .node(&node.name)
+            .and_then(NodeView::version)
+            .cloned();
         self.events
             .emit(
                 clock.wall(),
@@ -246,11 +248,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 },
             )
             .await;
-        let version = observed.node(&node.name).and_then(NodeView::version);
-        self.supplement.borrow_mut().snapshot_source = version.map(|version| SnapshotSource {
-            sha256: taken.sha256.clone(),
-            version: version.clone(),
-        });
+
         let record = RunRecord {
             snapshot_wanted: Some(taken.file.clone()),
             snapshot: Some(taken),

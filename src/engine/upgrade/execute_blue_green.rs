@@ -116,8 +116,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                         } else {
                             &parts.blue_volumes
                         };
-                        let kept = self.supplement.borrow().kept_claims(run).to_vec();
-                        for volume in volumes.iter().filter(|it| it.is_deletable(&kept)) {
+                        let kept = run
+                            .blue_green
+                            .as_ref()
+                            .map_or(&[][..], BlueGreenRun::kept_claims);
+                        for volume in volumes.iter().filter(|it| it.is_deletable(kept)) {
                             kube.delete_volume(volume, mode).await?;
                         }
                     }

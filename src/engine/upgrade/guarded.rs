@@ -26,7 +26,6 @@ use crate::{
         halt_cause::HaltCause,
         intent::{DriverChange, StepDownVia},
         observation::Observation,
-        record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
 };
@@ -111,7 +110,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             self.run.paused_before = None;
         }
         // Boxed, because each wrapper below would otherwise reserve space for the future.
-        let act = self.under(ownership, run_state.supplement.clone());
+        let act = self.under(ownership);
         let perform = act
             .perform(&action, observed, &self.run, WriteMode::Real)
             .instrument(debug_span!("act", %action));
@@ -224,11 +223,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// The context for performing actions under this Lease.
-    pub(super) fn under<'s>(
-        &'s self,
-        ownership: &'s Ownership,
-        supplement: SharedSupplement,
-    ) -> Act<'s, K, B, C> {
+    pub(super) fn under<'s>(&'s self, ownership: &'s Ownership) -> Act<'s, K, B, C> {
         Act {
             ports: self.ports,
             events: &self.events,
@@ -236,7 +231,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             ownership: Some(ownership),
             stop: &self.stop,
             answers: self.answers.as_ref(),
-            supplement,
         }
     }
 

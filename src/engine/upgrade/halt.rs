@@ -28,7 +28,7 @@ use crate::{
         fact::Fact,
         halt::{Halt, HaltReason},
         observation::Observation,
-        record_supplement::{LastHalt, SharedSupplement},
+        record::LastHalt,
     },
     ports::{BaoNodes, Clock, PortError, WriteMode},
 };
@@ -103,8 +103,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 return Ok(());
             }
             // This write wakes the operator, so it precedes the condition that the operator would reset.
-            self.record_halt(ownership, &run_state.supplement, &halt, observed)
-                .await;
+            self.record_halt(ownership, &halt, observed).await;
             if self.run.kind().replaces_operator() {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
@@ -142,7 +141,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
     ) -> Result<(), Halt> {
         let clock = self.ports.clock;
-        let act = self.under(ownership, SharedSupplement::default());
+        let act = self.under(ownership);
         let action = Action::PublishHalt {
             halt: Box::new(halt.clone()),
             // Use one timestamp for all attempts: a new one would wake the controller again.
@@ -205,32 +204,22 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     /// Stores the halt with the run record, for `status` and for unattended runs. A failure is
     /// ignored.
-    async fn record_halt(
-        &self,
-        ownership: &Ownership,
-        supplement: &SharedSupplement,
-        halt: &Halt,
-        observed: &Observation,
-    ) {
+    async fn record_halt(&self, ownership: &Ownership, halt: &Halt, observed: &Observation) {
         let Claim::Ours(cluster) = self.claim(ownership).await else {
             return;
         };
         let Fact::Known(Some(stored)) = &cluster.run else {
             return;
         };
-        supplement.borrow_mut().last_halt = Some(LastHalt {
+        let mut record = Box::new(stored.clone());
+        record.last_halt = Some(LastHalt {
             config_written_at: self.run.target.config_written_at,
             reason: halt.reason.code(),
             message: halt.message.clone(),
             at: self.ports.clock.wall(),
         });
-        let action = Action::Record {
-            record: Box::new(stored.clone()),
-        };
-        let (act, observed) = (
-            self.under(ownership, supplement.clone()),
-            with(*cluster, observed),
-        );
+        let action = Action::Record { record };
+        let (act, observed) = (self.under(ownership), with(*cluster, observed));
         let write = act.perform(&action, &observed, &self.run, WriteMode::Real);
         if let Err(error) = self.while_held(ownership, write).await {
             tracing::warn!(%error, "could not record the halt in the cluster");
@@ -240,7 +229,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Releases the operation lock and returns control to the operator, for a halted run that has
     /// changed nothing else.
     async fn give_back(&self, ownership: &Ownership, observed: &Observation) -> Result<(), Halt> {
-        let act = self.under(ownership, SharedSupplement::default());
+        let act = self.under(ownership);
         // Complete with the original version as the target, so that the status shows an idle
         // cluster at that version.
         let mut run = self.run.clone();

@@ -40,7 +40,7 @@ struct Inspection {
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless it concludes a run that has broken a mount.
     pub(super) async fn with_leader_inspected(
-        &self,
+        &mut self,
         probes: &dyn Probes,
         run_state: &mut RunState,
         observed: &Observation,
@@ -77,17 +77,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     ),
                 )
                 .await;
-                run_state.supplement.borrow_mut().failed_mounts = Some(paths);
+                self.run.failed_mounts = paths;
             }
             run_state.inspected = Inspected::AtStart;
-            return decision;
+            // The decision can contain the record.
+            return self.apply_rules(run_state, observed);
         }
-        let before = run_state
-            .supplement
-            .borrow()
-            .failed_mounts
-            .clone()
-            .unwrap_or_default();
+        let before = &self.run.failed_mounts;
         let halt = found.map_err(|it| it.to_string()).and_then(|found| {
             let dead: Vec<String> = found
                 .dead

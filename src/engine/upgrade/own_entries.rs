@@ -51,10 +51,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let Ok(leader) = leadership::leader(observed) {
             run_state.last_touch = clock.monotonic();
             let node = leader.pod.pod.clone();
-            let (act, action) = (
-                self.under(ownership, run_state.supplement.clone()),
-                Action::CommitEntry { node },
-            );
+            let (act, action) = (self.under(ownership), Action::CommitEntry { node });
             let made = act.perform(&action, observed, &self.run, WriteMode::Real);
             let since = run_state
                 .failed_entry

@@ -248,9 +248,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let stopped = self.stopped(run_state, ownership, inspectors, StopReason::AtTheDoor);
         let stopped = stopped.await;
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
-        run_state.supplement.borrow_mut().has_stopped_early = true;
+
         let record = Box::new(RunRecord {
             until_no_return: false,
+            has_stopped_early: true,
             ..self.run.clone()
         });
         let action = Action::Record { record };
@@ -281,13 +282,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    fn apply_rules(&self, run_state: &RunState, observed: &Observation) -> Decision {
-        let world = self.world(run_state, observed);
-        strategy::decide(&world, &run_state.supplement.borrow())
+    pub(super) fn apply_rules(&self, run_state: &RunState, observed: &Observation) -> Decision {
+        strategy::decide(&self.world(run_state, observed))
     }
 
     async fn decide(
-        &self,
+        &mut self,
         run_state: &mut RunState,
         Inspectors {
             probes,

@@ -50,7 +50,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn report_done(&self, run_state: &mut RunState, observed: &Observation) {
         let now = self.ports.clock.monotonic();
         let mut done = statefulset_step::done(&self.world(run_state, observed));
-        let cures = run_state.supplement.borrow().cures.clone();
+        let cures = &self.run.cures;
         done.retain(|it| cures.is_empty() || cures.contains(it));
         let of = [Pool::ReadReplicas, Pool::Voters]
             .into_iter()

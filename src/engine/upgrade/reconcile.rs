@@ -32,7 +32,6 @@ use crate::{
         intent::{DriverChange, StepDownVia},
         pause::PauseRequest,
         record::RunRecord,
-        record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, Freshness, Phase, Probes, Replacements, within_or},
 };
@@ -81,7 +80,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs until the run ends, and emits its events. The last event is `Finished` or `Halted`,
     /// unless the run was stopped.
     pub async fn run(self) -> Outcome {
-        let supplement = SharedSupplement::default();
         let ports = self.ports;
         let inspectors = Inspectors {
             probes: None,
@@ -91,16 +89,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             complete: &|it| it,
         };
         let checked = CheckedInput::default();
-        self.run_with(
-            None,
-            inspectors,
-            None,
-            STEP_DOWN_TIMEOUT,
-            supplement,
-            checked,
-        )
-        .await
-        .0
+        self.run_with(None, inspectors, None, STEP_DOWN_TIMEOUT, checked)
+            .await
+            .0
     }
 
     async fn emit_start(&self) {
@@ -145,7 +136,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         inspectors: Inspectors<'_>,
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
-        supplement: SharedSupplement,
         checked: CheckedInput,
     ) -> (Outcome, OutcomeSupplement) {
         let Ports { kube, clock, .. } = self.ports;
@@ -156,7 +146,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             gate: Rc::new(DeletionGate::new(send_by.unwrap_or_default())),
             cleanup,
             verifier,
-            supplement,
             checked,
             ..RunState::default()
         };
@@ -211,7 +200,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let mut cause = None;
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
             cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
-            let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
+            let run = restore_path::restorable(&self.run);
             advise(halt, on, last.clone(), &run, self.start_timeout);
         }
         let exit_code = end.exit_code(assessment.is_at_risk());

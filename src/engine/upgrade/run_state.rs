@@ -15,7 +15,7 @@ use crate::{
     model::{
         blocker::Blocker, checked_input::CheckedInput, cluster_health::ClusterHealth,
         colour_parts::ColourParts, dead_servers::Cleanup, fact::Fact, halt_cause::HaltCause,
-        names::PodName, record_supplement::SharedSupplement,
+        names::PodName,
     },
 };
 
@@ -80,7 +80,6 @@ pub(super) struct RunState {
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
-    pub(super) supplement: SharedSupplement,
     pub(super) checked: CheckedInput,
     /// Whether the last decision was a halt because the input is no longer the checked one.
     pub(super) has_other_input: bool,

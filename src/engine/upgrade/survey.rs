@@ -27,7 +27,6 @@ use crate::{
         observation::Observation,
         raft::Autopilot,
         record::RunRecord,
-        record_supplement::SharedSupplement,
         rights::{PATHS, PathNeed, Purpose},
         room::Room,
         run_kind::RunKind,
@@ -422,7 +421,6 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
         step_down: StepDownVia::Direct,
         ownership: None,
         stop: &stop,
-        supplement: SharedSupplement::default(),
         answers: observed
             .cluster
             .known()

@@ -132,7 +132,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(halt) => return Decision::Halt(halt),
         }
         // A smoke test is expected to fail before a cure.
-        let skips_start = self.resumed || !run_state.supplement.borrow().cures.is_empty();
+        let skips_start = self.resumed || self.run.is_cure();
         match verification::due(&decision, &world, skips_start, &verifier.passed) {
             Some(_) if verifier.running.is_some() => {}
             Some(point) => match verifier

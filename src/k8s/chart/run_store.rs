@@ -12,7 +12,7 @@ use crate::{
         client::wire,
         names::PAUSE_REQUESTED,
         operator::cluster::pause_of,
-        run_record::{RunWrite, pause_text},
+        run_record::{RunWrite, pause_text, to_text},
     },
     model::{chart_hold::ChartHold, cluster::Cluster, pause::PauseRequest, record::RunRecord},
     ports::{Clock, Freshness, PortError, WriteMode},
@@ -112,7 +112,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
         match write {
             RunWrite::Begin { record, .. } | RunWrite::Record(record) => {
-                let text = self.record_text(record, notes.get(RunRecord::ANNOTATION));
+                let text = to_text(record, notes.get(RunRecord::ANNOTATION));
                 notes.insert(RunRecord::ANNOTATION.to_owned(), text)
             }
             RunWrite::Remove { .. } => notes.remove(RunRecord::ANNOTATION),

@@ -11,7 +11,7 @@ use crate::{
         adapter::Kube,
         client::wire::{self, Patch, version_of},
         names::{APPLIED_SPEC, PAUSE_REQUESTED},
-        run_record::{RunWrite, pause_text},
+        run_record::{RunWrite, pause_text, to_text},
         workload::ownership,
     },
     model::{cluster::Cluster, fact::Fact, record::RunRecord},
@@ -73,7 +73,7 @@ impl<C: Clock + 'static> Kube<C> {
             let object = self.object_of(cluster).await?;
             stored = object.annotations().get(RunRecord::ANNOTATION).cloned();
         }
-        let text = self.record_text(record, stored.as_ref());
+        let text = to_text(record, stored.as_ref());
         Ok(json!({ RunRecord::ANNOTATION: text }))
     }
 

@@ -204,8 +204,7 @@ fn fleet_event_fields_are_kept() {
     assert_schema_kept("fleet-event", sample);
 }
 
-/// A released baoctl ignores unknown fields of a record and resumes the run without them. The
-/// schema lacks `RecordSupplement`, whose fields are checked beside the tests that resume records.
+/// A released baoctl ignores unknown fields of a record and resumes the run without them.
 #[test]
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") if a release can safely ignore it, or if every
@@ -213,10 +212,26 @@ fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // Without `defaultRepository`, a release writes the target's image to the spec.
     // Without `configWrittenAt`, it checks the configuration again when it resumes, as it always does.
     const IGNORED_BY_ALL: [&str; 2] = [".defaultRepository", ".target.configWrittenAt"];
+    // Releases store these, although their schemas lack them.
+    const STORED: [&str; 8] = [
+        ".blueGreen.earlierClaims",
+        ".cures",
+        ".failedMounts",
+        ".hasStoppedEarly",
+        ".lastHalt",
+        ".restartsForConfig",
+        ".snapshot.version",
+        ".usesStepDownJob",
+    ];
     let [released, now] =
         schemas("event").map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
     assert!(now.contains(r#".target.image is "string""#));
-    let is_reviewed = |line: &&String| IGNORED_BY_ALL.iter().any(|field| line.starts_with(field));
+    let is_reviewed = |line: &&String| {
+        IGNORED_BY_ALL
+            .iter()
+            .chain(&STORED)
+            .any(|field| line.starts_with(field))
+    };
     let added: Vec<_> = now
         .difference(&released)
         .filter(|line| !is_reviewed(line))

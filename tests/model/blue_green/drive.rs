@@ -92,17 +92,14 @@ impl Drive {
             abandoned: state.current == baoctl::model::blue_green::Colour::Blue,
         });
         let run = self.fixed.run(record);
-        let decision = strategy::decide(
-            &Given {
-                run: &run,
-                driver_change: baoctl::model::intent::DriverChange::None,
-                start_timeout: START_TIMEOUT,
-                observed: &observed,
-                history: &history,
-                now: NOW,
-            },
-            &Default::default(),
-        );
+        let decision = strategy::decide(&Given {
+            run: &run,
+            driver_change: baoctl::model::intent::DriverChange::None,
+            start_timeout: START_TIMEOUT,
+            observed: &observed,
+            history: &history,
+            now: NOW,
+        });
         self.mutant
             .bend_decision(decision, state, (self.world, &self.fixed))
     }

@@ -134,38 +134,10 @@ impl Fixed {
         let [old, new] = &self.versions;
         let target = self.version(record.rising());
         RunRecord {
-            v: RunRecord::FORMAT,
-            id: "1".to_owned(),
-            user: "alice".to_owned(),
-            started_at: start(),
-            from: old.clone(),
             from_image: Some(image(old)),
-            target: PinnedTarget {
-                version: target.clone(),
-                image: image(target),
-                admitted_image: None,
-                config_written_at: None,
-                revision: None,
-                replicas: u32::from(self.world.n),
-                cluster_uid: "cr".to_owned(),
-                cluster_id: None,
-            },
-            order: Order::LeaderLast,
             paused_before: Some(false),
-            snapshot_wanted: None,
-            snapshot: None,
-            waivers: Vec::new(),
             newest_active: Some(if record.newest { new } else { old }.clone()),
             abandoned: record.abandoned.then(|| new.clone()),
-            superseded: None,
-            took_over: false,
-            cr_only: false,
-            default_repository: None,
-            until_no_return: false,
-            verify: false,
-            template_image: None,
-            restarts: Vec::new(),
-            services: Vec::new(),
             blue_green: Some(BlueGreenRun {
                 blue: self.revisions[0].clone(),
                 green: self.revisions[1].clone(),
@@ -176,7 +148,24 @@ impl Fixed {
                 cut_over_at: record.cut_over.then(start),
                 delete_leftover_volumes: false,
                 delete_blue_volumes: false,
+                earlier_claims: None,
             }),
+            ..RunRecord::new(
+                "1".to_owned(),
+                "alice".to_owned(),
+                start(),
+                old.clone(),
+                PinnedTarget {
+                    version: target.clone(),
+                    image: image(target),
+                    admitted_image: None,
+                    config_written_at: None,
+                    revision: None,
+                    replicas: u32::from(self.world.n),
+                    cluster_uid: "cr".to_owned(),
+                    cluster_id: None,
+                },
+            )
         }
     }
 

@@ -12,12 +12,10 @@ use super::{
 };
 use crate::{
     commands::rehearse::{command_line::Purpose, process::USER, snapshot_file::SnapshotFile},
-    k8s::rewritten,
     model::{
         exit_code::ExitCode,
         finding::Verdict,
         record::RunRecord,
-        record_supplement::RecordSupplement,
         repair::Repair,
         revision::Revision,
         rights::{Role, Rule},
@@ -49,7 +47,7 @@ impl Interrupted {
     fn read_whole(&self) -> RunRecord {
         let stored: Value = serde_json::from_str(&self.record).expect("JSON");
         let record = RunRecord::deserialize(&stored).expect(&self.record);
-        assert_eq!(rewritten(&stored).1, stored);
+        assert_eq!(json!(record), stored);
         record
     }
 }
@@ -194,49 +192,6 @@ fn a_released_cure_parses_without_loss_and_its_change_is_finished() {
     );
     assert_eq!(cluster.replaced_since(&before), 3);
     assert_eq!(cluster.record(), None);
-}
-
-/// The pattern names every field, so a new one does not compile until it is reviewed here. A released
-/// baoctl would resume the run without it: see "Stored data" in `docs/development/contributing.md`.
-#[test]
-fn each_field_of_the_supplement_is_read_from_a_released_record() {
-    for (name, expected) in [
-        ("ba97117/records/snapshot", &[0][..]),
-        ("6d7c0f8/records/blue-green", &[1]),
-        ("ba97117/records/halted", &[2]),
-        ("ba97117/records/failed-mounts", &[3]),
-        ("651894f/records/step-down-job", &[4]),
-        ("6d7c0f8/records/configuration", &[5]),
-        ("6d7c0f8/records/stopped-early", &[6]),
-        ("6d7c0f8/records/halted", &[2, 7]),
-        ("a4db724/records/operator-halted", &[2, 7]),
-        ("a4db724/records/cure", &[8]),
-    ] {
-        let case: Interrupted = released(name);
-        let RecordSupplement {
-            snapshot_source,
-            earlier_claims,
-            last_halt,
-            failed_mounts,
-            uses_step_down_job,
-            restarts_for_config,
-            has_stopped_early,
-            cures,
-        } = rewritten(&serde_json::from_str(&case.record).expect("JSON")).0;
-        let found = [
-            snapshot_source.is_some(),
-            earlier_claims.is_some(),
-            last_halt.is_some(),
-            failed_mounts.is_some(),
-            uses_step_down_job.is_some(),
-            restarts_for_config,
-            has_stopped_early,
-            last_halt.is_some_and(|it| it.config_written_at.is_some()),
-            !cures.is_empty(),
-        ];
-        let only_expected: [bool; 9] = std::array::from_fn(|it| expected.contains(&it));
-        assert_eq!(found, only_expected, "{name}");
-    }
 }
 
 /// Whether `outer` has every value of `inner`.

@@ -201,6 +201,7 @@ fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
                 bytes: 1,
                 sha256: "00".to_owned(),
                 at: f.run.started_at,
+                version: None,
             });
         }),
         Verdict::Pass

@@ -47,39 +47,22 @@ pub(super) async fn voters(kube: &Kube<Shared>, freshness: Freshness) -> Workloa
 
 fn record(cluster: &Cluster) -> RunRecord {
     RunRecord {
-        v: RunRecord::FORMAT,
-        id: "r1".to_owned(),
-        user: "jane".to_owned(),
-        started_at: "2026-11-23T10:00:00Z".parse().expect("a time"),
-        from: Version::new(2, 6, 2),
-        target: PinnedTarget {
-            version: Version::new(2, 7, 2),
-            image: IMAGE.to_owned(),
-            admitted_image: None,
-            config_written_at: None,
-            revision: None,
-            replicas: 3,
-            cluster_uid: cluster.uid.clone(),
-            cluster_id: None,
-        },
-        order: Order::LeaderLast,
-        paused_before: None,
-        from_image: None,
-        snapshot_wanted: None,
-        snapshot: None,
-        waivers: Vec::new(),
-        newest_active: None,
-        abandoned: None,
-        superseded: None,
-        took_over: false,
-        cr_only: false,
-        default_repository: None,
-        until_no_return: false,
-        verify: false,
-        template_image: None,
-        restarts: Vec::new(),
-        services: Vec::new(),
-        blue_green: None,
+        ..RunRecord::new(
+            "r1".to_owned(),
+            "jane".to_owned(),
+            "2026-11-23T10:00:00Z".parse().expect("a time"),
+            Version::new(2, 6, 2),
+            PinnedTarget {
+                version: Version::new(2, 7, 2),
+                image: IMAGE.to_owned(),
+                admitted_image: None,
+                config_written_at: None,
+                revision: None,
+                replicas: 3,
+                cluster_uid: cluster.uid.clone(),
+                cluster_id: None,
+            },
+        )
     }
 }
 

@@ -18,39 +18,22 @@ use super::api::{Api, CR, MERGE, cluster, one, stored};
 
 fn record() -> RunRecord {
     RunRecord {
-        v: 1,
-        id: "r1".to_owned(),
-        user: "jane".to_owned(),
-        started_at: "2026-11-23T10:00:00Z".parse().expect("a time"),
-        from: Version::new(2, 6, 2),
-        target: PinnedTarget {
-            version: Version::new(2, 7, 2),
-            image: "i:2.7.2".to_owned(),
-            admitted_image: None,
-            config_written_at: None,
-            revision: None,
-            replicas: 3,
-            cluster_uid: "u".to_owned(),
-            cluster_id: None,
-        },
-        order: Order::LeaderLast,
-        paused_before: None,
-        from_image: None,
-        snapshot_wanted: None,
-        snapshot: None,
-        waivers: Vec::new(),
-        newest_active: None,
-        abandoned: None,
-        superseded: None,
-        took_over: false,
-        cr_only: false,
-        default_repository: None,
-        until_no_return: false,
-        verify: false,
-        template_image: None,
-        restarts: Vec::new(),
-        services: Vec::new(),
-        blue_green: None,
+        ..RunRecord::new(
+            "r1".to_owned(),
+            "jane".to_owned(),
+            "2026-11-23T10:00:00Z".parse().expect("a time"),
+            Version::new(2, 6, 2),
+            PinnedTarget {
+                version: Version::new(2, 7, 2),
+                image: "i:2.7.2".to_owned(),
+                admitted_image: None,
+                config_written_at: None,
+                revision: None,
+                replicas: 3,
+                cluster_uid: "u".to_owned(),
+                cluster_id: None,
+            },
+        )
     }
 }
 

@@ -187,41 +187,9 @@ async fn drive(
         let present = scenario.cluster.image();
         let replicas = scenario.cluster.replicas;
         RunRecord {
-            v: RunRecord::FORMAT,
-            id: format!("20261127-{number:08x}"),
-            user: "rehearsal".to_owned(),
-            started_at: session.kubernetes.clock.wall(),
-            from: scenario.cluster.version.clone(),
             from_image: Some(present.clone()),
-            target: PinnedTarget {
-                version: version.clone(),
-                image: image.clone(),
-                admitted_image: None,
-                config_written_at: None,
-                revision: None,
-                replicas,
-                cluster_uid: cluster.uid.clone(),
-                cluster_id: observed
-                    .nodes
-                    .values()
-                    .find_map(|node| node.health.known()?.cluster_id.clone()),
-            },
-            order: Order::LeaderLast,
             paused_before: cluster.spec.paused,
-            snapshot_wanted: None,
-            snapshot: None,
             waivers: vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot],
-            newest_active: None,
-            abandoned: None,
-            superseded: None,
-            took_over: false,
-            cr_only: false,
-            default_repository: None,
-            until_no_return: false,
-            verify: false,
-            template_image: None,
-            restarts: Vec::new(),
-            services: Vec::new(),
             blue_green: Some(BlueGreenRun {
                 blue: Revision::of(&scenario.cluster.version.to_string(), &present, replicas),
                 green: Revision::of(&version.to_string(), &image, replicas),
@@ -232,7 +200,27 @@ async fn drive(
                 cut_over_at: None,
                 delete_leftover_volumes: false,
                 delete_blue_volumes: false,
+                earlier_claims: None,
             }),
+            ..RunRecord::new(
+                format!("20261127-{number:08x}"),
+                "rehearsal".to_owned(),
+                session.kubernetes.clock.wall(),
+                scenario.cluster.version.clone(),
+                PinnedTarget {
+                    version: version.clone(),
+                    image: image.clone(),
+                    admitted_image: None,
+                    config_written_at: None,
+                    revision: None,
+                    replicas,
+                    cluster_uid: cluster.uid.clone(),
+                    cluster_id: observed
+                        .nodes
+                        .values()
+                        .find_map(|node| node.health.known()?.cluster_id.clone()),
+                },
+            )
         }
     });
     mutate(&mut run);
