@@ -26,7 +26,9 @@ mod example_parts;
 #[cfg(test)]
 mod tests;
 
-use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt};
+use crate::model::{
+    action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt, halt_cause::HaltCause,
+};
 
 /// The result of one pass of the decision loop.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,6 +54,14 @@ impl Decision {
     pub fn wait(blocker: Blocker) -> Self {
         Self::Wait {
             blockers: vec![blocker],
+        }
+    }
+
+    /// Gives the cause to a halt, and leaves any other decision as it is.
+    pub(crate) fn caused_by(self, cause: HaltCause) -> Self {
+        match self {
+            Self::Halt(halt) => Self::Halt(halt.caused_by(cause)),
+            other => other,
         }
     }
 

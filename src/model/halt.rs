@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     exit_code::ExitCode,
+    halt_cause::HaltCause,
+    lenient,
     names::PodName,
     next_step::{self, NextStep},
 };
@@ -12,11 +14,17 @@ use super::{
 /// still controls an OpenBaoCluster, baoctl also writes the reason to its Degraded condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[cfg_attr(test, schemars(transform = super::halt_cause::add_to_schema))]
 #[serde(rename_all = "camelCase")]
 pub struct Halt {
     /// The stable code for the cause of the halt.
     pub reason: HaltReason,
+    /// The cause, if it is more specific than the reason.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub cause: Option<HaltCause>,
     /// The affected pod, if the halt concerns one pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
@@ -79,6 +87,7 @@ impl Halt {
     pub fn new(reason: HaltReason, message: impl Into<String>) -> Self {
         Self {
             reason,
+            cause: None,
             pod: None,
             message: message.into(),
             evidence: Vec::new(),
@@ -98,6 +107,11 @@ impl Halt {
                 | HaltReason::RecordLost
                 | HaltReason::ClusterGone
         )
+    }
+
+    pub(crate) const fn caused_by(mut self, cause: HaltCause) -> Self {
+        self.cause = Some(cause);
+        self
     }
 
     /// Sets the affected pod.

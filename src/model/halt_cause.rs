@@ -1,15 +1,13 @@
-//! What caused a halt, if the public `HaltReason` names only the symptom.
+//! What caused a halt, if its `HaltReason` names only the symptom.
 
-use std::sync::{Arc, OnceLock};
-
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::next_step::NextStep;
 
 /// The cause of a halt, if it is more specific than the reason.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) enum HaltCause {
+pub enum HaltCause {
     /// A new server cannot load an auth method or secrets engine.
     Mount,
     /// A server cannot download or start a plugin.
@@ -49,16 +47,4 @@ impl HaltCause {
         };
         Some(NextStep::note(text))
     }
-}
-
-/// Passes the cause from a run to its renderer, whose public interface has no place for it.
-pub(crate) type SharedCause = Arc<OnceLock<HaltCause>>;
-
-/// Adds the field `cause` to the schema of a halt.
-#[cfg(test)]
-pub(super) fn add_to_schema(schema: &mut schemars::Schema) {
-    let settings = schemars::generate::SchemaSettings::draft2020_12();
-    let settings = settings.with(|it| it.inline_subschemas = true);
-    let field = settings.into_generator().subschema_for::<HaltCause>();
-    schema.get_mut("properties").expect("fields")["cause"] = field.into();
 }

@@ -45,7 +45,7 @@ use std::io::{self, Write};
 
 use crate::{
     event::{Event, EventKind},
-    model::{halt_cause::SharedCause, json_template::JsonTemplate, next_step::NextStep},
+    model::{json_template::JsonTemplate, next_step::NextStep},
 };
 
 use self::{
@@ -131,32 +131,25 @@ impl Screen {
     /// The renderer for the process's own stdout and stderr.
     #[must_use]
     pub fn renderer(self) -> Box<dyn Renderer + Send> {
-        self.renderer_with(Audience::Anyone, SharedCause::default())
+        self.renderer_with(Audience::Anyone)
     }
 
-    /// Like [`Self::renderer`], and adds `cause` to the halt of a machine-readable result.
-    pub(crate) fn renderer_with(
-        self,
-        audience: Audience,
-        cause: SharedCause,
-    ) -> Box<dyn Renderer + Send> {
+    pub(crate) fn renderer_with(self, audience: Audience) -> Box<dyn Renderer + Send> {
         let progress = self.progress().map(|it| it.addressing(audience));
         match self.format {
             Format::Ndjson => Box::new(Streamed {
                 progress,
                 stream: Ndjson::new(io::stdout()),
-                cause,
             }),
             _ => Box::new(Presented {
                 progress,
                 screen: self,
-                cause,
             }),
         }
     }
 
     pub(crate) fn rehearsal_renderer(self) -> Box<dyn Renderer + Send> {
-        self.renderer_with(Audience::Rehearsal, SharedCause::default())
+        self.renderer_with(Audience::Rehearsal)
     }
 
     /// Shows the result of a command that has no events.
@@ -253,30 +246,10 @@ struct Closing<T> {
     result: T,
 }
 
-/// A result, with the cause of its halt if there is one.
-#[derive(serde::Serialize)]
-#[serde(untagged)]
-enum Caused<'a> {
-    Without(&'a Document),
-    With(serde_json::Value),
-}
-
-impl<'a> Caused<'a> {
-    fn of(result: &'a Document, cause: &SharedCause) -> Self {
-        let Some(cause) = result.halt().and(cause.get()) else {
-            return Self::Without(result);
-        };
-        let mut value = serde_json::json!(result);
-        value["halt"]["cause"] = serde_json::json!(cause);
-        Self::With(value)
-    }
-}
-
 /// Writes an event stream to stdout, and plain progress to stderr if requested.
 struct Streamed {
     progress: Option<Plain<io::Stderr>>,
     stream: Ndjson<io::Stdout>,
-    cause: SharedCause,
 }
 
 impl Renderer for Streamed {
@@ -291,8 +264,7 @@ impl Renderer for Streamed {
         if let Some(progress) = &mut self.progress {
             progress.close(result)?;
         }
-        let result = Caused::of(result, &self.cause);
-        self.stream.write(&Closing { result })
+        self.stream.close(result)
     }
 }
 
@@ -300,7 +272,6 @@ impl Renderer for Streamed {
 struct Presented {
     progress: Option<Plain<io::Stderr>>,
     screen: Screen,
-    cause: SharedCause,
 }
 
 impl Renderer for Presented {
@@ -330,11 +301,11 @@ impl Renderer for Presented {
             outcome::failure(&mut io::stderr().lock(), screen.err, shown)?;
         }
         let mut out = io::stdout().lock();
-        let caused = Caused::of(result, &self.cause);
+
         match screen.format {
-            Format::Json => write::json_of(&mut out, &caused)?,
-            Format::Yaml => write::yaml_of(&mut out, &caused)?,
-            Format::JsonPath(template) => write::filled_from(&mut out, template, &caused)?,
+            Format::Json => write::json_of(&mut out, result)?,
+            Format::Yaml => write::yaml_of(&mut out, result)?,
+            Format::JsonPath(template) => write::filled_from(&mut out, template, result)?,
             Format::Human | Format::Ndjson | Format::Name if result.is_failure() => {}
             Format::Name => write::names(&mut out, result)?,
             Format::Human | Format::Ndjson => {
@@ -349,31 +320,5 @@ impl Renderer for Presented {
             }
         }
         out.flush()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::{
-        exit_code::ExitCode,
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
-    };
-
-    #[test]
-    fn the_cause_is_printed_beside_the_halt_reason() {
-        let mut result = document::UpgradeResult::new(ExitCode::Halted);
-        result.halt = Some(Halt::new(HaltReason::CannotLead, ""));
-        let result = Document::UpgradeResult(Box::new(result));
-        let value = serde_json::json!(Caused::of(
-            &result,
-            &SharedCause::new(HaltCause::Mount.into())
-        ));
-        assert_eq!(
-            [&value["halt"]["reason"], &value["halt"]["cause"]],
-            ["CannotLead", "Mount"]
-        );
-        assert_eq!(serde_json::from_value(value).ok(), Some(result));
     }
 }

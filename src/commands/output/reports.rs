@@ -17,7 +17,7 @@ use crate::{
     commands::process::run_id::nonce,
     error::Error,
     event::Event,
-    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    model::exit_code::ExitCode,
     ui::{
         Renderer, Screen, audience::Audience, document::Document, junit, outcome, report::Report,
         style::Look, summary,
@@ -80,10 +80,9 @@ pub(crate) fn beside(
     screen: Screen,
     files: &ReportArgs,
     audience: Audience,
-    cause: SharedCause,
 ) -> Box<dyn Renderer + Send> {
     Box::new(Reported {
-        screen: screen.renderer_with(audience, cause),
+        screen: screen.renderer_with(audience),
         look: screen.err,
         files: files.clone(),
         report: Report::default(),

@@ -11,7 +11,7 @@ use crate::{
     commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
-    model::{exit_code::ExitCode, halt_cause::SharedCause, names::PodName, next_step::NextStep},
+    model::{exit_code::ExitCode, names::PodName, next_step::NextStep},
     ports::Clock,
     ui::{
         Renderer,
@@ -26,7 +26,6 @@ pub(crate) struct Show {
     pub(crate) suggestions: Suggestions,
     /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
-    pub(crate) cause: SharedCause,
     /// The flags that can resolve the result's error.
     pub(crate) missing_flags: Rc<OnceCell<Vec<String>>>,
     /// The pods that the command's runs have replaced.
@@ -44,7 +43,6 @@ impl Show {
             receiver: Some(receiver),
             suggestions,
             result: UpgradeResult::new(ExitCode::Ok),
-            cause: SharedCause::default(),
             missing_flags: Rc::default(),
             replaced: BTreeSet::new(),
         }

@@ -27,8 +27,7 @@ use crate::{
     error::Error,
     model::{
         chart_hold::ChartHold, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
-        halt_cause::SharedCause, intent::DriverChange, next_step::NextStep, pause::PauseRequest,
-        remark, repair::Repair,
+        intent::DriverChange, next_step::NextStep, pause::PauseRequest, remark, repair::Repair,
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
@@ -247,7 +246,6 @@ pub(super) async fn end_lone_pause(
         request.screen.quiet(),
         &request.change.reports,
         Audience::Anyone,
-        SharedCause::default(),
     );
     shown(shows.close(&document), ExitCode::Ok).map(Some)
 }

@@ -71,7 +71,6 @@ use crate::{
         fact::Fact,
         finding::{self, Finding},
         fleet::FleetStrategy,
-        halt_cause::SharedCause,
         intent::{DriverChange, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
@@ -153,12 +152,7 @@ pub(super) async fn run(
         // With `--quiet` or `--filename`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
         quiet.out.terminal |= is_quiet || manifests.is_some();
-        let mut shows = reports::beside(
-            quiet,
-            &arguments.reports,
-            Audience::Anyone,
-            SharedCause::default(),
-        );
+        let mut shows = reports::beside(quiet, &arguments.reports, Audience::Anyone);
         let mut written = shows.close(&document);
         if matches!(&document, Document::PreflightReport(it) if it.findings.is_empty()) {
             let command = Command::baoctl("preflight", &session.cluster.reference);

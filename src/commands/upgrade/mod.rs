@@ -31,7 +31,7 @@ use crate::{
     decide::run_choice::{policy::Policy, work::Work},
     engine::{Events, Stop, StopReason, Verifier, data_version},
     error::Error,
-    model::{exit_code::ExitCode, halt_cause::SharedCause},
+    model::exit_code::ExitCode,
     ports::Clock,
     ui::{Renderer, audience::Audience, background::Background, document::Document, prompt},
 };
@@ -89,17 +89,12 @@ pub(super) async fn on_screen(
     audience: Audience,
 ) -> Result<Ended, Error> {
     let begun = Arc::new(Notify::new());
-    let cause = SharedCause::default();
-    let screen = reports::beside(
-        request.screen,
-        &request.change.reports,
-        audience,
-        cause.clone(),
-    );
+
+    let screen = reports::beside(request.screen, &request.change.reports, audience);
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
-    let mut invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
-    invocation.show.cause = cause;
+    let invocation = Invocation::new(request, session, Box::new(screen), stop.clone(), begun);
+
     let missing_flags = invocation.show.missing_flags.clone();
     let ended = Box::pin(execute(request, session, invocation)).await;
     let Some(written) = read_out(read, &stop, &session.kubernetes.clock).await else {

@@ -114,9 +114,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }),
             End::Finished | End::Stopped { .. } => None,
         };
-        if let Some(cause) = supplement.cause.filter(|_| overtaken.is_none()) {
-            show.cause.get_or_init(|| cause);
-        }
+
         if outcome.begun {
             report_replaced(&cures, (&first.observed, &supplement.last), show);
         }

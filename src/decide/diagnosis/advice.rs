@@ -54,7 +54,7 @@ pub(crate) struct Halted<'a> {
 impl Halted<'_> {
     /// The remedies of the assessment, followed by the commands that continue or undo the run.
     pub(crate) fn after(&self, diagnosis: Diagnosis, start_timeout: Duration) -> Vec<NextStep> {
-        let own = match diagnosis.cause.filter(|_| !self.halt.is_by_another()) {
+        let own = match self.halt.cause {
             _ if diagnosis.is_lasting => {
                 // A blue/green rollback removes green, and with it a problem in green.
                 let rollback = self

@@ -18,7 +18,6 @@ use crate::{
 /// What the assessment says about a halt.
 #[derive(Debug, Default)]
 pub(crate) struct Diagnosis {
-    pub(crate) cause: Option<HaltCause>,
     /// The steps that `status` prints for the same problems.
     pub(crate) remedies: Vec<NextStep>,
     /// Whether neither waiting nor a rollback clears the problem.
@@ -65,14 +64,14 @@ const fn is_beside_the_halt(id: ProblemId) -> bool {
     )
 }
 
-/// Adds the cluster's problems to a halt. `cause` is set if a check knows it, and has added its evidence.
+/// Adds the cluster's problems to a halt.  If the halt has a cause, its check has already added the evidence.
 pub(crate) fn diagnose(
     halt: &mut Halt,
-    cause: Option<HaltCause>,
+
     context: Context<'_>,
     assessment: &Assessment,
 ) -> Diagnosis {
-    let is_open = cause.is_none() && is_about_servers(halt);
+    let is_open = halt.cause.is_none() && is_about_servers(halt);
     let problems = assessment.problems.iter();
     let problems =
         problems.filter(|it| it.severity != Severity::Warning || it.id == ProblemId::NonVoter);
@@ -87,10 +86,7 @@ pub(crate) fn diagnose(
     let mut diagnosis = if is_open {
         explain(halt, context, &causes)
     } else {
-        Diagnosis {
-            cause,
-            ..Diagnosis::default()
-        }
+        Diagnosis::default()
     };
     // The health of the cluster already shows the servers that are only down.
     for problem in others
@@ -157,7 +153,7 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
     match (main, logged) {
         (Some(stall), _) if stall.id == ProblemId::SealStalled => {
             halt.message = format!("{}; {}", halt.message, stall.message);
-            diagnosis.cause = Some(HaltCause::Seal);
+            halt.cause = Some(HaltCause::Seal);
         }
         (Some(problem), _) if diagnosis.is_lasting => {
             halt.message = format!("{}; {}", halt.message, problem.message);
@@ -169,7 +165,8 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
             let whose =
                 whose.map_or_else(|| "its log".to_owned(), |pod| format!("the log of {pod}"));
             halt.message = format!("{}; {whose} shows that {what}", halt.message);
-            (diagnosis.cause, diagnosis.clears_image) = (cause.origin(), true);
+            halt.cause = cause.origin();
+            diagnosis.clears_image = true;
         }
         _ => {}
     }

@@ -20,7 +20,6 @@ use crate::{
         check_id,
         fact::Fact,
         halt::{Halt, HaltReason, log_evidence},
-        halt_cause::HaltCause,
         log_cause::LogCause,
         names::{PodName, PodRef},
         observation::Observation,
@@ -153,7 +152,7 @@ pub(crate) fn tried_successors<'a>(
 }
 
 /// The halt for a server that has given up its leadership for a cause that each election meets again.
-pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<(Halt, Option<HaltCause>)> {
+pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<Halt> {
     let logged = server_log::causes(log).find(|it| {
         matches!(
             it.cause,
@@ -165,7 +164,10 @@ pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<(Halt, Option
     let halt = Halt::new(HaltReason::StepDownFailed, message)
         .about(name)
         .evidence(log_evidence(None, logged.line));
-    Some((halt, logged.cause.origin()))
+    Some(Halt {
+        cause: logged.cause.origin(),
+        ..halt
+    })
 }
 
 /// The halt for a server that is still the leader after the maximum number of step-downs.

@@ -12,7 +12,7 @@ use crate::{
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn with_elections_checked(
         &self,
-        run_state: &mut RunState,
+        run_state: &RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
@@ -20,8 +20,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let world = self.world(run_state, observed);
         for pod in leader_candidates::tried_successors(&decision, &world, follows_attempt) {
             let log = self.ports.kube.log_lines(pod, "").await;
-            if let Some((halt, cause)) = leader_candidates::failed_election(pod, &log) {
-                run_state.cause = cause;
+            if let Some(halt) = leader_candidates::failed_election(pod, &log) {
                 return Decision::Halt(halt);
             }
         }

@@ -132,7 +132,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         };
         let result = match result {
             Ok(result) => result,
-            Err(risk) => return Err(self.halt_for_claim(run_state, action, &risk).await),
+            Err(risk) => return Err(self.halt_for_claim(action, &risk).await),
         };
         let now = clock.monotonic();
         match result {
@@ -173,17 +173,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    async fn halt_for_claim(
-        &self,
-        run_state: &mut RunState,
-        action: Action,
-        risk: &ClaimAtRisk,
-    ) -> Halt {
+    async fn halt_for_claim(&self, action: Action, risk: &ClaimAtRisk) -> Halt {
         let error = risk.message();
         let halt = Halt::new(HaltReason::VolumesOwned, &error).about(&risk.pod);
         self.emit(EventKind::ActionFailed { action, error }).await;
-        run_state.cause = Some(HaltCause::Claim);
-        halt
+        halt.caused_by(HaltCause::Claim)
     }
 
     /// Reports a stop request that arrives while a step-down Job runs, which can take 90 s.
@@ -310,11 +304,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 if matches!(action, Action::StepDown { .. })
                     && self.step_down != StepDownVia::Direct =>
             {
-                run_state.cause = Some(HaltCause::StepDownJob);
-                Err(Halt::new(
-                    HaltReason::StepDownFailed,
-                    format!("{action}: {error}"),
-                ))
+                let halt = Halt::new(HaltReason::StepDownFailed, format!("{action}: {error}"));
+                Err(halt.caused_by(HaltCause::StepDownJob))
             }
             PortError::TooManyRequests(_) | PortError::Other(_) => {
                 self.pause(Duration::from_secs(1)).await;

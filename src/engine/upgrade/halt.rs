@@ -91,12 +91,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             self.ports,
             examiner,
             halt.clone(),
-            run_state.cause,
             observed,
         ));
         let evidence = unless(evidence, cutoff.clone()).await;
-        let (halt, halted_on) =
-            evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed, run_state.cause)));
+        let (halt, halted_on) = evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed)));
         run_state.halted_on = Some(halted_on);
         let last_word = async {
             if !run_state.history.begun || halt.is_by_another() {

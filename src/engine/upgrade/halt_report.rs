@@ -19,7 +19,6 @@ use crate::{
     model::{
         evidence::Evidence,
         halt::{Halt, HaltReason, log_evidence},
-        halt_cause::HaltCause,
         observation::Observation,
         record::RunRecord,
     },
@@ -35,20 +34,17 @@ const HOOK_LINES: usize = 10;
 pub(super) struct HaltedOn {
     /// The observation at the time of the halt.
     observed: Observation,
-    pub(super) diagnosis: Diagnosis,
+    diagnosis: Diagnosis,
     /// What was gathered to explain the halt. The final assessment reuses it.
     pub(super) gathered: Evidence,
 }
 
 impl HaltedOn {
     /// For a halt whose evidence was not collected.
-    pub(super) fn new(observed: &Observation, cause: Option<HaltCause>) -> Self {
+    pub(super) fn new(observed: &Observation) -> Self {
         Self {
             observed: observed.clone(),
-            diagnosis: Diagnosis {
-                cause,
-                ..Diagnosis::default()
-            },
+            diagnosis: Diagnosis::default(),
             gathered: Evidence::unread(),
         }
     }
@@ -59,10 +55,10 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     examiner: &dyn Examine,
     mut halt: Halt,
-    cause: Option<HaltCause>,
+
     observed: &Observation,
 ) -> (Halt, HaltedOn) {
-    let (kube, mut on) = (ports.kube, HaltedOn::new(observed, cause));
+    let (kube, mut on) = (ports.kube, HaltedOn::new(observed));
     if halt.reason == HaltReason::HookFailed
         && let Some(Some(job)) = observed.hook.known()
     {
@@ -83,8 +79,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             observed,
             evidence: &on.gathered,
         };
-        on.diagnosis =
-            halt_cause::diagnose(&mut halt, cause, context, &assess(observed, &on.gathered));
+        on.diagnosis = halt_cause::diagnose(&mut halt, context, &assess(observed, &on.gathered));
     }
     (halt, on)
 }

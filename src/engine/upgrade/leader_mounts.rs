@@ -110,7 +110,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 self.warn_once(run_state, format!("{WHAT} were not checked: {why}"))
                     .await;
             }
-            Ok(Some(halt)) => return self.halt_for_mounts(run_state, halt, &leader).await,
+            Ok(Some(halt)) => return self.halt_for_mounts(halt, &leader).await,
             Err(why) => {
                 let why = format!(
                     "{why} (--ignore-check {} continues without them)",

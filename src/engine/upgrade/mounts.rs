@@ -126,7 +126,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Ok(MountOutcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
             Ok(MountOutcome::Broken(broken)) => {
                 return Some(
-                    self.halt_for_mounts(run_state, broken.halt(name, &leader.pod.name), pod)
+                    self.halt_for_mounts(broken.halt(name, &leader.pod.name), pod)
                         .await,
                 );
             }
@@ -151,15 +151,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         None
     }
 
-    pub(super) async fn halt_for_mounts(
-        &self,
-        run_state: &mut RunState,
-        mut halt: Halt,
-        pod: &Pod,
-    ) -> Decision {
+    pub(super) async fn halt_for_mounts(&self, mut halt: Halt, pod: &Pod) -> Decision {
         halt.evidence = mounts::errors(&self.ports.kube.evidence(pod, None).await.log);
-        run_state.cause = Some(HaltCause::Mount);
-        Decision::Halt(halt)
+        Decision::Halt(halt.caused_by(HaltCause::Mount))
     }
 
     async fn compare(

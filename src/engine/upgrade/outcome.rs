@@ -7,7 +7,7 @@ use crate::{
     event::PodTimings,
     model::{
         assessment::Problem, cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt,
-        halt_cause::HaltCause, names::PodName, observation::Observation, record::RunRecord,
+        names::PodName, observation::Observation, record::RunRecord,
     },
 };
 
@@ -35,7 +35,6 @@ pub struct Outcome {
 /// The results of a run that the public [`Outcome`] has no field for.
 #[derive(Debug)]
 pub(crate) struct OutcomeSupplement {
-    pub(crate) cause: Option<HaltCause>,
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,
     /// Whether the run has halted because its configuration or its pods changed after the checks.

@@ -85,7 +85,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Halts a run whose entries keep failing, so that no healthy pod is reported as lagging.
     pub(super) fn with_own_failure(
         &self,
-        run_state: &mut RunState,
+        run_state: &RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
@@ -106,7 +106,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let Some(failure) = self.own_failure(run_state, blockers, observed) else {
             return decision;
         };
-        run_state.cause = Some(HaltCause::OwnRequest);
-        Decision::Halt(Halt::new(HaltReason::Unobservable, failure.to_string()))
+        Decision::Halt(
+            Halt::new(HaltReason::Unobservable, failure.to_string())
+                .caused_by(HaltCause::OwnRequest),
+        )
     }
 }

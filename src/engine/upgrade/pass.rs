@@ -296,7 +296,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }: Inspectors<'_>,
         observed: &mut Observation,
     ) -> Decision {
-        run_state.cause = None;
         if no_old_leader::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();

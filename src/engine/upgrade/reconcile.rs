@@ -197,9 +197,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Some(seen) => seen,
             None => unobserved(clock, &run_state),
         };
-        let mut cause = None;
+
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
-            cause = on.diagnosis.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run);
             advise(halt, on, last.clone(), &run, self.start_timeout);
         }
@@ -218,7 +217,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         (
             outcome,
             OutcomeSupplement {
-                cause,
                 exit_code,
                 has_other_input: run_state.has_other_input,
                 problems: assessment.problems,

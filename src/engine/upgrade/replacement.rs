@@ -92,8 +92,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             pod: pod.clone(),
             why: finding.message,
         });
-        let decision = timeouts::bounded(wait, &self.world(run_state, observed));
-        run_state.cause = matches!(decision, Decision::Halt(_)).then_some(HaltCause::Replacement);
-        decision
+        timeouts::bounded(wait, &self.world(run_state, observed)).caused_by(HaltCause::Replacement)
     }
 }

@@ -14,8 +14,7 @@ use crate::{
     event::PodTimings,
     model::{
         blocker::Blocker, checked_input::CheckedInput, cluster_health::ClusterHealth,
-        colour_parts::ColourParts, dead_servers::Cleanup, fact::Fact, halt_cause::HaltCause,
-        names::PodName,
+        colour_parts::ColourParts, dead_servers::Cleanup, fact::Fact, names::PodName,
     },
 };
 
@@ -71,8 +70,7 @@ pub(super) struct RunState {
     pub(super) last_seen: Option<(Timestamp, ClusterHealth)>,
     /// The blockers and the time of the last decision, if that decision was to wait.
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
-    /// The cause of the last decision, if a check of the engine made that a halt.
-    pub(super) cause: Option<HaltCause>,
+
     /// The context of the halt, if the run has halted.
     pub(super) halted_on: Option<HaltedOn>,
     /// Whether the run's final steps use short timeouts. Set if handling a halt took too long, or

@@ -76,8 +76,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if test != SealTest::Hung && self.ports.clock.monotonic().saturating_sub(since) < PATIENCE {
             return Decision::unseen(SERVICE, &why);
         }
-        run_state.cause = Some(HaltCause::Seal);
-        Decision::Halt(Halt::new(HaltReason::WaitedTooLong, why))
+        Decision::Halt(Halt::new(HaltReason::WaitedTooLong, why).caused_by(HaltCause::Seal))
     }
 
     /// Returns a recent result, or `None` if a request to stop has interrupted the test.
@@ -130,7 +129,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             _ => return decision,
         };
-        run_state.cause = Some(HaltCause::Seal);
-        Decision::Halt(Halt::new(reason, message))
+        Decision::Halt(Halt::new(reason, message).caused_by(HaltCause::Seal))
     }
 }

@@ -156,10 +156,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             ))
         });
         let decision = match found {
-            Some(halt @ Decision::Halt(_)) => {
-                run_state.cause = Some(HaltCause::Unstable);
-                halt
-            }
+            Some(halt @ Decision::Halt(_)) => halt.caused_by(HaltCause::Unstable),
             Some(wait) if is_needed => timeouts::bounded(wait, &world),
             _ => liveness_wait.unwrap_or(decision),
         };

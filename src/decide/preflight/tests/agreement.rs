@@ -48,7 +48,6 @@ fn every_problem_reaches_every_command_except_as_listed() {
         };
         let halt = diagnose(
             &mut Halt::new(HaltReason::NoLeader, ""),
-            None,
             context,
             &assessment,
         );
