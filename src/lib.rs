@@ -25,7 +25,7 @@ pub mod bao;
 pub mod cli;
 pub mod commands;
 pub mod decide;
-pub mod engine;
+mod engine;
 pub mod error;
 pub mod event;
 mod input;

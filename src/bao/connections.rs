@@ -282,7 +282,7 @@ mod tests {
     #[test]
     fn a_silent_dial_gets_no_wait_until_the_server_responds() {
         let (server, response) = oneshot::channel();
-        let connect = response.map(|_| Err(PortError::unsupported()));
+        let connect = response.map(|_| Err(PortError::Other("refused".to_owned())));
         let mut dial = Dialling::begin(Duration::ZERO, connect);
         assert_eq!(dial.finish().now_or_never(), None);
         assert_eq!(dial.patience(SILENT / 2), AGAIN);

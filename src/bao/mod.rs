@@ -12,7 +12,6 @@ mod certificate;
 mod client;
 mod connections;
 mod dead_servers;
-mod examine;
 mod login;
 mod membership_changes;
 mod noop_entry;

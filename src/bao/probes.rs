@@ -1,8 +1,9 @@
 //! Tests a server's mounts, probes and seal.
 
+use serde_json::json;
+
 use std::time::Duration;
 
-use futures::{FutureExt as _, future::LocalBoxFuture};
 use http::StatusCode;
 
 use super::{
@@ -10,12 +11,14 @@ use super::{
     call::{Call, refusal},
     client::BaoClient,
     transport::Transport,
-    wire::clean,
+    wire::{Errors, clean},
 };
 use crate::{
     model::{
-        backends::{BackendDetails, MountState},
+        backends::{BackendDetails, MountState, NamespaceSeal},
+        evidence::SealReport,
         probe::{Probe, Target},
+        repair::Marker,
         seal_service::{self, SealTest},
         workload::Pod,
     },
@@ -25,40 +28,29 @@ use crate::{
 const SEAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
-    fn mount_state<'a>(
-        &'a self,
-        pod: &'a Pod,
-        path: &'a str,
-    ) -> LocalBoxFuture<'a, Result<MountState, PortError>> {
-        self.keeping_leader(self.read_mount(pod, path))
-            .boxed_local()
+    async fn mount_state(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
+        self.keeping_leader(self.read_mount(pod, path)).await
     }
 
-    fn failed_probe<'a>(
-        &'a self,
-        pod: &'a Pod,
-        probes: &'a [Probe],
-    ) -> LocalBoxFuture<'a, Result<Option<String>, PortError>> {
-        Box::pin(async move {
-            for Probe { kind, target, .. } in probes {
-                let why = match target {
-                    Target::Command(_) | Target::OpenPort => continue,
-                    Target::Unserved(why) => why.clone(),
-                    Target::Path(path) => match self
-                        .caller
-                        .send(pod, Call::probe(path), None)
-                        .await?
-                        .status()
-                        .as_u16()
-                    {
-                        200..400 => continue,
-                        code => format!("GET {} returns {code}", clean(path)),
-                    },
-                };
-                return Ok(Some(format!("its {kind} probe: {why}")));
-            }
-            Ok(None)
-        })
+    async fn failed_probe(&self, pod: &Pod, probes: &[Probe]) -> Result<Option<String>, PortError> {
+        for Probe { kind, target, .. } in probes {
+            let why = match target {
+                Target::Command(_) | Target::OpenPort => continue,
+                Target::Unserved(why) => why.clone(),
+                Target::Path(path) => match self
+                    .caller
+                    .send(pod, Call::probe(path), None)
+                    .await?
+                    .status()
+                    .as_u16()
+                {
+                    200..400 => continue,
+                    code => format!("GET {} returns {code}", clean(path)),
+                },
+            };
+            return Ok(Some(format!("its {kind} probe: {why}")));
+        }
+        Ok(None)
     }
 
     fn backend_details(&self) -> BackendDetails {
@@ -79,13 +71,47 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
             .is_some_and(|at| age(at) < seal_service::EVIDENCE_LASTS)
     }
 
-    fn test_seal<'a>(&'a self, leader: &'a Pod) -> LocalBoxFuture<'a, SealTest> {
+    async fn test_seal(&self, leader: &Pod) -> SealTest {
         let test = async move {
             self.challenge(leader)
                 .await
                 .unwrap_or_else(|error| SealTest::Inconclusive(error.to_string()))
         };
-        within_or(self.tokens.clock(), SEAL_TIMEOUT, test, |_| SealTest::Hung).boxed_local()
+        within_or(self.tokens.clock(), SEAL_TIMEOUT, test, |_| SealTest::Hung).await
+    }
+
+    fn has_token(&self) -> bool {
+        self.token_source().is_some()
+    }
+
+    async fn seal_report(&self, pod: &Pod) -> Result<SealReport, PortError> {
+        let body = self.read_seal_status(pod).await?;
+        Ok(SealReport {
+            shares: body.n,
+            is_migrating: body.migration,
+            status: body.into(),
+        })
+    }
+
+    async fn namespace_seals(
+        &self,
+        leader: &Pod,
+        found: &mut Vec<NamespaceSeal>,
+    ) -> Result<(), PortError> {
+        self.find_namespace_seals(leader, found).await
+    }
+
+    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError> {
+        let body = json!({ "token": marker.token });
+        let call = Call::post("sys/wrapping/lookup", Some(&body))?;
+        let response = self.caller.send(pod, call, None).await?;
+        let errors = serde_json::from_slice::<Errors>(response.body());
+        let is_gone = errors.is_ok_and(|it| it.mentions(&["wrapping token is not valid"]));
+        match response.status() {
+            StatusCode::OK => Ok(true),
+            StatusCode::BAD_REQUEST if is_gone => Ok(false),
+            status => Err(refusal(status, response.body())),
+        }
     }
 }
 
@@ -93,7 +119,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Requests the challenge with which a join begins, and discards it. The leader encrypts it with
     /// the seal. That needs no token, and stores nothing.
     async fn challenge(&self, leader: &Pod) -> Result<SealTest, PortError> {
-        let body = serde_json::json!({ "server_id": "baoctl-seal-test" });
+        let body = json!({ "server_id": "baoctl-seal-test" });
         let call = Call::put("sys/storage/raft/bootstrap/challenge").with(&body)?;
         let response = self.caller.send(leader, call, None).await?;
         if response.status() == StatusCode::OK {

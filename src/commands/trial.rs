@@ -39,7 +39,6 @@ use crate::{
     },
     ports::{
         Checkpoints as _, Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _,
-        examine::ExamineNodes as _,
         of_requests,
         trial::{TrialPod as _, TrialSource},
         within, within_or,

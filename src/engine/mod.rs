@@ -19,38 +19,43 @@ pub(crate) mod unrecorded;
 mod upgrade;
 mod with_deadlines;
 
-pub use emit::Events;
+pub(crate) use emit::Events;
 pub(crate) use leader_evidence::learn_from_logs;
-pub use observe::observe;
-pub use stop::{Stop, StopReason, Stopper};
-pub use upgrade::{End, Engine, Outcome, catch_up, survey};
-pub(crate) use upgrade::{Inspectors, OutcomeSupplement, Verifier, is_locked_by_admission};
-pub use with_deadlines::WithDeadlines;
+pub(crate) use observe::observe;
+pub(crate) use stop::{Stop, StopReason, Stopper};
+pub(crate) use upgrade::{End, Engine, Outcome, catch_up, survey};
+pub(crate) use upgrade::{Verifier, is_locked_by_admission};
+pub(crate) use with_deadlines::WithDeadlines;
 
 use std::time::Duration;
 
-use crate::ports::{Checkpoints, Colours, Leases, Workloads};
+use crate::ports::{BaoNodes, Checkpoints, Colours, Leases, Probes, Workloads, repair::RepairKube};
 
 /// All the traits through which the engine accesses Kubernetes.
-pub trait Kube: Workloads + Colours + Checkpoints + Leases {}
+pub(crate) trait Kube: Workloads + Colours + Checkpoints + Leases + RepairKube {}
 
-impl<T: Workloads + Colours + Checkpoints + Leases> Kube for T {}
+impl<T: Workloads + Colours + Checkpoints + Leases + RepairKube> Kube for T {}
+
+/// All the traits through which the engine accesses the servers.
+pub(crate) trait Bao: BaoNodes + Probes {}
+
+impl<T: BaoNodes + Probes> Bao for T {}
 
 /// The engine's access to Kubernetes, OpenBao and the clock. The Kubernetes and OpenBao clients
 /// stay the same for a whole run, and are wrapped to add deadlines to their calls.
 #[derive(Debug)]
-pub struct Ports<'a, K, B, C> {
+pub(crate) struct Ports<'a, K, B, C> {
     /// The Kubernetes API: workloads, blue/green resources, the run record and the Lease.
-    pub kube: WithDeadlines<'a, K, C>,
+    pub(crate) kube: WithDeadlines<'a, K, C>,
     /// The OpenBao servers.
-    pub nodes: WithDeadlines<'a, B, C>,
+    pub(crate) nodes: WithDeadlines<'a, B, C>,
     /// The clock.
-    pub clock: &'a C,
+    pub(crate) clock: &'a C,
 }
 
 impl<'a, K, B, C> Ports<'a, K, B, C> {
     /// Wraps the clients. `request` is the timeout for one request to the API server.
-    pub const fn new(kube: &'a K, nodes: &'a B, clock: &'a C, request: Duration) -> Self {
+    pub(crate) const fn new(kube: &'a K, nodes: &'a B, clock: &'a C, request: Duration) -> Self {
         Self {
             kube: WithDeadlines::new(kube, clock, request),
             nodes: WithDeadlines::new(nodes, clock, request),

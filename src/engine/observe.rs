@@ -29,7 +29,7 @@ use crate::{
 const PODS_AGE: Duration = Duration::from_secs(1);
 
 /// Observes the cluster once, including the warnings that explain missing or unready pods.
-pub async fn observe<K: Kube, B: BaoNodes, C: Clock>(
+pub(crate) async fn observe<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
 ) -> Observation {
@@ -82,16 +82,16 @@ async fn settle_dispute(nodes: &impl BaoNodes, observed: &mut Observation) {
 #[derive(Debug, Default)]
 pub(super) struct Known<'a> {
     /// The blue/green resources, if they were read recently.
-    pub parts: Option<Fact<Option<ColourParts>>>,
+    pub(crate) parts: Option<Fact<Option<ColourParts>>>,
     /// The server that is stepping down. The observation waits for it only until the other servers
     /// have responded.
-    pub steps_down: Option<&'a PodName>,
+    pub(crate) steps_down: Option<&'a PodName>,
     /// Whether to wait for the connections to the servers to open, under a separate timeout, before
     /// probing them. Upgrades set this to false, because they must not wait for a server that
     /// hangs. A connection that is slow to open is then used by a later observation.
-    pub waits_for_connections: bool,
+    pub(crate) waits_for_connections: bool,
     /// The value of `--node-off`.
-    pub nodes_off: &'a [String],
+    pub(crate) nodes_off: &'a [String],
 }
 
 /// Observes the cluster, but skips the reads and waits that `known` makes unnecessary.

@@ -10,7 +10,7 @@ use crate::model::{blue_green_run::Until, exit_code::ExitCode};
 
 /// Why a run is asked to stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StopReason {
+pub(crate) enum StopReason {
     /// SIGINT.
     Interrupted,
     /// SIGTERM.
@@ -34,7 +34,7 @@ pub enum StopReason {
 impl StopReason {
     /// The process's exit code for this reason.
     #[must_use]
-    pub const fn exit_code(self) -> ExitCode {
+    pub(crate) const fn exit_code(self) -> ExitCode {
         match self {
             Self::Interrupted | Self::Unwatched => ExitCode::Interrupted,
             Self::Terminated | Self::HungUp => ExitCode::Terminated,
@@ -46,7 +46,7 @@ impl StopReason {
 
     /// A description for the user.
     #[must_use]
-    pub const fn text(self) -> &'static str {
+    pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::Interrupted => "interrupted",
             Self::Terminated => "terminated",
@@ -66,37 +66,37 @@ impl StopReason {
 
 /// The receiving end of stop requests, held by the run.
 #[derive(Debug, Clone)]
-pub struct Stop {
+pub(crate) struct Stop {
     receiver: watch::Receiver<Option<(StopReason, bool)>>,
 }
 
 /// The sending end of stop requests.
 #[derive(Debug)]
-pub struct Stopper {
+pub(crate) struct Stopper {
     sender: watch::Sender<Option<(StopReason, bool)>>,
 }
 
 impl Stop {
     /// Creates a connected sender and receiver.
     #[must_use]
-    pub fn new() -> (Stopper, Self) {
+    pub(crate) fn new() -> (Stopper, Self) {
         let (sender, receiver) = watch::channel(None);
         (Stopper { sender }, Self { receiver })
     }
 
     /// The current request, if any: its reason, and whether to stop immediately.
     #[must_use]
-    pub fn requested(&self) -> Option<(StopReason, bool)> {
+    pub(crate) fn requested(&self) -> Option<(StopReason, bool)> {
         *self.receiver.borrow()
     }
 
     /// Resolves with the reason once there is a request.
-    pub async fn asked(&self) -> StopReason {
+    pub(crate) async fn asked(&self) -> StopReason {
         self.once(|request| request.map(|(why, _)| why)).await
     }
 
     /// Resolves with the reason once an immediate stop is requested.
-    pub async fn insisted(&self) -> StopReason {
+    pub(crate) async fn insisted(&self) -> StopReason {
         self.once(|request| request.filter(|(_, now)| *now).map(|(why, _)| why))
             .await
     }
@@ -118,7 +118,7 @@ impl Stop {
 
     /// Resolves when the stop request changes. An existing request does not count: otherwise, a run
     /// that is continuing to a safe point would never sleep between passes.
-    pub async fn news(&self) {
+    pub(crate) async fn news(&self) {
         self.other_than(self.requested()).await;
     }
 
@@ -169,7 +169,7 @@ impl Stopper {
     /// SIGHUP never counts towards an immediate stop. When a terminal closes, the shell and the
     /// kernel both send it within a millisecond, and service managers send SIGTERM and SIGHUP
     /// together, in either order.
-    pub fn ask(&self, reason: StopReason) {
+    pub(crate) fn ask(&self, reason: StopReason) {
         let insists = matches!(reason, StopReason::Interrupted | StopReason::Terminated);
         self.sender.send_if_modified(|request| {
             let before = *request;

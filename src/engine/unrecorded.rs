@@ -87,7 +87,7 @@ pub(crate) async fn relabel<K: Kube, B, C: Clock>(
 }
 
 /// Reads the data's version from the volumes of these servers, with helper pods.
-pub(crate) async fn read_volumes<K: Kube + RepairKube, B, C: Clock>(
+pub(crate) async fn read_volumes<K: Kube, B, C: Clock>(
     (ports, kube): (Ports<'_, K, B, C>, &K),
     process: (&Events, &str),
     seen: (&Cluster, &RunRecord),

@@ -65,7 +65,7 @@ const ALL_NAMESPACES: Duration = Duration::from_secs(120);
 
 /// Wraps the Kubernetes or OpenBao client `P`, and adds a deadline to its calls.
 #[derive(Debug)]
-pub struct WithDeadlines<'a, P, C> {
+pub(crate) struct WithDeadlines<'a, P, C> {
     port: &'a P,
     clock: &'a C,
     /// The deadline for a call that sends requests to the API server.
@@ -74,12 +74,17 @@ pub struct WithDeadlines<'a, P, C> {
 
 impl<'a, P, C> WithDeadlines<'a, P, C> {
     /// Wraps `port`. `request` is the timeout for one request to the API server.
-    pub const fn new(port: &'a P, clock: &'a C, request: Duration) -> Self {
+    pub(crate) const fn new(port: &'a P, clock: &'a C, request: Duration) -> Self {
         Self {
             port,
             clock,
             api: of_requests(request),
         }
+    }
+
+    /// The client itself, for a call whose caller has its own deadline.
+    pub(crate) const fn without_deadline(&self) -> &'a P {
+        self.port
     }
 }
 
@@ -110,6 +115,7 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         fn record(cluster: &Cluster, record: &RunRecord, mode: WriteMode) -> ();
         fn declare(cluster: &Cluster, version: &str, image: Option<&str>, mode: WriteMode) -> ();
         fn publish(cluster: &Cluster, progress: &Progress, mode: WriteMode) -> ();
+        fn show_upgrading(cluster: &Cluster, message: &str) -> ();
         fn publish_halt(cluster: &Cluster, halt: &Halt, at: Timestamp) -> ();
         fn complete(cluster: &Cluster, version: &str, mode: WriteMode) -> ();
         fn clear_failure(cluster: &Cluster, mode: WriteMode) -> ();

@@ -109,6 +109,10 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         .map(drop)
     }
 
+    async fn show_upgrading(&self, cluster: &Cluster, message: &str) -> Result<(), PortError> {
+        Box::pin(self.set_upgrading(cluster, message)).await
+    }
+
     async fn publish_halt(
         &self,
         cluster: &Cluster,

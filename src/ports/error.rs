@@ -45,11 +45,6 @@ pub enum PortError {
 }
 
 impl PortError {
-    /// The error that a port's optional method returns if the adapter does not implement it.
-    pub(crate) fn unsupported() -> Self {
-        Self::Other("this adapter does not support the request".to_owned())
-    }
-
     /// Whether `text` is a [`Self::Forbidden`] error. `Fact::Unknown` keeps only an error's text.
     pub(crate) fn is_forbidden_text(text: &str) -> bool {
         text.starts_with(&Self::Forbidden(String::new()).to_string())

@@ -1,17 +1,14 @@
-//! The reads of an examination that the public traits cannot have, because they use crate-private types.
+//! The reads of an examination from Kubernetes.
 
 use std::collections::BTreeMap;
 
 use super::PortError;
 use crate::model::{
-    backends::NamespaceSeal,
     chart_hold::ChartHold,
-    evidence::{PodDetails, SealReport, TargetPorts},
+    evidence::{PodDetails, TargetPorts},
     names::PodName,
     placement::{NodeDetails, Nodes},
-    repair::Marker,
     validity::Validity,
-    workload::Pod,
 };
 
 pub(crate) trait ExamineKube {
@@ -35,19 +32,4 @@ pub(crate) trait ExamineKube {
 
     /// Returns only the first nodes of a large Kubernetes cluster.
     async fn some_nodes(&self) -> Result<Nodes, PortError>;
-}
-
-pub(crate) trait ExamineNodes {
-    fn has_token(&self) -> bool;
-
-    async fn seal_report(&self, pod: &Pod) -> Result<SealReport, PortError>;
-
-    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError>;
-
-    /// Adds the namespaces that have their own seal to `found`. This sends the token.
-    async fn namespace_seals(
-        &self,
-        leader: &Pod,
-        found: &mut Vec<NamespaceSeal>,
-    ) -> Result<(), PortError>;
 }

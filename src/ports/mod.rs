@@ -7,7 +7,7 @@ mod clock;
 mod error;
 pub(crate) mod examine;
 mod nodes;
-mod phase;
+
 mod probes;
 pub(crate) mod repair;
 mod replacements;
@@ -20,7 +20,7 @@ pub use blue_green::Colours;
 pub use clock::Clock;
 pub use error::{PortError, dry_run_of};
 pub use nodes::BaoNodes;
-pub(crate) use phase::Phase;
+
 pub(crate) use probes::Probes;
 pub(crate) use replacements::Replacements;
 pub(crate) use send_by::SendBy;
@@ -108,13 +108,7 @@ pub trait Workloads {
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError>;
 
     /// Returns the most restrictive PodDisruptionBudget that selects a voter, if there is one.
-    async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
-        let allowed = self.disruptions_allowed(cluster).await?;
-        Ok(allowed.map(|allowed| DisruptionBudget {
-            allowed,
-            ..DisruptionBudget::default()
-        }))
-    }
+    async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError>;
 
     /// Returns the names of the cluster's unfinished Jobs: the operator's Jobs or, for a Helm chart
     /// cluster, those of the snapshot CronJob.
@@ -127,17 +121,13 @@ pub trait Workloads {
     /// that its replacement would get.
     async fn servers(
         &self,
-        _cluster: &Cluster,
-        _workload: &Workload,
-        _inspection: Inspection,
-    ) -> Result<Vec<Server>, PortError> {
-        Err(PortError::unsupported())
-    }
+        cluster: &Cluster,
+        workload: &Workload,
+        inspection: Inspection,
+    ) -> Result<Vec<Server>, PortError>;
 
     /// The Services in the cluster's namespace.
-    async fn services(&self) -> Result<Vec<Service>, PortError> {
-        Err(PortError::unsupported())
-    }
+    async fn services(&self) -> Result<Vec<Service>, PortError>;
 
     /// Returns the Kubernetes nodes with these names; `None` if the user is not allowed to read
     /// them.
@@ -178,11 +168,7 @@ pub trait Workloads {
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     /// Deletes a pod with its UID as the precondition. This bypasses disruption budgets.
-    async fn delete_pod(&self, pod: &PodRef, _mode: WriteMode) -> Result<(), PortError> {
-        Err(PortError::Other(format!(
-            "this adapter cannot delete pod {pod}"
-        )))
-    }
+    async fn delete_pod(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     /// Restores `RollingUpdate` with partition 0, and removes baoctl's maintenance annotation.
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
@@ -260,6 +246,9 @@ pub trait Checkpoints {
         progress: &Progress,
         mode: WriteMode,
     ) -> Result<(), PortError>;
+
+    /// Sets the phase and the condition to `Upgrading`. This write does not wake the operator.
+    async fn show_upgrading(&self, cluster: &Cluster, message: &str) -> Result<(), PortError>;
 
     /// Reports a halt by setting the Degraded condition to True with the halt's reason. If
     /// `status.upgrade` exists, also records the failure there. A repeated call with the same `at`

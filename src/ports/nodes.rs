@@ -23,21 +23,17 @@ use crate::model::{
 )]
 pub trait BaoNodes {
     /// Opens a connection in advance. If that fails, the next request reports the error.
-    async fn connect(&self, _pod: &Pod) {}
+    async fn connect(&self, pod: &Pod);
 
     /// Reads `sys/health` and `sys/leader` from one server. Never fails: a missing response is a
     /// [`Fact::Unknown`].
     async fn probe(&self, pod: &Pod) -> NodeView;
 
     /// The seal and storage types that a server reports.
-    async fn seal_status(&self, _pod: &Pod) -> Result<SealStatus, PortError> {
-        Err(PortError::unsupported())
-    }
+    async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError>;
 
     /// The auth methods and secrets engines that the token can read.
-    async fn backends(&self, _leader: &Pod) -> Result<Backends, PortError> {
-        Err(PortError::unsupported())
-    }
+    async fn backends(&self, leader: &Pod) -> Result<Backends, PortError>;
 
     /// Returns the Raft members, as the leader lists them. With `--no-token`, the members are
     /// assumed from `pods` instead.
@@ -45,9 +41,7 @@ pub trait BaoNodes {
 
     /// The members as this server lists them. A standby's list can be outdated, so it is only
     /// evidence for a diagnosis.
-    async fn own_members(&self, _pod: &Pod, _pods: &[PodName]) -> Result<Membership, PortError> {
-        Err(PortError::unsupported())
-    }
+    async fn own_members(&self, pod: &Pod, pods: &[PodName]) -> Result<Membership, PortError>;
 
     /// Tests whether a standby could become active, by sending it a read. A standby that completed
     /// its setup after unsealing serves the read itself. A standby whose setup failed redirects it.

@@ -1,32 +1,23 @@
-//! Asks a server whether a mount, a probe or its seal works.
-
-use futures::future::LocalBoxFuture;
+//! Asks a server whether a mount, a probe or its seal works, and what an examination needs to know.
 
 use super::PortError;
 use crate::model::{
-    backends::{BackendDetails, MountState},
+    backends::{BackendDetails, MountState, NamespaceSeal},
+    evidence::SealReport,
     probe::Probe,
+    repair::Marker,
     seal_service::SealTest,
     workload::Pod,
 };
 
-/// Tests parts of one server. This is separate from `BaoNodes`, which is public and cannot use
-/// crate-private types.
+/// Tests parts of one server.
 pub(crate) trait Probes {
     /// Returns the state of the mount at `path`, which includes the OpenBao namespace. The
     /// implementation applies its own timeout.
-    fn mount_state<'a>(
-        &'a self,
-        pod: &'a Pod,
-        path: &'a str,
-    ) -> LocalBoxFuture<'a, Result<MountState, PortError>>;
+    async fn mount_state(&self, pod: &Pod, path: &str) -> Result<MountState, PortError>;
 
     /// Describes the first of these probes that the server fails. It sends no token, like the kubelet.
-    fn failed_probe<'a>(
-        &'a self,
-        pod: &'a Pod,
-        probes: &'a [Probe],
-    ) -> LocalBoxFuture<'a, Result<Option<String>, PortError>>;
+    async fn failed_probe(&self, pod: &Pod, probes: &[Probe]) -> Result<Option<String>, PortError>;
 
     /// What the last call to `BaoNodes::backends` read besides its result.
     fn backend_details(&self) -> BackendDetails;
@@ -39,5 +30,18 @@ pub(crate) trait Probes {
 
     /// The request can hang the leader's next step-down, so it is the last resort, and a read-only
     /// command never sends it. The implementation applies its own timeout.
-    fn test_seal<'a>(&'a self, leader: &'a Pod) -> LocalBoxFuture<'a, SealTest>;
+    async fn test_seal(&self, leader: &Pod) -> SealTest;
+
+    fn has_token(&self) -> bool;
+
+    async fn seal_report(&self, pod: &Pod) -> Result<SealReport, PortError>;
+
+    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError>;
+
+    /// Adds the namespaces that have their own seal to `found`. This sends the token.
+    async fn namespace_seals(
+        &self,
+        leader: &Pod,
+        found: &mut Vec<NamespaceSeal>,
+    ) -> Result<(), PortError>;
 }

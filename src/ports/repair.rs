@@ -4,10 +4,7 @@ use std::{collections::BTreeSet, fs::File, time::Duration};
 
 use secrecy::SecretString;
 
-use super::{
-    PortError, WriteMode,
-    examine::{ExamineKube, ExamineNodes},
-};
+use super::{PortError, Probes, WriteMode, examine::ExamineKube};
 use crate::model::{
     fact::Fact,
     inventory::{Inventory, PersistentVolume, Supply},
@@ -182,7 +179,7 @@ pub(crate) struct TemporaryRoot {
 
 /// The requests that a repair sends to OpenBao servers. If `root` is given, it is used instead of
 /// the user's token.
-pub(crate) trait RepairNodes: ExamineNodes {
+pub(crate) trait RepairNodes: Probes {
     /// Asks an empty server to join the leader's Raft cluster. `advertised` is the leader's
     /// `api_addr`, which is tried if joining through the leader's pod name fails.
     async fn join(

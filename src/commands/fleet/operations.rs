@@ -28,10 +28,7 @@ use crate::{
         fleet::{self, Healthy, Unhealthy},
         run_choice::policy::EndsPause,
     },
-    engine::{
-        Stop,
-        examine::{Examine as _, Occasion},
-    },
+    engine::{Stop, examine::Occasion},
     error::Error,
     event::Event,
     model::{

@@ -6,10 +6,7 @@ use crate::{
         assessment::assess,
         diagnosis::stall::{self, Causes},
     },
-    engine::{
-        self,
-        examine::{Examine as _, Occasion},
-    },
+    engine::{self, examine::Occasion},
     error::Error,
     model::{assessment::Problem, chart_hold::ALL_PODS, exit_code::ExitCode, remark},
     ports::{Clock as _, Freshness},

@@ -33,10 +33,7 @@ use crate::{
         safety::{checked_input, irreversible, replacement, services},
         steps::order_choice,
     },
-    engine::{
-        self,
-        examine::{Examine as _, Occasion},
-    },
+    engine::{self, examine::Occasion},
     k8s::{Candidate, Rollout},
     model::{
         change::Aspect,

@@ -59,7 +59,7 @@ use crate::{
         safety::irreversible,
         trial::report::after_refused_seal,
     },
-    engine::examine::{Examine as _, Occasion},
+    engine::examine::Occasion,
     error::Error,
     k8s::Manifests,
     model::{

@@ -23,7 +23,7 @@ use crate::{
     engine::{
         Events,
         data_version::in_containers,
-        examine::{Examine as _, Occasion},
+        examine::Occasion,
         unrecorded::{self, Failure},
     },
     error::Error,

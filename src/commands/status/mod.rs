@@ -22,13 +22,12 @@ use super::{
 use crate::{
     bao::Transport,
     cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
-    decide::facts::data_version,
     decide::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
         facts::{
             absence::nobody_answers,
-            absent_servers, image_version, leadership,
+            absent_servers, data_version, image_version, leadership,
             pending::{changed_key, restart_anyway},
             storage_advice, storage_type, versions,
         },
@@ -36,10 +35,7 @@ use crate::{
         repair::to_end,
         stuck_upgrade::{self, Recovery},
     },
-    engine::{
-        self,
-        examine::{Examine as _, Occasion},
-    },
+    engine::{self, examine::Occasion},
     error::Error,
     model::{
         assessment::Assessment,

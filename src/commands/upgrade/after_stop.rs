@@ -8,7 +8,7 @@ use crate::{
         facts::versions::is_one_way,
         stuck_upgrade,
     },
-    engine::{End, Outcome, OutcomeSupplement, StopReason},
+    engine::{End, Outcome, StopReason},
     model::{
         assessment::Problem,
         blue_green_run::Until,
@@ -27,11 +27,11 @@ use crate::{
 /// Completes the result from the cluster as the run left it. `before` is the cluster at the start.
 pub(super) fn complete_result(
     result: &mut UpgradeResult,
-    (outcome, supplement): (&Outcome, &OutcomeSupplement),
+    outcome: &Outcome,
     before: &Cluster,
     user: &str,
 ) {
-    let (run, last) = (&outcome.run, &*supplement.last);
+    let (run, last) = (&outcome.run, &*outcome.last);
     let stored = last.cluster.known().and_then(|it| it.run.known());
     if let Some(stored) = stored {
         result.recorded = stored.as_ref().is_some_and(|it| it.id == run.id);
@@ -72,7 +72,7 @@ pub(super) fn complete_result(
                     .filter(|it| it.by != user)
                     .map(|it| format!("paused by {it}")),
             );
-            let causes = supplement
+            let causes = outcome
                 .problems
                 .iter()
                 .filter(|it| why == StopReason::TimedOut && stall::is_cause(it));

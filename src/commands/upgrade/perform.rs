@@ -18,7 +18,7 @@ use crate::{
         },
     },
     engine::{
-        End, Engine, Inspectors,
+        End, Engine,
         unrecorded::{self, Failure},
     },
     error::Error,
@@ -72,10 +72,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         show: &mut Show,
     ) -> Result<RunEnd, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
-        let (kube, cures) = (session.kubernetes.kube.as_ref(), run.record.cures.clone());
 
         self.begun.notify_one();
         let pause = first.cluster.pause_requested;
+        let suggestions = show.suggestions.clone();
         let engine = Engine {
             ports: session.ports(),
             events: self.events.shared(),
@@ -89,34 +89,26 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             answers: pause.filter(|it| it.is_for(&first.user, flags.end_pause)),
             step_down: flags.step_down_via.into(),
             nonce: self.nonce.clone(),
-        };
-        let (examiner, suggestions) = (session.examiner(), show.suggestions.clone());
-        let inspectors = Inspectors {
-            probes: Some(&session.nodes),
-            replacements: Some(kube),
-            phase: Some(kube),
-            examiner: &examiner,
+            step_down_timeout: flags.step_down_timeout,
+            checked: run.checked,
+            cleanup: session.nodes.known_cleanup(),
+            examiner: session.examiner(),
             complete: &|it| suggestions.command(it),
         };
-        let work = engine.run_with(
-            self.verifier.take(),
-            inspectors,
-            session.nodes.known_cleanup(),
-            flags.step_down_timeout,
-            run.checked,
-        );
-        let (outcome, mut supplement) = show.during(Box::pin(work)).await;
-        self.verifier.set(supplement.verifier.take());
+        let mut outcome = show
+            .during(Box::pin(engine.run(self.verifier.take())))
+            .await;
+        self.verifier.set(outcome.verifier.take());
         let overtaken = match &outcome.end {
             End::Halted(halt) => Some(halt).filter(|it| {
-                supplement.has_other_input && it.reason == HaltReason::TargetChanged
-                    || later_commit::follows_halt(&self.policy, it, &outcome.run, &supplement.last)
+                outcome.has_other_input && it.reason == HaltReason::TargetChanged
+                    || later_commit::follows_halt(&self.policy, it, &outcome.run, &outcome.last)
             }),
             End::Finished | End::Stopped { .. } => None,
         };
 
         if outcome.begun {
-            report_replaced(&cures, (&first.observed, &supplement.last), show);
+            report_replaced(&outcome.run.cures, (&first.observed, &outcome.last), show);
         }
         let mut sealed = None;
         if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
@@ -125,16 +117,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 .err();
         }
         // The flag must not end a later pause. The report adds it again for one that is in effect.
-        if supplement.last.cluster.known().is_some() {
+        if outcome.last.cluster.known().is_some() {
             show.suggestions.typed = show.suggestions.typed.clone().without("--end-pause");
         }
-        after_stop::complete_result(
-            &mut show.result,
-            (&outcome, &supplement),
-            &session.cluster,
-            &first.user,
-        );
-        if supplement.exit_code == ExitCode::Ok {
+        after_stop::complete_result(&mut show.result, &outcome, &session.cluster, &first.user);
+        if outcome.exit_code == ExitCode::Ok {
             show.result.warnings.extend(self.loose_ends(&outcome.run));
         }
         // If this invocation took no snapshot, report the one that an earlier invocation has recorded.
@@ -153,7 +140,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 RunEnd::BeforeStart
             });
         }
-        match (supplement.exit_code, sealed) {
+        match (outcome.exit_code, sealed) {
             (ExitCode::Ok, None) => Ok(RunEnd::Finished(Box::new(outcome.run))),
             (ExitCode::Ok, Some(error)) => Err(error.into()),
             (code, _) => Err(Exit::With(code)),

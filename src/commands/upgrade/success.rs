@@ -21,7 +21,7 @@ use crate::{
         preflight::{idle::changed_again, missing_flags, without_change},
         run_choice::{Goal, choose_on_any_storage, later_commit, unattended, work::Work},
     },
-    engine::examine::{Examine as _, Occasion},
+    engine::examine::Occasion,
     error::Error,
     k8s::Comparing,
     model::{

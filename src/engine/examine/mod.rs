@@ -28,8 +28,7 @@ use crate::{
         survey::Survey,
     },
     ports::{
-        BaoNodes, Clock, Inspection, PortError, Workloads as _, examine::ExamineNodes,
-        repair::RepairKube, within,
+        BaoNodes, Clock, Inspection, PortError, Probes, Workloads as _, repair::RepairKube, within,
     },
 };
 
@@ -57,15 +56,6 @@ impl<'a> Occasion<'a> {
             Self::Report | Self::Preflight(..) | Self::Repair(..) => None,
         }
     }
-}
-
-/// The public `Engine` cannot require the traits that an [`Examiner`] needs, so it gets this one.
-pub(crate) trait Examine {
-    fn examine<'a>(
-        &'a self,
-        observed: &'a Observation,
-        occasion: Occasion<'a>,
-    ) -> LocalBoxFuture<'a, Evidence>;
 }
 
 pub(crate) struct Examiner<'a, K, B, C> {
@@ -99,7 +89,15 @@ impl<'a, K, B, C: Clock> Examiner<'a, K, B, C> {
     }
 }
 
-impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
+    pub(crate) fn examine<'a>(
+        &'a self,
+        observed: &'a Observation,
+        occasion: Occasion<'a>,
+    ) -> LocalBoxFuture<'a, Evidence> {
+        self.evidence(observed, occasion).boxed_local()
+    }
+
     async fn evidence(&self, observed: &Observation, occasion: Occasion<'_>) -> Evidence {
         let Some(set) = observed.voters.known() else {
             return Evidence::unread();
@@ -164,32 +162,5 @@ impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examiner<'_, K,
             evidence.certificates = Box::pin(self.certificates(observed)).await;
         }
         evidence
-    }
-}
-
-impl<K: Kube + RepairKube, B: BaoNodes + ExamineNodes, C: Clock> Examine for Examiner<'_, K, B, C> {
-    fn examine<'a>(
-        &'a self,
-        observed: &'a Observation,
-        occasion: Occasion<'a>,
-    ) -> LocalBoxFuture<'a, Evidence> {
-        self.evidence(observed, occasion).boxed_local()
-    }
-}
-
-/// Another program that calls `Engine::run` has only the public ports. The rest stays unknown.
-impl<K: Kube, B: BaoNodes, C: Clock> Examine for Ports<'_, K, B, C> {
-    fn examine<'a>(
-        &'a self,
-        observed: &'a Observation,
-        occasion: Occasion<'a>,
-    ) -> LocalBoxFuture<'a, Evidence> {
-        Box::pin(async move {
-            let mut evidence = servers::test(*self, observed).await;
-            evidence.services = self.kube.services().await.into();
-            evidence.mounted = objects::mounted(*self, observed, occasion).await;
-            servers::read_logs(*self, observed, occasion.suspect(), &mut evidence).await;
-            evidence
-        })
     }
 }

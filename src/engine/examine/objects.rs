@@ -22,7 +22,7 @@ use crate::{
     ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
 };
 
-impl<K: Kube + RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
+impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
     pub(super) async fn unfinished_repair(
         &self,
         observed: &Observation,

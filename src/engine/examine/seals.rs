@@ -19,7 +19,7 @@ use crate::{
         repair::Repair,
         server_config::Server,
     },
-    ports::{Clock, Workloads as _, examine::ExamineNodes, within},
+    ports::{Clock, Probes, Workloads as _, within},
 };
 
 /// The time limit for one request. A server does not respond while it applies a snapshot.
@@ -30,7 +30,7 @@ const ALL_NAMESPACES: Duration = Duration::from_secs(30);
 /// Part of the error with which an unsealed server fails `sys/seal-status` during a migration.
 const MISMATCH: &str = "barrier seal type";
 
-impl<K, B: ExamineNodes, C: Clock> Examiner<'_, K, B, C> {
+impl<K, B: Probes, C: Clock> Examiner<'_, K, B, C> {
     /// Reads the seal status of each server for which it can show a problem.
     pub(super) async fn read_seals(&self, observed: &Observation, evidence: &mut Evidence) {
         let known = &*evidence;

@@ -43,7 +43,7 @@ fn pod_deletion(act: &Act) -> Option<PodDeletion> {
     })
 }
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Performs one write of a repair, unless it would delete a claim with its pod. Returns the new
     /// repair record if the write changed it.
     pub(super) async fn act(

@@ -48,7 +48,7 @@ pub(super) fn selinux_level(label: &str) -> Option<&str> {
     (is_valid && level.starts_with('s')).then_some(level)
 }
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     pub(super) async fn start_helper(
         &self,
         job: Job<'_>,

@@ -39,7 +39,7 @@ pub(super) struct Findings {
     pub(super) unchecked: Vec<String>,
 }
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Checks that the snapshot can be uploaded within the listener's timeout.
     pub(super) async fn measure_upload(
         &self,

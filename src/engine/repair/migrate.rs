@@ -21,7 +21,7 @@ use crate::{
 /// How long to ask a server that has just been unsealed for its mounts.
 const SETUP_SECONDS: u32 = 10;
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     pub(super) async fn scan_in_server(&self, view: &View) -> Option<Scan> {
         let volume = volume_to_scan(view)
             .filter(|it| self.settings.request.goal.scans_volume() && view.responds(&it.pod))?;

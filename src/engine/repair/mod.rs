@@ -117,7 +117,7 @@ pub(crate) struct Repairer<'a, K, B, C> {
     warnings: RefCell<Vec<String>>,
 }
 
-impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
+impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
     pub(crate) fn new(kube: &'a K, nodes: &'a B, clock: &'a C, settings: Settings<'a>) -> Self {
         Self {
             kube,

@@ -58,7 +58,7 @@ pub(crate) struct Prepared {
     pub(crate) unchecked: Vec<String>,
 }
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Observes the cluster, plans the repair and checks the plan, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
         let began = self.clock.monotonic();

@@ -12,7 +12,7 @@ use crate::{
     },
     engine::{
         Kube,
-        examine::{Examine as _, Examiner, Occasion},
+        examine::{Examiner, Occasion},
     },
     model::{
         fact::Fact,
@@ -36,7 +36,7 @@ use crate::{
 /// The timeout for a request to a server, which does not respond while it applies a snapshot.
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
-impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     pub(super) const fn examiner(&self) -> Examiner<'_, K, B, C> {
         Examiner::new(
             self.kube,

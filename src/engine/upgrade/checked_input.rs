@@ -7,26 +7,27 @@ use futures::future::try_join_all;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, safety::checked_input, waiting::timeouts},
-    engine::Kube,
+    engine::{Bao, Kube},
     model::observation::Observation,
-    ports::{BaoNodes, Clock, Replacements, within},
+    ports::{BaoNodes as _, Clock, Replacements, within},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless the run's input is no longer the one that was checked.
     pub(super) async fn with_input_compared(
         &self,
-        kube: &dyn Replacements,
+
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
-        let (world, checked) = (self.world(run_state, observed), &run_state.checked);
+        let (world, checked) = (self.world(run_state, observed), &self.checked);
         let mut halt = checked_input::already_applied(&decision, &world, checked)
             .or_else(|| checked_input::has_recovered(&decision, &world, checked));
         if halt.is_none() && checked_input::is_needed(&decision, &world) {
+            let kube = self.ports.kube.without_deadline();
             let sources = &checked.config.0;
             let read = try_join_all(sources.keys().map(|it| kube.source_version(it)));
             let versions = match within(self.ports.clock, TIMEOUT, read).await {

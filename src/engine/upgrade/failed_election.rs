@@ -4,12 +4,12 @@
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, safety::leader_candidates},
-    engine::Kube,
+    engine::{Bao, Kube},
     model::observation::Observation,
-    ports::{BaoNodes, Clock, Workloads},
+    ports::{BaoNodes as _, Clock, Workloads},
 };
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn with_elections_checked(
         &self,
         run_state: &RunState,

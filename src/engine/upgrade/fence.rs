@@ -8,14 +8,14 @@ use futures::future::{Either, select};
 use super::reconcile::Engine;
 use crate::{
     decide::operator::operation_lock,
-    engine::{Kube, lease::Ownership, lease_state::Fence, stop::as_long_as},
+    engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::as_long_as},
     model::{
         cluster::Cluster,
         fact::Fact,
         halt::{Halt, HaltReason},
         observation::Observation,
     },
-    ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError},
+    ports::{BaoNodes as _, Checkpoints, Clock, Freshness, PortError},
 };
 
 /// How long renewals of the Lease may keep failing before the run halts. The run writes nothing
@@ -58,7 +58,7 @@ pub(super) async fn wait_for_renewal<C: Clock>(
     }
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns a halt if another process holds the Lease, or renewals have failed for too long.
     pub(super) fn disowned(&self, ownership: &Ownership) -> Option<Halt> {
         match ownership.fenced(self.ports.clock)? {

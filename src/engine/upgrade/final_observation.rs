@@ -8,8 +8,8 @@ use crate::{
         assessment::assess, facts::versions::is_one_way, safety::cluster_health::last_known_health,
     },
     engine::{
-        Kube,
-        examine::{Examine, Occasion},
+        Bao, Kube,
+        examine::Occasion,
         observe::{Known, blind, observe_explained},
         stop::{StopReason, unless},
     },
@@ -17,7 +17,7 @@ use crate::{
         assessment::Assessment, cluster_health::ClusterHealth, evidence::Evidence,
         halt::HaltReason, observation::Observation,
     },
-    ports::{BaoNodes, Clock, Freshness, within_or},
+    ports::{BaoNodes as _, Clock, Freshness, within_or},
 };
 
 /// How long a halted run waits for an unplanned election before it reports the cluster's health.
@@ -28,14 +28,13 @@ const ELECTION: Duration = Duration::from_secs(20);
 /// The interval between observations.
 const PAUSE: Duration = Duration::from_secs(1);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Observes the cluster once more, and keeps polling for a while if an election may be under
     /// way.
     pub(super) async fn final_observation(
         &mut self,
         end: &End,
         run_state: &mut RunState,
-        examiner: &dyn Examine,
     ) -> (Assessment, Observation) {
         let clock = self.ports.clock;
         let began = clock.monotonic();
@@ -47,7 +46,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     ..
                 } => {
                     unless(
-                        examiner.examine(&last, Occasion::Run(None)),
+                        self.examiner.examine(&last, Occasion::Run(None)),
                         clock.sleep(EXAMINATION),
                     )
                     .await

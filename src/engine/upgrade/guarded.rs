@@ -17,7 +17,7 @@ use crate::{
             pod_deletion::{ClaimAtRisk, PodDeletion},
         },
     },
-    engine::{Kube, lease::Ownership, lease_state::Fence, stop::unless},
+    engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::unless},
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},
@@ -27,7 +27,7 @@ use crate::{
         intent::{DriverChange, StepDownVia},
         observation::Observation,
     },
-    ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
+    ports::{BaoNodes as _, Clock, Freshness, PortError, WriteMode},
 };
 
 /// The number of consecutive conflicts after which another writer is clearly competing with the
@@ -46,7 +46,7 @@ const FORBIDDEN: Duration = Duration::from_secs(10);
 /// with a write by the operator.
 const CORRECTIONS: u32 = 3;
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Performs an action while holding the Lease. `Ok` means that the run continues, even if the
     /// action failed or was postponed. The future is boxed here, because inlining it would add its
     /// size to the stack of every caller.

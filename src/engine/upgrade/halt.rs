@@ -15,8 +15,7 @@ use super::{
 use crate::{
     decide::facts::start_steps_done::is_untouched,
     engine::{
-        Kube,
-        examine::Examine,
+        Bao, Kube,
         lease::Ownership,
         lease_state::Fence,
         stop::{Stop, unless},
@@ -30,7 +29,7 @@ use crate::{
         observation::Observation,
         record::LastHalt,
     },
-    ports::{BaoNodes, Clock, PortError, WriteMode},
+    ports::{BaoNodes as _, Clock, PortError, WriteMode},
 };
 
 /// How long the operator's status controller takes to react to a write.
@@ -51,18 +50,17 @@ const API_TIMEOUT: Duration = Duration::from_secs(30);
 /// request. If the API server was already unreachable when the run halted, it starts at once.
 const GRACE: Duration = Duration::from_secs(10);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Adds evidence to a halt, records it and ends the run. If another run has taken over the
     /// cluster meanwhile, that becomes the halt reason instead.
     pub(super) fn halt<'s>(
         &'s mut self,
         run_state: &'s mut RunState,
         ownership: &'s Ownership,
-        examiner: &'s dyn Examine,
         halt: Halt,
         observed: &'s Observation,
     ) -> LocalBoxFuture<'s, End> {
-        self.halt_now(run_state, ownership, examiner, halt, observed)
+        self.halt_now(run_state, ownership, halt, observed)
             .boxed_local()
     }
 
@@ -70,7 +68,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        examiner: &dyn Examine,
         halt: Halt,
         observed: &Observation,
     ) -> End {
@@ -89,7 +86,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let observed = held.as_ref().unwrap_or(observed);
         let evidence = Box::pin(halt_report::evidence(
             self.ports,
-            examiner,
+            &self.examiner,
             halt.clone(),
             observed,
         ));

@@ -13,8 +13,8 @@ use crate::{
         safety::cluster_health::is_seen,
     },
     engine::{
-        Kube, Ports,
-        examine::{Examine, Occasion},
+        Bao, Kube, Ports,
+        examine::{Examiner, Occasion},
     },
     model::{
         evidence::Evidence,
@@ -22,7 +22,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Colours},
+    ports::{BaoNodes as _, Clock, Colours},
 };
 
 /// How many events and log lines of a failed hook are shown.
@@ -51,9 +51,9 @@ impl HaltedOn {
 }
 
 /// Adds the cause and the evidence to a halt, and returns the context for choosing the next steps.
-pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
+pub(super) async fn evidence<K: Kube, B: Bao, C: Clock>(
     ports: Ports<'_, K, B, C>,
-    examiner: &dyn Examine,
+    examiner: &Examiner<'_, K, B, C>,
     mut halt: Halt,
 
     observed: &Observation,

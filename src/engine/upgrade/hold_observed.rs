@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
-    engine::Kube,
+    engine::{Bao, Kube},
     model::{blocker::Blocker, names::Pool, observation::Observation},
-    ports::{BaoNodes, Clock, Freshness, Workloads},
+    ports::{BaoNodes as _, Clock, Freshness, Workloads},
 };
 
 /// How long to poll only the StatefulSet. Its controller sees a change within 10 to 40 ms. A longer
 /// delay is reported as a normal wait, with full observations.
 const MOMENT: Duration = Duration::from_millis(250);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Waits until the controller has observed the StatefulSet's new update strategy, for at most
     /// `MOMENT`. Until then, a full observation would only find that the strategy is not yet in
     /// effect.

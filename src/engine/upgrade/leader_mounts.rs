@@ -10,14 +10,14 @@ use crate::{
         safety::{idle, mounts},
         waiting::timeouts,
     },
-    engine::{Kube, stop::unless},
+    engine::{Bao, Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
         check_id,
         observation::Observation,
         workload::Pod,
     },
-    ports::{BaoNodes, Clock, PortError, Probes, Workloads},
+    ports::{BaoNodes as _, Clock, PortError, Probes, Workloads},
 };
 
 /// The last inspection that this process has completed.
@@ -37,16 +37,17 @@ struct Inspection {
     failing: BTreeSet<String>,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless it concludes a run that has broken a mount.
     pub(super) async fn with_leader_inspected(
         &mut self,
-        probes: &dyn Probes,
+
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
         const WHAT: &str = "the mounts of the leader";
+        let probes = self.ports.nodes.without_deadline();
         let is_start = !self.resumed
             && !run_state.wrote
             && run_state.inspected == Inspected::Never
@@ -127,11 +128,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// Requests each mount that the token can list, and reads the log if it cannot list all.
-    async fn inspect(
-        &self,
-        probes: Option<&dyn Probes>,
-        leader: &Pod,
-    ) -> Result<Inspection, PortError> {
+    async fn inspect(&self, probes: Option<&B>, leader: &Pod) -> Result<Inspection, PortError> {
         let mut found = Inspection::default();
         if probes.is_some() {
             found.backends = self.ports.nodes.backends(leader).await?;

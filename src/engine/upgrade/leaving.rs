@@ -9,15 +9,15 @@ use crate::{
         operator::{operation_lock::is_held_by, safe_to_unpause},
         steps::chart_partition,
     },
-    engine::{Kube, lease::Ownership},
+    engine::{Bao, Kube, lease::Ownership},
     model::observation::Observation,
-    ports::{BaoNodes, Clock, Freshness},
+    ports::{BaoNodes as _, Clock, Freshness},
 };
 
 /// How many times to check the hold, because other writers may change it concurrently.
 const READS: u32 = 5;
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Sets a hold that keeps the remaining old pods from being replaced, if this run still
     /// controls the cluster. Returns the last observation, once no further write is needed. Returns
     /// `None` if the run has not begun or the hold could not be set.

@@ -35,10 +35,8 @@ mod survey;
 mod unpaused;
 mod verification;
 
-pub(crate) use outcome::OutcomeSupplement;
-pub use outcome::{End, Outcome};
-pub use reconcile::Engine;
-pub(crate) use reconcile::Inspectors;
+pub(crate) use outcome::{End, Outcome};
+pub(crate) use reconcile::Engine;
 pub(crate) use survey::is_locked_by_admission;
-pub use survey::{catch_up, survey};
+pub(crate) use survey::{catch_up, survey};
 pub(crate) use verification::Verifier;

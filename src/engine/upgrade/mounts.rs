@@ -13,7 +13,7 @@ use crate::{
         safety::mounts::{self, Broken, Change},
         waiting::timeouts,
     },
-    engine::{Kube, stop::unless},
+    engine::{Bao, Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
         check_id,
@@ -23,7 +23,7 @@ use crate::{
         remark,
         workload::Pod,
     },
-    ports::{BaoNodes, Clock, PortError, Probes, Workloads},
+    ports::{BaoNodes as _, Clock, PortError, Probes, Workloads},
 };
 
 /// How long a new server may take to get the keys of the OpenBao namespaces from the leader. It
@@ -65,12 +65,11 @@ enum Coverage {
     Incomplete,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless the comparison of mounts is incomplete (a wait) or has
     /// failed (a halt).
     pub(super) async fn with_mounts_compared(
         &self,
-        probe: &dyn Probes,
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
@@ -86,7 +85,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let (leader, pods): (Pod, Vec<Pod>) = (leader.clone(), pods.into_iter().cloned().collect());
         let has_token = observed.membership.known().is_some_and(|it| !it.assumed);
         for pod in &pods {
-            let obstacle = self.obstacle(has_token.then_some(probe), run_state, &leader, pod);
+            let obstacle = self.obstacle(
+                has_token.then_some(self.ports.nodes.without_deadline()),
+                run_state,
+                &leader,
+                pod,
+            );
             if let Some(obstacle) = Box::pin(obstacle).await {
                 return timeouts::bounded(obstacle, &self.world(run_state, observed));
             }
@@ -99,7 +103,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// the run may continue. Minor differences only cause a warning.
     async fn obstacle(
         &self,
-        probe: Option<&dyn Probes>,
+        probe: Option<&B>,
         run_state: &mut RunState,
         leader: &Pod,
         pod: &Pod,
@@ -158,7 +162,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     async fn compare(
         &self,
-        probe: Option<&dyn Probes>,
+        probe: Option<&B>,
         compared: &mut Compared,
         leader: &Pod,
         pod: &Pod,
@@ -215,7 +219,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Searches the logs for mounts that the new server failed to load but the leader did not.
     async fn compare_logs(
         &self,
-        probe: Option<&dyn Probes>,
+        probe: Option<&B>,
         is_list_complete: bool,
         leader: &Pod,
         pod: &Pod,
@@ -252,7 +256,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 }
 
 async fn change_of(
-    probe: &dyn Probes,
+    probe: &impl Probes,
     path: &str,
     leader: &Pod,
     pod: &Pod,

@@ -9,7 +9,7 @@ use crate::{
         node_id::{self, RAFT_LOG},
         services,
     },
-    engine::Kube,
+    engine::{Bao, Kube},
     model::{
         blocker::Blocker,
         fact::Fact,
@@ -18,7 +18,7 @@ use crate::{
         raft::Identity,
         workload::{Pod, Workload},
     },
-    ports::{BaoNodes, Clock, Inspection, Workloads},
+    ports::{BaoNodes as _, Clock, Inspection, Workloads},
 };
 
 /// How long to cache the Services. No watch reports their changes.
@@ -26,7 +26,7 @@ const SERVICES_AGE: Duration = Duration::from_secs(10);
 /// How long to cache a failed read of the Services, or any read while the run waits for a Service.
 const AWAITED_SERVICES_AGE: Duration = Duration::from_millis(500);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn inspect_new_pods(&self, run_state: &mut RunState, observed: &Observation) {
         // Skip these reads during a step-down: clients are waiting, so the next decision must not
         // be delayed.

@@ -10,12 +10,12 @@ use crate::{
         safety::cluster_health::{cluster_health, is_seen},
     },
     engine::{
-        Kube,
+        Bao, Kube,
         observe::{Known, observe_but},
     },
     event::EventKind,
     model::{blocker::Blocker, observation::Observation},
-    ports::{BaoNodes, Clock, Freshness},
+    ports::{BaoNodes as _, Clock, Freshness},
 };
 
 /// How long to cache the blue/green Service, ConfigMaps and PVCs. No watch covers them, and reading
@@ -26,7 +26,7 @@ const PARTS_AGE: Duration = Duration::from_secs(10);
 /// How long to cache the blue/green resources while the run waits for the Service's endpoints.
 const ENDPOINTS_AGE: Duration = Duration::from_millis(250);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Observes the cluster, updates the run's state, and emits events for what changed.
     pub(super) async fn observe(
         &mut self,

@@ -12,29 +12,25 @@ use crate::{
 };
 
 /// The result of a run, with the data for its report.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Outcome {
-    /// How it ended.
-    pub end: End,
-    /// The health of the cluster at the end.
-    pub health: ClusterHealth,
-    /// The run record.
-    pub run: RunRecord,
-    /// Whether the run may have left state in the cluster: it was resumed, or attempted a write.
-    pub begun: bool,
-    /// The number of leader changes.
-    pub leader_moves: u32,
-    /// The duration of the run, in seconds.
-    pub seconds: u64,
-    /// Each upgraded pod, with a breakdown of its upgrade time.
-    pub pods: Vec<(PodName, PodTimings)>,
-    /// The warnings that the run emitted.
-    pub warnings: Vec<String>,
-}
-
-/// The results of a run that the public [`Outcome`] has no field for.
 #[derive(Debug)]
-pub(crate) struct OutcomeSupplement {
+pub(crate) struct Outcome {
+    /// How it ended.
+    pub(crate) end: End,
+    /// The health of the cluster at the end.
+    pub(crate) health: ClusterHealth,
+    /// The run record.
+    pub(crate) run: RunRecord,
+    /// Whether the run may have left state in the cluster: it was resumed, or attempted a write.
+    pub(crate) begun: bool,
+    /// The number of leader changes.
+    pub(crate) leader_moves: u32,
+    /// The duration of the run, in seconds.
+    pub(crate) seconds: u64,
+    /// Each upgraded pod, with a breakdown of its upgrade time.
+    pub(crate) pods: Vec<(PodName, PodTimings)>,
+    /// The warnings that the run emitted.
+    pub(crate) warnings: Vec<String>,
+
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,
     /// Whether the run has halted because its configuration or its pods changed after the checks.
@@ -48,7 +44,7 @@ pub(crate) struct OutcomeSupplement {
 
 /// The ways in which a run can end.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum End {
+pub(crate) enum End {
     /// The run completed.
     Finished,
     /// The run stopped on request.
@@ -93,14 +89,5 @@ impl End {
         } else {
             60
         })
-    }
-}
-
-impl Outcome {
-    /// The exit code according to [`Self::health`]. The `baoctl` command also reports a halted
-    /// cluster as at risk if it has another critical problem, such as differing cluster IDs.
-    #[must_use]
-    pub fn exit_code(&self) -> ExitCode {
-        self.end.exit_code(self.health.at_risk())
     }
 }

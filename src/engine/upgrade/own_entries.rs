@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, facts::leadership, safety::idle},
-    engine::{Kube, lease::Ownership},
+    engine::{Bao, Kube, lease::Ownership},
     model::{
         action::Action,
         blocker::Blocker,
@@ -13,7 +13,7 @@ use crate::{
         halt_cause::HaltCause,
         observation::Observation,
     },
-    ports::{BaoNodes, Clock, WriteMode},
+    ports::{BaoNodes as _, Clock, WriteMode},
 };
 
 /// How long the entries may keep failing before the run halts.
@@ -26,7 +26,7 @@ pub(super) struct FailedEntry {
     error: String,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Commits a Raft entry, at most once a second, while the run waits for a server to catch up.
     /// On an idle cluster, nothing else shows whether a server receives entries.
     pub(super) async fn touch(

@@ -4,11 +4,7 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 
 use futures::future::select;
 
-use super::{
-    outcome::End,
-    reconcile::{Engine, Inspectors},
-    run_state::RunState,
-};
+use super::{outcome::End, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
@@ -22,7 +18,7 @@ use crate::{
         world::World,
     },
     engine::{
-        Kube,
+        Bao, Kube,
         leader_evidence::{listed, log_lines},
         lease::Ownership,
         observe::candidates,
@@ -39,7 +35,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Freshness, Workloads},
+    ports::{BaoNodes as _, Clock, Freshness, Workloads},
 };
 
 /// How often a waiting run reads from the API server instead of the watch cache, so that a lost
@@ -51,14 +47,13 @@ const REPOLL: Duration = Duration::from_secs(10);
 /// hangs.
 const STILL_TRUE: Duration = Duration::from_secs(2);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Observes, decides, and acts or waits, once. `Continue` specifies whether the next
     /// observation may use the watch cache.
     pub(super) async fn pass(
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
         freshness: Freshness,
     ) -> ControlFlow<End, Freshness> {
         let clock = self.ports.clock;
@@ -74,21 +69,20 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let seen = clock.monotonic();
         match self.asked_to_stop(run_state, &observed, one_way).await {
             Some(End::Stopped { why, safe: true }) => {
-                return self.stopped(run_state, ownership, inspectors, why).await;
+                return self.stopped(run_state, ownership, why).await;
             }
             Some(end) => return ControlFlow::Break(end),
             None => {}
         }
         let mut decision = match self.disowned(ownership) {
             Some(halt) => Decision::Halt(halt),
-            None => self.decide(run_state, inspectors, &mut observed).await,
+            None => self.decide(run_state, &mut observed).await,
         };
         if let Decision::Act(action) = &decision
             && self.run.until_no_return
             && irreversible::opens(action, &self.run, &observed)
         {
-            return Box::pin(self.stop_before_irreversible_step(run_state, ownership, inspectors))
-                .await;
+            return Box::pin(self.stop_before_irreversible_step(run_state, ownership)).await;
         }
         if matches!(&decision, Decision::Act(action) if self.is_too_late_for(action)) {
             Box::pin(self.leave(run_state, ownership)).await;
@@ -98,7 +92,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             });
         }
         if shown_phase::may_precede(&decision, &self.world(run_state, &observed))
-            && Box::pin(self.show_phase(run_state, ownership, inspectors, &observed)).await
+            && Box::pin(self.show_phase(run_state, ownership, &observed)).await
         {
             return ControlFlow::Continue(Freshness::Watched);
         }
@@ -114,7 +108,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // The decision used the watch cache or an old observation. Confirm it with a fresh read
             // from the API server.
             let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            let again = self.decide(run_state, inspectors, &mut fresh).await;
+            let again = self.decide(run_state, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
                 match self.act(run_state, ownership, action.clone(), &fresh).await {
                     Ok(()) => return ControlFlow::Continue(Freshness::Watched),
@@ -142,13 +136,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Decision::Wait { blockers } => {
                 return ControlFlow::Continue(
-                    self.wait(run_state, ownership, inspectors, &blockers, &observed)
-                        .await,
+                    self.wait(run_state, ownership, &blockers, &observed).await,
                 );
             }
             Decision::Reached(until) => {
                 let why = StopReason::Reached(until);
-                return self.stopped(run_state, ownership, inspectors, why).await;
+                return self.stopped(run_state, ownership, why).await;
             }
             Decision::Done if self.driver_change == DriverChange::ToOperator => {
                 let why = StopReason::HandedOver;
@@ -158,8 +151,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Decision::Halt(halt) => halt,
         };
         run_state.cancel_verification();
-        let end =
-            Box::pin(self.halt(run_state, ownership, inspectors.examiner, halt, &observed)).await;
+        let end = Box::pin(self.halt(run_state, ownership, halt, &observed)).await;
         ControlFlow::Break(end)
     }
 
@@ -169,14 +161,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
         blockers: &[Blocker],
         observed: &Observation,
     ) -> Freshness {
         run_state.in_a_row = 0;
         let world = self.world(run_state, observed);
         let recheck = requeue::after(blockers, &world);
-        let removal = run_state
+        let removal = self
             .cleanup
             .and_then(|it| timeouts::until_removal(it, blockers, &world));
         let left = timeouts::left(blockers, &world)
@@ -193,7 +184,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         .await;
         Box::pin(self.read_server_errors(run_state, observed)).await;
         self.touch(run_state, ownership, blockers, observed).await;
-        if !Box::pin(self.examine_stall(run_state, inspectors, observed, left)).await {
+        if !Box::pin(self.examine_stall(run_state, observed, left)).await {
             self.pause(recheck).await;
         }
         let since = self
@@ -223,7 +214,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
         why: StopReason,
     ) -> ControlFlow<End, Freshness> {
         run_state.cancel_verification();
@@ -232,7 +222,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let safe = !run_state.history.begun || left.as_ref().is_some_and(is_seen);
         if let Some(left) = left {
             let seen = (left, is_one_way(&self.run.from, &self.run.target.version));
-            Box::pin(self.leave_status(run_state, ownership, inspectors, seen)).await;
+            Box::pin(self.leave_status(run_state, ownership, seen)).await;
         }
         ControlFlow::Break(End::Stopped { why, safe })
     }
@@ -243,9 +233,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
     ) -> ControlFlow<End, Freshness> {
-        let stopped = self.stopped(run_state, ownership, inspectors, StopReason::AtTheDoor);
+        let stopped = self.stopped(run_state, ownership, StopReason::AtTheDoor);
         let stopped = stopped.await;
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
 
@@ -257,9 +246,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let action = Action::Record { record };
         match self.act(run_state, ownership, action, &observed).await {
             Err(halt) => {
-                let halted = self
-                    .halt(run_state, ownership, inspectors.examiner, halt, &observed)
-                    .await;
+                let halted = self.halt(run_state, ownership, halt, &observed).await;
                 ControlFlow::Break(halted)
             }
             Ok(()) if self.run.until_no_return => ControlFlow::Continue(Freshness::Fresh),
@@ -286,16 +273,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         strategy::decide(&self.world(run_state, observed))
     }
 
-    async fn decide(
-        &mut self,
-        run_state: &mut RunState,
-        Inspectors {
-            probes,
-            replacements,
-            ..
-        }: Inspectors<'_>,
-        observed: &mut Observation,
-    ) -> Decision {
+    async fn decide(&mut self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
         if no_old_leader::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
@@ -325,31 +303,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         decision = self.with_own_failure(run_state, observed, decision);
         decision = Box::pin(self.with_elections_checked(run_state, observed, decision)).await;
-        if let Some(probe) = probes {
-            decision =
-                Box::pin(self.with_leader_inspected(probe, run_state, observed, decision)).await;
-            decision =
-                Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;
-        }
-        if let Some(sources) = replacements.zip(probes) {
-            decision =
-                Box::pin(self.with_new_pods_watched(sources, run_state, observed, decision)).await;
-        }
+        decision = Box::pin(self.with_leader_inspected(run_state, observed, decision)).await;
+        decision = Box::pin(self.with_mounts_compared(run_state, observed, decision)).await;
+        decision = Box::pin(self.with_new_pods_watched(run_state, observed, decision)).await;
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
         }
         // These come last, so that their results are recent when the run acts.
-        if let Some(kube) = replacements {
-            decision =
-                Box::pin(self.with_replacement_checked(kube, run_state, observed, decision)).await;
-        }
-        if let Some(probes) = probes {
-            decision = Box::pin(self.with_seal_tested(probes, run_state, observed, decision)).await;
-        }
-        if let Some(kube) = replacements {
-            decision =
-                Box::pin(self.with_input_compared(kube, run_state, observed, decision)).await;
-        }
+        decision = Box::pin(self.with_replacement_checked(run_state, observed, decision)).await;
+        decision = Box::pin(self.with_seal_tested(run_state, observed, decision)).await;
+        decision = Box::pin(self.with_input_compared(run_state, observed, decision)).await;
         let world = self.world(run_state, observed);
         let warning = hung_step_down::warning(&world, &decision)
             .filter(|_| run_state.seal.stalled_since.is_none())

@@ -10,16 +10,16 @@ use crate::{
         operator::{operation_lock, rollout_hold},
         steps::statefulset_step,
     },
-    engine::Kube,
+    engine::{Bao, Kube},
     event::EventKind,
     model::{blocker::Blocker, names::Pool, observation::Observation},
-    ports::{BaoNodes, Clock},
+    ports::{BaoNodes as _, Clock},
 };
 
 /// How often an ongoing wait is reported again.
 const HEARTBEAT: Duration = Duration::from_secs(30);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Reports, once, that the operator has stopped reconciling.
     pub(super) async fn operator_quiet(&self, run_state: &mut RunState, observed: &Observation) {
         if run_state.history.operator_quiet

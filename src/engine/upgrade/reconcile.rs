@@ -9,17 +9,17 @@ use tracing::{Instrument as _, debug_span};
 use super::{
     final_observation::unobserved,
     halt_report::advise,
-    outcome::{End, Outcome, OutcomeSupplement},
+    outcome::{End, Outcome},
     run_state::RunState,
     verification::Verifier,
 };
 use crate::{
-    decide::{diagnosis::restore_path, facts::limits::STEP_DOWN_TIMEOUT},
+    decide::diagnosis::restore_path,
     engine::{
-        Kube, Ports,
+        Bao, Kube, Ports,
         deletion_gate::DeletionGate,
         emit::Events,
-        examine::Examine,
+        examine::Examiner,
         lease::Ownership,
         stop::{Stop, unless},
     },
@@ -33,67 +33,46 @@ use crate::{
         pause::PauseRequest,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Freshness, Phase, Probes, Replacements, within_or},
+    ports::{BaoNodes as _, Clock, Freshness, within_or},
 };
 
 /// One run of an upgrade.
-#[derive(Debug)]
-pub struct Engine<'a, K, B, C> {
+pub(crate) struct Engine<'a, K, B, C> {
     /// Access to Kubernetes, OpenBao and the clock.
-    pub ports: Ports<'a, K, B, C>,
+    pub(crate) ports: Ports<'a, K, B, C>,
     /// Where events go.
-    pub events: Events,
+    pub(crate) events: Events,
     /// Requests to stop.
-    pub stop: Stop,
+    pub(crate) stop: Stop,
     /// The run record, either loaded from the cluster or not yet stored.
-    pub run: RunRecord,
+    pub(crate) run: RunRecord,
     /// The run record that the cluster had when the command decided which run to start or resume.
-    pub record_before: Fact<Option<RunRecord>>,
+    pub(crate) record_before: Fact<Option<RunRecord>>,
     /// Whether this run resumes a run record that was found in the cluster.
-    pub resumed: bool,
+    pub(crate) resumed: bool,
     /// Whether a person has asked for another step-down, although a server has logged that it cannot lead.
-    pub repeats_failed_step_down: bool,
+    pub(crate) repeats_failed_step_down: bool,
     /// Whether the run takes over another holder's lock, or hands the upgrade to the operator.
-    pub driver_change: DriverChange,
+    pub(crate) driver_change: DriverChange,
     /// How long a new pod may take to become Ready, respond and catch up.
-    pub start_timeout: Duration,
+    pub(crate) start_timeout: Duration,
     /// The earlier `baoctl pause` request that this run removes from the cluster when it begins.
-    pub answers: Option<PauseRequest>,
+    pub(crate) answers: Option<PauseRequest>,
     /// Whether a step-down is requested directly or through a Job.
-    pub step_down: StepDownVia,
+    pub(crate) step_down: StepDownVia,
     /// A suffix that makes the Lease's holder name unique to this process.
-    pub nonce: String,
-}
-
-/// What a run uses to look into the cluster, beyond the public ports.
-#[derive(Clone, Copy)]
-pub(crate) struct Inspectors<'a> {
-    pub(crate) probes: Option<&'a dyn Probes>,
-    pub(crate) replacements: Option<&'a dyn Replacements>,
-    pub(crate) phase: Option<&'a dyn Phase>,
-    pub(crate) examiner: &'a dyn Examine,
+    pub(crate) nonce: String,
+    pub(crate) step_down_timeout: Duration,
+    /// What the checks have covered.
+    pub(crate) checked: CheckedInput,
+    /// When autopilot removes a dead server, if that is known.
+    pub(crate) cleanup: Option<Cleanup>,
+    pub(crate) examiner: Examiner<'a, K, B, C>,
     /// Adds the user's flags to a command that a warning suggests.
     pub(crate) complete: &'a dyn Fn(Command) -> Command,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Runs until the run ends, and emits its events. The last event is `Finished` or `Halted`,
-    /// unless the run was stopped.
-    pub async fn run(self) -> Outcome {
-        let ports = self.ports;
-        let inspectors = Inspectors {
-            probes: None,
-            replacements: None,
-            phase: None,
-            examiner: &ports,
-            complete: &|it| it,
-        };
-        let checked = CheckedInput::default();
-        self.run_with(None, inspectors, None, STEP_DOWN_TIMEOUT, checked)
-            .await
-            .0
-    }
-
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     async fn emit_start(&self) {
         self.emit(EventKind::RunStarted {
             run: self.run.id.clone(),
@@ -128,29 +107,20 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Like `run`, with extra inputs. They are parameters because adding fields to the public
-    /// [`Engine`] struct would break code that constructs it.
-    pub(crate) async fn run_with(
-        mut self,
-        verifier: Option<Verifier>,
-        inspectors: Inspectors<'_>,
-        cleanup: Option<Cleanup>,
-        step_down_timeout: Duration,
-        checked: CheckedInput,
-    ) -> (Outcome, OutcomeSupplement) {
+    /// Runs until the run ends, and emits its events. The last event is `Finished` or `Halted`,
+    /// unless the run was stopped.
+    pub(crate) async fn run(mut self, verifier: Option<Verifier>) -> Outcome {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit_start().await;
-        let send_by = inspectors.replacements.map(Replacements::send_by);
+
         let mut run_state = RunState {
-            gate: Rc::new(DeletionGate::new(send_by.unwrap_or_default())),
-            cleanup,
+            gate: Rc::new(DeletionGate::new(kube.without_deadline().send_by())),
             verifier,
-            checked,
             ..RunState::default()
         };
         run_state.history.record_before = Some(self.record_before.clone());
-        run_state.history.step_down_watch.timeout = Some(step_down_timeout);
+        run_state.history.step_down_watch.timeout = Some(self.step_down_timeout);
         let holder = format!("{}/{}", self.run.holder(), self.nonce);
         let stop = self.stop.clone();
         let acquired = {
@@ -167,7 +137,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(end) => end,
             Ok(ownership) => {
                 let end = {
-                    let passes = pin!(self.passes(&mut run_state, &ownership, inspectors));
+                    let passes = pin!(self.passes(&mut run_state, &ownership));
                     let keep = pin!(ownership.keep(&kube, clock));
                     let kept = pin!(async {
                         match select(passes, keep).await {
@@ -191,8 +161,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 end
             }
         };
-        let final_observation =
-            Box::pin(self.final_observation(&end, &mut run_state, inspectors.examiner));
+        let final_observation = Box::pin(self.final_observation(&end, &mut run_state));
         let (assessment, last) = match unless(final_observation, stop.other_than(asked)).await {
             Some(seen) => seen,
             None => unobserved(clock, &run_state),
@@ -212,31 +181,22 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             pods: run_state.pods,
             warnings: run_state.warnings,
             run: self.run.clone(),
+            exit_code,
+            has_other_input: run_state.has_other_input,
+            problems: assessment.problems,
+            last: Box::new(last),
+            verifier: run_state.verifier,
         };
         self.emit_end(&outcome).await;
-        (
-            outcome,
-            OutcomeSupplement {
-                exit_code,
-                has_other_input: run_state.has_other_input,
-                problems: assessment.problems,
-                last: Box::new(last),
-                verifier: run_state.verifier,
-            },
-        )
+        outcome
     }
 
-    async fn passes(
-        &mut self,
-        run_state: &mut RunState,
-        ownership: &Ownership,
-        inspectors: Inspectors<'_>,
-    ) -> End {
+    async fn passes(&mut self, run_state: &mut RunState, ownership: &Ownership) -> End {
         let mut freshness = Freshness::Fresh;
         let mut number = 0_u64;
         loop {
             number += 1;
-            let pass = self.pass(run_state, ownership, inspectors, freshness);
+            let pass = self.pass(run_state, ownership, freshness);
             match pass.instrument(debug_span!("pass", number)).await {
                 ControlFlow::Continue(next) => freshness = next,
                 ControlFlow::Break(end) => return end,

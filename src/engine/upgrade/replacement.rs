@@ -10,7 +10,7 @@ use crate::{
         safety::replacement::{self, Situation},
         waiting::timeouts,
     },
-    engine::{Kube, stop::unless},
+    engine::{Bao, Kube, stop::unless},
     model::{
         blocker::Blocker,
         halt_cause::HaltCause,
@@ -18,7 +18,7 @@ use crate::{
         observation::Observation,
         replacement::{Replacement, Scheduling},
     },
-    ports::{BaoNodes, Clock, Replacements, within},
+    ports::{BaoNodes as _, Clock, Replacements, within},
 };
 
 const SUBJECT: &str = "the replacement of the next pod";
@@ -29,11 +29,11 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// The latest result for each pod, and when it expires.
 pub(super) type Checked = BTreeMap<PodName, (Duration, Replacement)>;
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless it would stop a pod that certainly cannot return.
     pub(super) async fn with_replacement_checked(
         &self,
-        kube: &dyn Replacements,
+
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
@@ -49,7 +49,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .get(pod)
                 .is_some_and(|it| began < it.0)
         }) {
-            let read = within(clock, TIMEOUT, kube.replacements(set, &pods));
+            let read = within(
+                clock,
+                TIMEOUT,
+                Box::pin(self.ports.kube.without_deadline().replacements(set, &pods)),
+            );
             let found = match unless(read, self.stop.news()).await {
                 Some(Ok(found)) => found,
                 Some(Err(error)) => {

@@ -13,8 +13,8 @@ use crate::{
     engine::{deletion_gate::DeletionGate, late_pods::Late},
     event::PodTimings,
     model::{
-        blocker::Blocker, checked_input::CheckedInput, cluster_health::ClusterHealth,
-        colour_parts::ColourParts, dead_servers::Cleanup, fact::Fact, names::PodName,
+        blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts, fact::Fact,
+        names::PodName,
     },
 };
 
@@ -28,7 +28,7 @@ pub(super) struct RunState {
     pub(super) changes: Changes,
     pub(super) late: Late,
     pub(super) gate: Rc<DeletionGate>,
-    pub(super) cleanup: Option<Cleanup>,
+
     pub(super) mounts: super::mounts::Compared,
     pub(super) inspected: super::leader_mounts::Inspected,
     pub(super) seal: super::seal::SealState,
@@ -78,7 +78,7 @@ pub(super) struct RunState {
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
-    pub(super) checked: CheckedInput,
+
     /// Whether the last decision was a halt because the input is no longer the checked one.
     pub(super) has_other_input: bool,
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, facts::limits::STEP_DOWN_IS_SLOW, safety::seal},
-    engine::{Kube, stop::unless},
+    engine::{Bao, Kube, stop::unless},
     model::{
         action::Action,
         halt::{Halt, HaltReason},
@@ -15,7 +15,7 @@ use crate::{
         seal_service::{self, SealTest},
         workload::Pod,
     },
-    ports::{BaoNodes, Clock, Probes},
+    ports::{BaoNodes as _, Clock, Probes},
 };
 
 const SERVICE: &str = "a working seal";
@@ -32,15 +32,16 @@ pub(super) struct SealState {
     pub(super) stalled_since: Option<Duration>,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless it needs a seal that is not known to work.
     pub(super) async fn with_seal_tested(
         &self,
-        probes: &dyn Probes,
+
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
+        let probes = self.ports.nodes.without_deadline();
         let Some(kind) = probes.external_seal() else {
             return decision;
         };
@@ -56,7 +57,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let Some(leader) = leader.filter(|_| !has_evidence) else {
             return decision;
         };
-        let Some(test) = self.seal_test(probes, &mut run_state.seal, &leader).await else {
+        let Some(test) = self.seal_test(&mut run_state.seal, &leader).await else {
             return Decision::unseen(SERVICE, "the test was interrupted");
         };
         let why = match (test.failure(&kind, &leader.pod.name), &test) {
@@ -80,19 +81,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// Returns a recent result, or `None` if a request to stop has interrupted the test.
-    async fn seal_test(
-        &self,
-        probes: &dyn Probes,
-        state: &mut SealState,
-        leader: &Pod,
-    ) -> Option<SealTest> {
+    async fn seal_test(&self, state: &mut SealState, leader: &Pod) -> Option<SealTest> {
         let clock = self.ports.clock;
         if state
             .last
             .as_ref()
             .is_none_or(|(at, _)| clock.monotonic().saturating_sub(*at) >= VALID)
         {
-            let result = unless(probes.test_seal(leader), self.stop.news()).await?;
+            let result = unless(
+                Box::pin(self.ports.nodes.without_deadline().test_seal(leader)),
+                self.stop.news(),
+            )
+            .await?;
             state.last = Some((clock.monotonic(), result));
         }
         state.last.clone().map(|(_, result)| result)

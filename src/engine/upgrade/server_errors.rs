@@ -11,9 +11,9 @@ use crate::{
         facts::server_log,
         steps::failed_servers::{self, SYMPTOM_LASTS},
     },
-    engine::Kube,
+    engine::{Bao, Kube},
     model::{observation::Observation, workload::Pod},
-    ports::{BaoNodes, Clock, Workloads as _},
+    ports::{BaoNodes as _, Clock, Workloads as _},
 };
 
 /// The longest time between two reads of one log.
@@ -34,7 +34,7 @@ impl ServerErrors {
     }
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn read_server_errors(
         &self,
         run_state: &mut RunState,

@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use super::{
-    reconcile::{Engine, Inspectors},
-    run_state::RunState,
-};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
-    engine::{Kube, lease::Ownership},
+    engine::{Bao, Kube, lease::Ownership},
     model::observation::Observation,
-    ports::{BaoNodes, Clock, Freshness, within},
+    ports::{BaoNodes as _, Clock, Freshness, within},
 };
 
 /// Each write restarts the wait for an idle operator, so baoctl must not compete with another writer forever.
@@ -27,20 +24,17 @@ pub(super) struct PhaseWrites {
     not_before: Duration,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns whether it has sent a write, which outdates `observed`. A failure does not stop the run.
     pub(super) async fn show_phase(
         &self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
         observed: &Observation,
     ) -> bool {
         let message = shown_phase::missing(&self.world(run_state, observed));
         let (clock, writes) = (self.ports.clock, &mut run_state.phase_writes);
-        let (Some(message), Some(port), Some(cluster)) =
-            (message, inspectors.phase, observed.cluster.known())
-        else {
+        let Some((message, cluster)) = message.zip(observed.cluster.known()) else {
             return false;
         };
         if writes.count >= WRITES
@@ -49,7 +43,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         {
             return false;
         }
-        let write = within(clock, TIMEOUT, port.show_upgrading(cluster, &message));
+        let write = self
+            .ports
+            .kube
+            .without_deadline()
+            .show_upgrading(cluster, &message);
+        let write = within(clock, TIMEOUT, write);
         let pause = match self.while_held(ownership, write).await {
             Ok(()) => INTERVAL,
             Err(error) => {
@@ -66,7 +65,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        inspectors: Inspectors<'_>,
         (mut observed, one_way): (Observation, bool),
     ) {
         for _ in 0..CORRECTIONS {
@@ -78,10 +76,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                         .act(run_state, ownership, action, &observed)
                         .await
                         .is_ok(),
-                    None => {
-                        self.show_phase(run_state, ownership, inspectors, &observed)
-                            .await
-                    }
+                    None => self.show_phase(run_state, ownership, &observed).await,
                 };
             if !has_written {
                 return;

@@ -13,7 +13,7 @@ use crate::{
         waiting::timeouts,
         world::World,
     },
-    engine::Kube,
+    engine::{Bao, Kube},
     model::{
         halt::{Halt, HaltReason},
         halt_cause::HaltCause,
@@ -21,7 +21,7 @@ use crate::{
         probe::ProbeKind,
         workload::{Pod, Workload},
     },
-    ports::{BaoNodes, Clock, PortError, Probes, Replacements, within},
+    ports::{BaoNodes as _, Clock, PortError, Probes, Replacements, within},
 };
 
 /// How long a probe must keep failing. A server that has just started can fail a correct one.
@@ -36,13 +36,12 @@ pub(super) struct Stability {
     failing_since: BTreeMap<String, Duration>,
 }
 
-type Sources<'a> = (&'a dyn Replacements, &'a dyn Probes);
-
 impl Stability {
     /// Returns a halt, or a wait that applies if the next step counts on the new pods.
     async fn objection(
         &mut self,
-        sources: Sources<'_>,
+        kube: &impl Kube,
+        servers: &impl Probes,
         world: &World<'_>,
         is_needed: bool,
     ) -> Result<Option<Decision>, PortError> {
@@ -51,7 +50,7 @@ impl Stability {
             .iter()
             .any(|(_, it)| is_needed || it.ready && !self.first_seen.contains_key(&it.pod.uid))
         {
-            let details = sources.0.containers().await?;
+            let details = kube.pod_details().await?;
             for (_, pod) in pods.iter().filter(|it| it.1.ready) {
                 let exits = details.get(&pod.pod.name).map_or(&[][..], |it| &it.exits);
                 let seen = self
@@ -66,7 +65,7 @@ impl Stability {
         }
         for (set, pod) in pods {
             if !self.passed_probes.contains(&pod.pod.uid) {
-                found.extend(self.probe(sources, (set, pod), world.now).await?);
+                found.extend(Box::pin(self.probe(kube, servers, set, pod, world.now)).await?);
             }
         }
         Ok(found
@@ -77,7 +76,7 @@ impl Stability {
     /// Returns a wait that has its own end, so no timeout applies to it.
     async fn liveness_wait(
         &self,
-        kube: &dyn Replacements,
+        kube: &impl Replacements,
         world: &World<'_>,
     ) -> Result<Option<Decision>, PortError> {
         let pods = stability::to_watch(world);
@@ -93,8 +92,10 @@ impl Stability {
 
     async fn probe(
         &mut self,
-        (kube, servers): Sources<'_>,
-        (set, pod): (&Workload, &Pod),
+        kube: &impl Replacements,
+        servers: &impl Probes,
+        set: &Workload,
+        pod: &Pod,
         now: Duration,
     ) -> Result<Option<Decision>, PortError> {
         let (name, uid) = (&pod.pod.name, pod.pod.uid.clone());
@@ -123,11 +124,11 @@ impl Stability {
     }
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless a new pod has not stayed up, or will not.
     pub(super) async fn with_new_pods_watched(
         &self,
-        sources: Sources<'_>,
+
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
@@ -140,11 +141,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut state = std::mem::take(&mut run_state.stability);
         let world = self.world(run_state, observed);
+        let kube = self.ports.kube.without_deadline();
+        let servers = self.ports.nodes.without_deadline();
         let mut liveness_wait = None;
         let read = async {
-            let found = state.objection(sources, &world, is_needed).await?;
+            let found = state.objection(kube, servers, &world, is_needed).await?;
             if is_needed && found.is_none() {
-                liveness_wait = state.liveness_wait(sources.0, &world).await?;
+                liveness_wait = state.liveness_wait(kube, &world).await?;
             }
             Ok(found)
         };

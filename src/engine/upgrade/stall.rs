@@ -4,19 +4,16 @@ use std::{pin::pin, time::Duration};
 
 use futures::future::select;
 
-use super::{
-    reconcile::{Engine, Inspectors},
-    run_state::RunState,
-};
+use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         assessment::assess,
         diagnosis::stall::{Causes, INTERVAL, is_stalled},
     },
-    engine::{Kube, examine::Occasion, stop::unless},
+    engine::{Bao, Kube, examine::Occasion, stop::unless},
     event::EventKind,
     model::{assessment::Problem, command::Command, next_step::NextStep, observation::Observation},
-    ports::{BaoNodes, Checkpoints as _, Clock, Freshness, Workloads as _},
+    ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
 };
 
 /// The time limit for an examination that delays a run. Finding that a server hangs takes 10 s.
@@ -28,12 +25,11 @@ pub(super) struct Stall {
     causes: Causes,
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns whether an examination has taken the place of the wait's pause.
     pub(super) async fn examine_stall(
         &self,
         run_state: &mut RunState,
-        inspectors: Inspectors<'_>,
         observed: &Observation,
         left: Option<Duration>,
     ) -> bool {
@@ -48,7 +44,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             pin!(self.stop.other_than(self.stop.requested())),
         );
         let timeout = pin!(clock.sleep(EXAMINATION));
-        let examined = inspectors.examiner.examine(observed, Occasion::Run(None));
+        let examined = self.examiner.examine(observed, Occasion::Run(None));
         let evidence = unless(examined, select(select(edited, stopped), timeout)).await;
         run_state.stall.next = clock.monotonic() + INTERVAL;
         if let Some(evidence) = evidence {
@@ -60,7 +56,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 {
                     problem.evidence.clear();
                 }
-                let message = warning(&problem, inspectors.complete);
+                let message = warning(&problem, self.complete);
 
                 self.emit(EventKind::Warning { message }).await;
             }

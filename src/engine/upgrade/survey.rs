@@ -42,7 +42,7 @@ use crate::{
 };
 
 /// Gathers the data that the preflight checks evaluate.
-pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
+pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: Observation,
     run: &RunRecord,
@@ -318,7 +318,7 @@ pub(crate) async fn is_locked_by_admission(
 
 /// Observes the cluster again and makes the requests that need an OpenBao token. The survey
 /// postpones these requests if the ServiceAccount for the login does not exist yet.
-pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
+pub(crate) async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     survey: &mut Survey,
 ) {

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use super::reconcile::Engine;
 use crate::{
-    engine::Kube,
+    engine::{Bao, Kube},
     model::{
         action::{Action, Hold},
         cluster::Cluster,
         observation::Observation,
         workload::UpdateStrategy,
     },
-    ports::{BaoNodes, Checkpoints as _, Clock, Freshness, Workloads as _},
+    ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
 };
 
 /// How long to wait before resending a write that sets the update strategy while the operator is
@@ -19,7 +19,7 @@ use crate::{
 /// seconds. Resending is safe because the write is conditional.
 const URGENT: Duration = Duration::from_secs(2);
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Resolves when the run should stop waiting for the response to `action`. There are two cases:
     ///
     /// 1. The operator gets unpaused while the voters' update strategy is `OnDelete`. Within 2 s,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{Decision, safety::verification},
-    engine::Kube,
+    engine::{Bao, Kube},
     event::EventKind,
     model::{
         blocker::Blocker,
@@ -16,7 +16,7 @@ use crate::{
         observation::Observation,
         verification::{VerifyPoint, describe},
     },
-    ports::{BaoNodes, Clock, Execution, VerifyCommand},
+    ports::{BaoNodes as _, Clock, Execution, VerifyCommand},
 };
 
 /// The `--verify` command, the points at which it has passed in this process, and its current
@@ -96,7 +96,7 @@ impl RunState {
     }
 }
 
-impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
+impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Returns `decision` unchanged, unless the `--verify` command must run first (a wait) or has
     /// failed (a halt).
     pub(super) async fn verified(

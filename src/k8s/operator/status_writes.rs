@@ -3,7 +3,6 @@
 
 use std::rc::Rc;
 
-use futures::future::LocalBoxFuture;
 use kube::core::DynamicObject;
 use serde_json::{Map, Value, json};
 
@@ -14,7 +13,7 @@ use crate::{
         client::wire::{self, Patch, version_of},
     },
     model::cluster::Cluster,
-    ports::{Clock, Phase, PortError, WriteMode},
+    ports::{Clock, PortError, WriteMode},
 };
 
 /// How many times to try writing the phase and conditions. The paused operator reacts to each of
@@ -142,24 +141,21 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
+    pub(in crate::k8s) async fn set_upgrading(
+        &self,
+        cluster: &Cluster,
+        message: &str,
+    ) -> Result<(), PortError> {
+        let object = self.object_of(cluster).await?;
+        let now = self.clock.wall();
+        let written = self.add(object, WriteMode::Real, |object, plane| {
+            status::upgrading(object, plane, message, now);
+        });
+        written.await.map(drop)
+    }
+
     fn status_path(&self) -> String {
         format!("{}/status", self.cluster_path())
-    }
-}
-
-impl<C: Clock + 'static> Phase for Kube<C> {
-    fn show_upgrading<'a>(
-        &'a self,
-        cluster: &'a Cluster,
-        message: &'a str,
-    ) -> LocalBoxFuture<'a, Result<(), PortError>> {
-        Box::pin(async move {
-            let (object, now) = (self.object_of(cluster).await?, self.clock.wall());
-            let written = self.add(object, WriteMode::Real, |object, plane| {
-                status::upgrading(object, plane, message, now);
-            });
-            written.await.map(drop)
-        })
     }
 }
 

@@ -15,7 +15,7 @@ mod tests;
 
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
-use futures::future::{LocalBoxFuture, try_join_all};
+use futures::future::try_join_all;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{Pod, PodSpec, PodTemplateSpec},
@@ -305,65 +305,48 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 impl<C: Clock + 'static> Replacements for Kube<C> {
-    fn differences<'a>(
-        &'a self,
-        workload: &'a Workload,
-        configuration: &'a Configuration,
+    async fn differences(
+        &self,
+        workload: &Workload,
+        configuration: &Configuration,
         inspection: Inspection,
-    ) -> LocalBoxFuture<'a, Result<Vec<Difference>, PortError>> {
+    ) -> Result<Vec<Difference>, PortError> {
         Box::pin(self.differences_from(workload, configuration, Comparing::ToReport(inspection)))
+            .await
     }
 
-    fn replacements<'a>(
-        &'a self,
-        workload: &'a Workload,
-        pods: &'a [PodName],
-    ) -> LocalBoxFuture<'a, Result<Vec<Replacement>, PortError>> {
+    async fn replacements(
+        &self,
+        workload: &Workload,
+        pods: &[PodName],
+    ) -> Result<Vec<Replacement>, PortError> {
         let rollout = Rollout {
             workload,
             image: None,
             proposed: None,
         };
-        Box::pin(self.read_replacements(rollout, pods))
+        Box::pin(self.read_replacements(rollout, pods)).await
     }
 
-    fn probes<'a>(
-        &'a self,
-        workload: &'a Workload,
-        pod: &'a PodName,
-    ) -> LocalBoxFuture<'a, Result<Vec<Probe>, PortError>> {
-        Box::pin(async move {
-            // A service mesh rewrites the pod's own probes, and forwards them to these.
-            let set = self
-                .statefulset(&workload.name, Pool::Voters, Freshness::Watched)
-                .await?;
-            let spec = set
-                .as_ref()
-                .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
-            Ok(spec.map(|it| self.probes_of(pod, it)).unwrap_or_default())
-        })
+    async fn probes(&self, workload: &Workload, pod: &PodName) -> Result<Vec<Probe>, PortError> {
+        // A service mesh rewrites the pod's own probes, and forwards them to these.
+        let set = self
+            .statefulset(&workload.name, Pool::Voters, Freshness::Watched)
+            .await?;
+        let spec = set
+            .as_ref()
+            .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
+        Ok(spec.map(|it| self.probes_of(pod, it)).unwrap_or_default())
     }
 
-    fn liveness_window<'a>(
-        &'a self,
-        workload: &'a Workload,
-    ) -> LocalBoxFuture<'a, Result<Option<Duration>, PortError>> {
-        Box::pin(self.read_liveness_window(workload))
+    async fn liveness_window(&self, workload: &Workload) -> Result<Option<Duration>, PortError> {
+        Box::pin(self.read_liveness_window(workload)).await
     }
 
-    fn source_version<'a>(
-        &'a self,
-        source: &'a Source,
-    ) -> LocalBoxFuture<'a, Result<Option<SourceVersion>, PortError>> {
-        Box::pin(async move {
-            let read = self.read_source(source).await;
-            let contents = read.map_err(|gap| PortError::Other(gap.to_string()))?;
-            Ok(contents.map(|it| it.version()))
-        })
-    }
-
-    fn containers(&self) -> LocalBoxFuture<'_, Result<BTreeMap<PodName, PodDetails>, PortError>> {
-        Box::pin(self.pod_details())
+    async fn source_version(&self, source: &Source) -> Result<Option<SourceVersion>, PortError> {
+        let read = self.read_source(source).await;
+        let contents = read.map_err(|gap| PortError::Other(gap.to_string()))?;
+        Ok(contents.map(|it| it.version()))
     }
 
     fn send_by(&self) -> SendBy {

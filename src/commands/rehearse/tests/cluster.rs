@@ -23,10 +23,7 @@ use crate::{
         },
         status,
     },
-    engine::{
-        Stop, StopReason,
-        examine::{Examine as _, Occasion},
-    },
+    engine::{Stop, StopReason, examine::Occasion},
     k8s::Manifests,
     model::{
         evidence::Evidence, exit_code::ExitCode, finding::Finding, observation::Observation,

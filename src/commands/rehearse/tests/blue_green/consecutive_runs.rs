@@ -21,6 +21,7 @@ use crate::{
     model::{
         action::Action,
         blue_green_run::{BlueGreenRun, Until},
+        checked_input::CheckedInput,
         intent::{DriverChange, Order, StepDownVia},
         record::{PinnedTarget, RunRecord},
         revision::Revision,
@@ -239,6 +240,11 @@ async fn drive(
         answers: None,
         step_down: StepDownVia::Direct,
         nonce: format!("{number:08x}"),
+        step_down_timeout: Duration::from_secs(30),
+        checked: CheckedInput::default(),
+        cleanup: None,
+        examiner: session.examiner(),
+        complete: &|it| it,
     };
     let mut acts = Vec::new();
     let listen = async {
@@ -248,7 +254,7 @@ async fn drive(
             }
         }
     };
-    let (outcome, ()) = futures::join!(Box::pin(engine.run()), listen);
+    let (outcome, ()) = futures::join!(Box::pin(engine.run(None)), listen);
     (outcome, acts)
 }
 
