@@ -7,7 +7,7 @@ use crate::{
     model::{exit_code::ExitCode, version_data::VersionData},
     ui::{
         Screen,
-        document::{Document, SupplementedDocument, Tested, VersionDataUse, VersionInfo},
+        document::{Document, Tested, VersionDataUse, VersionInfo},
     },
 };
 
@@ -26,10 +26,10 @@ pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 const OPERATOR: [&str; 1] = ["002fbdd"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
-    let document = Document::VersionInfo(Box::new(this()));
-    let used = VersionDataUse::of(VersionData::built_in());
-    let result = SupplementedDocument::dated(&document, &used);
-    shown(screen.present_supplemented(&result), ExitCode::Ok)
+    let mut info = this();
+    info.version_data = Some(VersionDataUse::of(VersionData::built_in()));
+    let document = Document::VersionInfo(Box::new(info));
+    shown(screen.print(&document), ExitCode::Ok)
 }
 
 pub(super) fn this() -> VersionInfo {

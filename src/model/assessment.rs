@@ -11,7 +11,7 @@ use super::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Assessment {
+pub struct Assessment {
     /// Every server that the cluster should have, grouped by StatefulSet: the voters' StatefulSet,
     /// the second blue/green StatefulSet, then the read replicas.
     pub(crate) servers: Vec<Server>,

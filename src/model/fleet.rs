@@ -165,7 +165,7 @@ impl fmt::Display for Credential {
 /// A credential, and every cluster whose servers receive it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct CredentialUse {
+pub struct CredentialUse {
     #[serde(flatten)]
     pub(crate) credential: Credential,
     pub(crate) clusters: Vec<ClusterId>,

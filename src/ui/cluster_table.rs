@@ -14,16 +14,10 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<()> {
-    with_unknown(out, look, list, &[])
-}
-
-/// Like `write`. `unknown` lists the versions that the version data does not cover.
-pub(super) fn with_unknown(
-    out: &mut dyn Write,
-    look: Look,
-    list: &ClusterList,
-    unknown: &[String],
-) -> io::Result<()> {
+    let unknown = list
+        .version_data
+        .as_ref()
+        .map_or(&[][..], |it| &it.unknown_versions);
     if list.clusters.is_empty() && list.unreachable.is_empty() {
         return writeln!(out, "no cluster found in any namespace");
     }

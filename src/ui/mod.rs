@@ -50,7 +50,7 @@ use crate::{
 
 use self::{
     audience::Audience,
-    document::{Document, SupplementedDocument, write},
+    document::{Document, write},
     ndjson::Ndjson,
     plain::Plain,
     style::{Look, Tone},
@@ -164,16 +164,16 @@ impl Screen {
         self.quiet().renderer().close(result)
     }
 
-    /// Like [`Self::present`], but also shows the extra fields of the `SupplementedDocument`.
-    pub(crate) fn present_supplemented(self, result: &SupplementedDocument<'_>) -> io::Result<()> {
+    /// Prints a result on stdout, even if it has an error.
+    pub(crate) fn print(self, result: &Document) -> io::Result<()> {
         let mut out = io::stdout().lock();
         match self.format {
-            Format::Json => write::json_of(&mut out, result)?,
-            Format::Yaml => write::yaml_of(&mut out, result)?,
-            Format::JsonPath(template) => write::filled_from(&mut out, template, result)?,
-            Format::Ndjson => Ndjson::new(&mut out).write(&Closing { result })?,
-            Format::Human => outcome::supplemented(&mut out, self.out, result)?,
-            Format::Name => self.present(result.document)?,
+            Format::Json => write::json(&mut out, result)?,
+            Format::Yaml => write::yaml(&mut out, result)?,
+            Format::JsonPath(template) => write::filled(&mut out, template, result)?,
+            Format::Ndjson => Ndjson::new(&mut out).close(result)?,
+            Format::Human => outcome::success(&mut out, self.out, result)?,
+            Format::Name => self.present(result)?,
         }
         out.flush()
     }
@@ -240,12 +240,6 @@ impl Screen {
     }
 }
 
-/// The last line of an event stream.
-#[derive(serde::Serialize)]
-struct Closing<T> {
-    result: T,
-}
-
 /// Writes an event stream to stdout, and plain progress to stderr if requested.
 struct Streamed {
     progress: Option<Plain<io::Stderr>>,
@@ -303,9 +297,9 @@ impl Renderer for Presented {
         let mut out = io::stdout().lock();
 
         match screen.format {
-            Format::Json => write::json_of(&mut out, result)?,
-            Format::Yaml => write::yaml_of(&mut out, result)?,
-            Format::JsonPath(template) => write::filled_from(&mut out, template, result)?,
+            Format::Json => write::json(&mut out, result)?,
+            Format::Yaml => write::yaml(&mut out, result)?,
+            Format::JsonPath(template) => write::filled(&mut out, template, result)?,
             Format::Human | Format::Ndjson | Format::Name if result.is_failure() => {}
             Format::Name => write::names(&mut out, result)?,
             Format::Human | Format::Ndjson => {

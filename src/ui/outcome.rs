@@ -11,9 +11,7 @@ use crate::model::{
 
 use super::{
     cluster_table,
-    document::{
-        Document, ErrorBody, MemberFailure, PodResult, SupplementedDocument, UpgradeResult,
-    },
+    document::{Document, ErrorBody, MemberFailure, PodResult, UpgradeResult},
     lists,
     next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
@@ -40,34 +38,15 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::RehearsalReport(report) => rehearsal_table::write(out, look, report),
         Document::CheckList(list) => lists::checks(out, look, list),
         Document::ClusterList(list) => cluster_table::write(out, look, list),
-        Document::FleetReport(report) => super::fleet::table(out, look, report, &[], &[]),
+        Document::FleetReport(report) => super::fleet::table(out, look, report),
         Document::TargetList(list) => lists::targets(out, look, list),
         Document::SupportBundle(bundle) => lists::bundle(out, look, bundle),
         Document::VersionInfo(info) => lists::version(out, look, info),
-    }
-}
-
-/// Like [`success`], but also prints the extra fields of the `SupplementedDocument`.
-pub(crate) fn supplemented(
-    out: &mut dyn Write,
-    look: Look,
-    result: &SupplementedDocument<'_>,
-) -> io::Result<()> {
-    match (result.document, result.assessment) {
-        (Document::UpgradeStatus(status), Some(assessment)) => {
-            status_table::assessed(out, look, status, assessment)
-        }
-        (Document::FleetReport(report), _) => {
-            super::fleet::table(out, look, report, result.credentials, result.failures)
-        }
-        (Document::ClusterList(list), _) => {
-            let unknown = result.version_data.map(|it| it.unknown_versions.as_slice());
-            cluster_table::with_unknown(out, look, list, unknown.unwrap_or_default())
-        }
-        (document, _) => success(out, look, document),
     }?;
-    let mut lines = result.version_data.iter().flat_map(|it| it.lines());
-    lines.try_for_each(|line| writeln!(out, "{}", look.line("", Tone::Faint, &line)))
+    for line in result.version_data().iter().flat_map(|it| it.lines()) {
+        writeln!(out, "{}", look.line("", Tone::Faint, &line))?;
+    }
+    Ok(())
 }
 
 /// Prints a failure: its cause, the evidence, the cluster state, the progress and the next steps.

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::{
     Format,
-    document::{Document, SupplementedDocument, UpgradeResult},
+    document::{Document, UpgradeResult},
     next_steps::Steps,
     outcome,
     repair_progress::Progress,
@@ -59,14 +59,12 @@ pub(super) fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result
 
 /// Shows the result of a repair. Set `has_plan` if the plan has not been shown yet, so that
 /// human-readable output includes it.
-pub(crate) fn present(
-    progress: &Progress,
-    document: &Document,
-    report: &Report,
-    has_plan: bool,
-) -> io::Result<()> {
+pub(crate) fn present(progress: &Progress, document: &Document, has_plan: bool) -> io::Result<()> {
     let screen = progress.end();
     let Document::UpgradeResult(result) = document else {
+        return screen.present(document);
+    };
+    let Some(report) = &result.repair else {
         return screen.present(document);
     };
     let is_human = screen.format == Format::Human;
@@ -89,10 +87,7 @@ pub(crate) fn present(
     if is_human || (screen.format == Format::Name && result.error.is_some()) {
         return Ok(());
     }
-    progress.close(&SupplementedDocument {
-        repair: Some(report),
-        ..SupplementedDocument::of(document)
-    })
+    progress.close(document)
 }
 
 fn success(

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use super::{
-    Closing, Format, Screen, bar::Transfer, document::SupplementedDocument, ndjson::Ndjson,
+    Format, Renderer as _, Screen, bar::Transfer, document::Document, ndjson::Ndjson,
     next_steps::Steps, repair::warning, status_line::StatusLine, style::Tone,
 };
 use crate::model::{next_step::NextStep, repair::Event};
@@ -256,11 +256,11 @@ impl Progress {
         self.screen
     }
 
-    pub(super) fn close(&self, result: &SupplementedDocument<'_>) -> io::Result<()> {
+    pub(super) fn close(&self, result: &Document) -> io::Result<()> {
         if self.has_streamed() {
-            self.stream.borrow_mut().write(&Closing { result })
+            self.stream.borrow_mut().close(result)
         } else {
-            self.screen.present_supplemented(result)
+            self.screen.print(result)
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-use super::document::{Document, FleetReport, MemberFailure, UpgradeResult};
+use super::document::{Document, FleetReport, UpgradeResult};
 
 /// The prefix of the suite name for a fleet wave.
 pub(super) const WAVE: &str = "wave ";
@@ -22,7 +22,6 @@ pub(super) const WAVE: &str = "wave ";
 pub struct Report {
     findings: Vec<Finding>,
     planned: Vec<PodName>,
-    failures: Vec<MemberFailure>,
 }
 
 /// A test case: one check, one pod, one cluster of a fleet, or the command itself.
@@ -64,14 +63,6 @@ impl End {
 }
 
 impl Report {
-    /// Creates the report of a fleet command, with the details of the clusters that failed.
-    pub(crate) fn of_fleet(failures: &[MemberFailure]) -> Self {
-        Self {
-            failures: failures.to_vec(),
-            ..Self::default()
-        }
-    }
-
     /// Records the findings or the planned pods from an event.
     pub fn record(&mut self, event: &Event) {
         match &event.event {
@@ -104,12 +95,7 @@ impl Report {
             cases.extend(self.pods(result));
         }
         if let Document::FleetReport(report) = document {
-            cases.extend(
-                report
-                    .clusters
-                    .iter()
-                    .map(|it| cluster(report, it, &self.failures)),
-            );
+            cases.extend(report.clusters.iter().map(|it| cluster(report, it)));
         }
         let told = cases.iter().any(|case| case.end.is_bad());
         cases.push(command(document, told));
@@ -182,12 +168,15 @@ fn check(finding: &Finding, warnings_fail: bool) -> Case {
     }
 }
 
-fn cluster(report: &FleetReport, member: &MemberReport, failures: &[MemberFailure]) -> Case {
+fn cluster(report: &FleetReport, member: &MemberReport) -> Case {
     let findings = member
         .findings
         .iter()
         .filter(|it| matches!(it.verdict, Verdict::Fail | Verdict::Unknown));
-    let failure = failures.iter().filter(|it| it.cluster == member.cluster);
+    let failure = report
+        .failures
+        .iter()
+        .filter(|it| it.cluster == member.cluster);
     let advice: Vec<String> = findings
         .map(|it| format!("{}: {}", it.id, it.message))
         .chain(failure.flat_map(|it| it.evidence.clone()))

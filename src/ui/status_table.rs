@@ -23,21 +23,14 @@ use super::{
     wording::{moment, way},
 };
 
-/// Writes the cluster's state as labelled lines, then a table of the pods and the next steps.
+/// Writes the cluster's state as labelled lines, then a table of the pods, each problem with its
+/// evidence, and the next steps.
 ///
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Result<()> {
-    assessed(out, look, status, &Assessment::default())
-}
-
-/// Like `write`, but also shows the notes, and each problem with its evidence and next steps.
-pub(crate) fn assessed(
-    out: &mut dyn Write,
-    look: Look,
-    status: &UpgradeStatus,
-    assessment: &Assessment,
-) -> io::Result<()> {
+    let unassessed = Assessment::default();
+    let assessment = status.assessment.as_ref().unwrap_or(&unassessed);
     let problems = &assessment.problems;
     let none = "-".to_owned();
     let title = status

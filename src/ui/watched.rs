@@ -3,10 +3,7 @@
 use std::io::{self, Write};
 
 use super::{
-    Closing, Format, Screen,
-    document::{Document, SupplementedDocument},
-    ndjson::Ndjson,
-    outcome,
+    Format, Renderer as _, Screen, document::Document, ndjson::Ndjson, outcome,
     status_line::StatusLine,
 };
 use crate::model::{assessment::ProblemId, names::PodName};
@@ -46,20 +43,13 @@ impl Watched {
     ///
     /// # Errors
     /// When the output cannot be written to.
-    pub fn show(&mut self, status: &Document) -> io::Result<()> {
-        self.show_supplemented(&SupplementedDocument::of(status))
-    }
-
-    pub(crate) fn show_supplemented(
-        &mut self,
-        result: &SupplementedDocument<'_>,
-    ) -> io::Result<()> {
+    pub fn show(&mut self, result: &Document) -> io::Result<()> {
         if let Some(line) = &self.line {
             let mut text = Vec::new();
-            outcome::supplemented(&mut text, self.screen.err, result)?;
+            outcome::success(&mut text, self.screen.err, result)?;
             line.text(&String::from_utf8_lossy(&text));
         }
-        let problems = result.assessment.iter().flat_map(|it| &it.problems);
+        let now = summarize(result);
         let problems = problems.map(|it| (it.id, it.pods.clone())).collect();
         let now = (without_counters(result.document), problems);
         if !self.writes_changes || self.last.as_ref() == Some(&now) {
@@ -69,8 +59,8 @@ impl Watched {
             writeln!(io::stdout())?;
         }
         match self.screen.format {
-            Format::Ndjson => self.stream.write(&Closing { result }),
-            _ => self.screen.present_supplemented(result),
+            Format::Ndjson => self.stream.close(result),
+            _ => self.screen.print(result),
         }
     }
 
@@ -78,27 +68,21 @@ impl Watched {
     ///
     /// # Errors
     /// When the output cannot be written to.
-    pub fn close(self, status: &Document) -> io::Result<()> {
-        self.close_supplemented(&SupplementedDocument::of(status))
-    }
-
-    pub(crate) fn close_supplemented(
-        mut self,
-        result: &SupplementedDocument<'_>,
-    ) -> io::Result<()> {
+    pub fn close(mut self, result: &Document) -> io::Result<()> {
         if let Some(line) = self.line.take() {
             line.clear();
         }
         if self.writes_changes {
-            return self.show_supplemented(result);
+            return self.show(result);
         }
-        self.screen.present_supplemented(result)
+        self.screen.print(result)
     }
 }
 
-/// Returns the status without the counters that change even on an idle cluster.
-fn without_counters(status: &Document) -> Document {
+/// Leaves out the counters that change even on an idle cluster.
+fn summarize(status: &Document) -> Summary {
     let mut status = status.clone();
+    let mut problems = Vec::new();
     if let Document::UpgradeStatus(status) = &mut status {
         if let Some(driver) = &mut status.silent_driver {
             driver.ago_s = 0;
@@ -106,6 +90,9 @@ fn without_counters(status: &Document) -> Document {
         for pod in &mut status.pods {
             pod.lag = None;
         }
+        if let Some(assessment) = status.assessment.take() {
+            problems.extend(assessment.problems.into_iter().map(|it| (it.id, it.pods)));
+        }
     }
-    status
+    (status, problems)
 }

@@ -35,7 +35,7 @@ use crate::{
     model::{exit_code::ExitCode, fleet::MemberState, version_data::VersionData},
     ui::{
         Format, Screen,
-        document::{Document, FleetReport, SupplementedDocument},
+        document::{Document, FleetReport},
         fleet::FleetView,
         outcome,
     },
@@ -105,7 +105,7 @@ fn end_stream(
     // The error is also in the stream, so a failed write to stderr loses nothing.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
     let document = Document::FleetReport(Box::new(FleetReport::new(code))).with_error(body);
-    shown(view.close(&SupplementedDocument::of(&document)), code)
+    shown(view.close(&document), code)
 }
 
 /// Reads a Job in the namespace that `target` selects, which defaults to this pod's own.

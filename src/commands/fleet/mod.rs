@@ -55,7 +55,7 @@ use crate::{
     },
     ui::{
         Screen,
-        document::{Document, FleetReport, MemberFailure, SupplementedDocument},
+        document::{Document, FleetReport, MemberFailure},
         fleet::{self as view, FleetView},
         prompt::{self, Consent},
         report::Report,
@@ -321,22 +321,19 @@ impl FleetRun {
     ) -> Result<ExitCode, Error> {
         let code = report.exit_code;
         report.peak_rss_kib = peak_rss_kib();
+        report.credentials = credentials.to_vec();
+        report.failures = failures.to_vec();
         if code != ExitCode::Ok {
             report.error = Some(Error::new(code, report.summary()).body());
         }
         let document = Document::FleetReport(Box::new(report));
         reports::write(
             &self.reports,
-            &Report::of_fleet(failures),
+            &Report::default(),
             &document,
             self.screen.err,
         );
-        let result = SupplementedDocument {
-            credentials,
-            failures,
-            ..SupplementedDocument::of(&document)
-        };
-        shown(view.close(&result), code)
+        shown(view.close(&document), code)
     }
 }
 

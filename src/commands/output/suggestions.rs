@@ -173,6 +173,7 @@ impl Suggestions {
             }
             Document::UpgradeStatus(status) => {
                 status.advise(self.steps(&status.next_steps));
+                status.assessment = status.assessment.take().map(|it| self.assessment(it));
                 self.error(status.error.as_mut());
             }
             Document::UpgradeResult(result) => {

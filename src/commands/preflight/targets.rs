@@ -12,7 +12,7 @@ use crate::{
     },
     ui::{
         Screen,
-        document::{Document, SupplementedDocument, Target, TargetList, VersionDataUse},
+        document::{Document, Target, TargetList, VersionDataUse},
     },
 };
 
@@ -33,11 +33,10 @@ pub(super) fn list(
     })?;
     let newer = data.releases().into_iter().filter(|to| **to > from);
     let targets = newer.map(|to| describe_target(data, &from, to)).collect();
-    let list = TargetList::new(cluster.reference, from, targets);
+    let mut list = TargetList::new(cluster.reference, from, targets);
+    list.version_data = Some(VersionDataUse::of(data));
     let document = Document::TargetList(Box::new(list));
-    let used = VersionDataUse::of(data);
-    let result = SupplementedDocument::dated(&document, &used);
-    shown(screen.present_supplemented(&result), ExitCode::Ok)
+    shown(screen.print(&document), ExitCode::Ok)
 }
 
 /// Describes one target version, with the known problems of upgrading to it, the most serious

@@ -92,7 +92,7 @@ pub(super) struct Process<'a> {
 /// The result of a command. Its suggested commands include the user's connection flags.
 pub(super) struct RepairOutcome {
     pub(super) document: Document,
-    pub(super) report: Report,
+
     shows_plan: bool,
 }
 
@@ -141,8 +141,12 @@ impl Finished {
 
     /// Where a migration that may run puts the data.
     pub(super) fn destination(&self) -> Option<Store> {
-        let destination = self.outcome.report.destination.clone();
-        destination.filter(|_| self.is_success())
+        match &self.outcome.document {
+            Document::UpgradeResult(result) if self.is_success() => {
+                result.repair.as_ref()?.destination.clone()
+            }
+            _ => None,
+        }
     }
 
     /// The last step of a result says how to undo it.
@@ -155,11 +159,10 @@ impl Finished {
     pub(super) fn present(self) -> Result<ExitCode, Error> {
         let RepairOutcome {
             document,
-            report,
             shows_plan,
         } = self.outcome;
         shown(
-            ui::repair::present(&self.progress, &document, &report, shows_plan),
+            ui::repair::present(&self.progress, &document, shows_plan),
             document.exit_code(),
         )
     }
@@ -190,11 +193,14 @@ pub(super) async fn perform(
     };
     drop(work);
     let outcome = match outcome {
-        Err(error) if progress.has_streamed() => RepairOutcome {
-            document: Document::UpgradeResult(Box::new(failed(&error))),
-            report: Report::default(),
-            shows_plan: false,
-        },
+        Err(error) if progress.has_streamed() => {
+            let mut result = failed(&error);
+            result.repair = Some(Report::default());
+            RepairOutcome {
+                document: Document::UpgradeResult(Box::new(result)),
+                shows_plan: false,
+            }
+        }
         outcome => outcome?,
     };
     Ok(Finished { progress, outcome })
@@ -288,10 +294,10 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         .map(|it| it.record)
         .filter(|_| result.error.is_none());
     result.seconds = kubernetes.clock.monotonic().as_secs();
+    result.repair = Some(report);
     let document = flags.document(Document::UpgradeResult(Box::new(result)));
     Ok(RepairOutcome {
         document,
-        report,
         shows_plan,
     })
 }

@@ -18,10 +18,7 @@ use crate::{
     model::{command::Command, exit_code::ExitCode, version_data::VersionData},
     ui::{
         Screen,
-        document::{
-            ClusterList, ClusterSummary, ContextError, Document, SupplementedDocument,
-            VersionDataUse,
-        },
+        document::{ClusterList, ClusterSummary, ContextError, Document, VersionDataUse},
     },
 };
 
@@ -85,10 +82,10 @@ pub(crate) async fn run(
         let _ = screen.announce(warning);
     }
     let code = list.exit_code;
-    let used = add_vulnerabilities(&mut list.clusters, data);
+    list.version_data = Some(add_vulnerabilities(&mut list.clusters, data));
     let document = Document::ClusterList(Box::new(list));
-    let result = SupplementedDocument::dated(&document, &used);
-    shown(screen.present_supplemented(&result), code)
+
+    shown(screen.print(&document), code)
 }
 
 /// Sets the known vulnerabilities of each cluster, and returns a description of the version data

@@ -57,7 +57,7 @@ use crate::{
     ports::{Checkpoints as _, Clock, Freshness, Leases as _, repair::RepairKube as _, within},
     ui::{
         Format, Screen,
-        document::{Document, SupplementedDocument, UpgradeStatus},
+        document::{Document, UpgradeStatus},
     },
 };
 
@@ -161,10 +161,9 @@ pub(super) async fn run(
         {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
+        status.assessment = Some(assessment);
         let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));
-        let assessment = suggestions.assessment(assessment);
-        let result = SupplementedDocument::assessed(&document, &assessment);
-        shown(screen.present_supplemented(&result), code)
+        shown(screen.print(&document), code)
     };
     session
         .leaving_no_token(signals::unless_stopped(once))

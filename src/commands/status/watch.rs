@@ -15,7 +15,7 @@ use crate::{
     ports::Clock,
     ui::{
         Screen,
-        document::{Document, SupplementedDocument, UpgradeStatus},
+        document::{Document, UpgradeStatus},
         watched::Watched,
     },
 };
@@ -43,7 +43,7 @@ where
 {
     let mut watched = Watched::new(screen, arguments.watch);
     let mut last = UpgradeStatus::new(ExitCode::Ok);
-    let mut assessment = Assessment::default();
+    last.assessment = Some(Assessment::default());
     let told = |status: &UpgradeStatus| {
         suggestions.document(Document::UpgradeStatus(Box::new(status.clone())))
     };
@@ -57,7 +57,8 @@ where
             report.check();
         }
         last = report.status;
-        assessment = suggestions.assessment(report.assessment);
+        let is_at_risk = report.assessment.is_at_risk();
+        last.assessment = Some(report.assessment);
         if arguments.wait && last.cluster.is_none() {
             match select(pin!(refusal()), pin!(stop.asked())).await {
                 Either::Left((Some(error), _)) if refused + 1 == REFUSED => return Err(error),
@@ -70,13 +71,11 @@ where
         }
         let silent = silence.is_certain(last.silent_driver.as_ref(), clock.monotonic());
         let idle = silent && report.holder == Fact::Known(None);
-        if let Some(code) = ended(&last, idle, assessment.is_at_risk()).filter(|_| arguments.wait) {
+        if let Some(code) = ended(&last, idle, is_at_risk).filter(|_| arguments.wait) {
             break code;
         }
         let document = told(&last);
-        if let Err(error) =
-            watched.show_supplemented(&SupplementedDocument::assessed(&document, &assessment))
-        {
+        if let Err(error) = watched.show(&document) {
             return shown(Err(error), ExitCode::Ok);
         }
         if let Either::Right((why, _)) = select(pin!(clock.sleep(PAUSE)), pin!(stop.asked())).await
@@ -86,8 +85,8 @@ where
     };
     last.ended(code);
     let document = told(&last);
-    let result = SupplementedDocument::assessed(&document, &assessment);
-    shown(watched.close_supplemented(&result), code)
+
+    shown(watched.close(&document), code)
 }
 
 /// Whether the cluster was read, and has no unfinished upgrade.

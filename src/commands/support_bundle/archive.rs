@@ -15,7 +15,7 @@ use crate::{
     k8s::Redactor,
     model::{exit_code::ExitCode, halt::is_log_evidence},
     ui::{
-        document::{Document, MissingPart, SupplementedDocument, SupportBundle},
+        document::{Document, MissingPart, SupportBundle},
         outcome,
         style::Look,
     },
@@ -60,13 +60,9 @@ impl Contents {
     }
 
     /// Adds a command's result as JSON and as the text that the command prints.
-    pub(super) fn add_document(
-        &mut self,
-        name: &str,
-        document: &SupplementedDocument<'_>,
-    ) -> io::Result<()> {
+    pub(super) fn add_document(&mut self, name: &str, document: &Document) -> io::Result<()> {
         let mut text = Vec::new();
-        outcome::supplemented(&mut text, Look::default(), document)?;
+        outcome::success(&mut text, Look::default(), document)?;
         self.add_log(&format!("{name}.txt"), &String::from_utf8_lossy(&text));
         self.add_json(&format!("{name}.json"), document)
     }

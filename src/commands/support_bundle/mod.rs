@@ -43,10 +43,7 @@ use crate::{
         version_data::VersionData,
     },
     ports::{BaoNodes as _, Clock, of_requests},
-    ui::{
-        Screen,
-        document::{Document, SupplementedDocument},
-    },
+    ui::{Screen, document::Document},
 };
 
 pub(super) async fn run(
@@ -132,11 +129,10 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
             problem.evidence.retain(|line| !is_log_evidence(line));
         }
     }
-    let status = Document::UpgradeStatus(Box::new(status.status));
-    contents.add_document(
-        "status",
-        &SupplementedDocument::assessed(&status, &assessment),
-    )?;
+    let mut status = status.status;
+    status.assessment = Some(assessment);
+    let status = Document::UpgradeStatus(Box::new(status));
+    contents.add_document("status", &status)?;
     let report = match unread {
         Some(why) => Err(why),
         None => Box::pin(preflight_report(session, arguments)).await,
@@ -151,7 +147,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
                     finding.remedy = next_step::paragraph(&finding.next_steps);
                 }
             }
-            contents.add_document("preflight", &SupplementedDocument::of(&report))?;
+            contents.add_document("preflight", &report)?;
         }
         Err(why) => contents.add_missing("preflight", &why),
     }

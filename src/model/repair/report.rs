@@ -30,7 +30,7 @@ pub(crate) enum Event {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Report {
+pub struct Report {
     /// What each server reported before the repair.
     pub(crate) servers: Vec<ServerRow>,
     /// The steps, in order.

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{cluster::Cluster, exit_code::ExitCode, fact::Fact, names::ClusterRef};
 
-use super::{API_VERSION, ErrorBody};
+use super::{API_VERSION, ErrorBody, VersionDataUse};
 
 /// The result of `status --all-namespaces`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = super::version_data::add_to_schema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterList {
     /// Version of the schema.
@@ -29,6 +29,9 @@ pub struct ClusterList {
     /// version that is unverified because the image is pinned by digest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The date and origin of the facts about OpenBao releases.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub version_data: Option<VersionDataUse>,
 }
 
 /// A kubeconfig context that could not be listed.
@@ -98,6 +101,7 @@ impl ClusterList {
             clusters,
             unreachable: Vec::new(),
             warnings: Vec::new(),
+            version_data: None,
         }
     }
 }

@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 use super::{API_VERSION, ErrorBody};
 use crate::model::{
     exit_code::ExitCode,
-    fleet::{ClusterId, MemberReport, MemberState},
+    fleet::{ClusterId, CredentialUse, MemberReport, MemberState},
     version::Version,
 };
 
 /// The result of `fleet plan`, `fleet upgrade` or `rehearse fleet`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_supplement))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct FleetReport {
     /// Version of the schema.
@@ -34,26 +34,19 @@ pub struct FleetReport {
     /// The peak memory use of the process, in KiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peak_rss_kib: Option<u64>,
-}
-
-/// Adds `credentials` and `failures`, which `SupplementedDocument` writes, to the report's schema.
-#[cfg(test)]
-fn with_supplement(schema: &mut schemars::Schema) {
-    let description = "The credentials that the file names, with the clusters that receive each.";
-    super::add_to_schema::<Vec<crate::model::fleet::CredentialUse>>(
-        schema,
-        "credentials",
-        description,
-    );
-    let description = "The evidence for each cluster that failed, stopped or is unhealthy.";
-    super::add_to_schema::<Vec<MemberFailure>>(schema, "failures", description);
+    /// The credentials that the file names, with the clusters that receive each.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub credentials: Vec<CredentialUse>,
+    /// The evidence for each cluster that failed, stopped or is unhealthy.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub failures: Vec<MemberFailure>,
 }
 
 /// The evidence, state and progress of a cluster that failed, stopped or is unhealthy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct MemberFailure {
+pub struct MemberFailure {
     /// The cluster that the details describe.
     pub(crate) cluster: ClusterId,
     /// The relevant Kubernetes events and log lines.
@@ -87,6 +80,8 @@ impl FleetReport {
             clusters: Vec::new(),
             seconds: 0,
             peak_rss_kib: None,
+            credentials: Vec::new(),
+            failures: Vec::new(),
         }
     }
 

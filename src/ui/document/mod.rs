@@ -16,22 +16,19 @@ pub mod write;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    assessment::Assessment,
     exit_code::ExitCode,
     finding::Finding,
-    fleet::CredentialUse,
     halt::Halt,
     names::ClusterRef,
     next_step::{self, NextStep},
     plan::Plan,
-    repair::Report,
     version::Version,
 };
 
 pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
-pub(crate) use fleet::MemberFailure;
+pub use fleet::MemberFailure;
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
     CrashTally, FaultTally, Faults, Invariant, Judgement, NeverStruck, Rehearsal, RehearsalReport,
@@ -42,7 +39,7 @@ pub use status::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus};
 pub use support_bundle::{MissingPart, SupportBundle};
 pub use targets::{Target, TargetList};
 pub use version::{Tested, VersionInfo};
-pub(crate) use version_data::VersionDataUse;
+pub use version_data::VersionDataUse;
 
 /// Version of every document's schema.
 pub const API_VERSION: &str = "baoctl.openbao.org/v1";
@@ -75,66 +72,6 @@ pub enum Document {
     SupportBundle(Box<SupportBundle>),
     /// The result of `fleet` and `rehearse fleet`.
     FleetReport(Box<FleetReport>),
-}
-
-/// A document plus the extra fields that are serialized with it. Add new output fields here,
-/// because adding a field to a public document type would break the API.
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct SupplementedDocument<'a> {
-    #[serde(flatten)]
-    pub(crate) document: &'a Document,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    pub(crate) credentials: &'a [CredentialUse],
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    pub(crate) failures: &'a [MemberFailure],
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) assessment: Option<&'a Assessment>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) version_data: Option<&'a VersionDataUse>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) repair: Option<&'a Report>,
-}
-
-impl<'a> SupplementedDocument<'a> {
-    pub(crate) const fn of(document: &'a Document) -> Self {
-        Self {
-            document,
-            credentials: &[],
-            failures: &[],
-            assessment: None,
-            version_data: None,
-            repair: None,
-        }
-    }
-
-    pub(crate) const fn dated(document: &'a Document, version_data: &'a VersionDataUse) -> Self {
-        Self {
-            version_data: Some(version_data),
-            ..Self::of(document)
-        }
-    }
-
-    pub(crate) const fn assessed(document: &'a Document, assessment: &'a Assessment) -> Self {
-        Self {
-            assessment: Some(assessment),
-            ..Self::of(document)
-        }
-    }
-}
-
-/// Adds an optional field of [`SupplementedDocument`] to the schema of a document.
-#[cfg(test)]
-fn add_to_schema<T: schemars::JsonSchema>(
-    schema: &mut schemars::Schema,
-    name: &str,
-    description: &str,
-) {
-    let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
-    let settings = settings.with(|it| it.inline_subschemas = true);
-    let mut field = settings.into_generator().subschema_for::<T>();
-    field.insert("description".to_owned(), description.into());
-    schema.get_mut("properties").expect("fields")[name] = field.into();
 }
 
 /// The error that made a command fail.
@@ -347,6 +284,15 @@ impl Document {
     pub const fn halt(&self) -> Option<&Halt> {
         match self {
             Self::UpgradeResult(document) => document.halt.as_ref(),
+            _ => None,
+        }
+    }
+
+    pub(crate) const fn version_data(&self) -> Option<&VersionDataUse> {
+        match self {
+            Self::ClusterList(it) => it.version_data.as_ref(),
+            Self::TargetList(it) => it.version_data.as_ref(),
+            Self::VersionInfo(it) => it.version_data.as_ref(),
             _ => None,
         }
     }

@@ -17,21 +17,16 @@ use crate::{
         names::{ClusterRef, PodName},
         next_step::{self, NextStep},
         record::SnapshotRecord,
+        repair::Report,
         version::Version,
     },
 };
 
 use super::{API_VERSION, ErrorBody, Rehearsal};
 
-#[cfg(test)]
-fn with_supplement(schema: &mut schemars::Schema) {
-    let description = "The plan and the progress of `repair` or `restore`.";
-    super::add_to_schema::<crate::model::repair::Report>(schema, "repair", description);
-}
-
 /// The result of `upgrade`, `resume`, `pause`, `snapshot`, `restore` or `repair`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_supplement))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeResult {
     /// Version of the schema.
@@ -112,6 +107,9 @@ pub struct UpgradeResult {
     pub recorded: bool,
     #[serde(skip)]
     began: Option<Timestamp>,
+    /// The plan and the progress of `repair` or `restore`.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub repair: Option<Report>,
 }
 
 /// A pod that was replaced or verified, and the time that its replacement took.
@@ -218,6 +216,7 @@ impl UpgradeResult {
             peak_rss_kib: None,
             recorded: false,
             began: None,
+            repair: None,
         }
     }
 

@@ -26,7 +26,7 @@ use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 /// The result of `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[cfg_attr(test, schemars(transform = with_assessment))]
+#[cfg_attr(test)]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeStatus {
     /// Version of the schema.
@@ -103,12 +103,9 @@ pub struct UpgradeStatus {
     /// The suggested next steps, each with a description and any command to run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
-}
-
-#[cfg(test)]
-fn with_assessment(schema: &mut schemars::Schema) {
-    let description = "The state of each server, and the problems of the cluster.";
-    super::add_to_schema::<Assessment>(schema, "assessment", description);
+    /// The state of each server, and the problems of the cluster.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub assessment: Option<Assessment>,
 }
 
 /// A baoctl process whose Lease expired without being released.
@@ -213,6 +210,7 @@ impl UpgradeStatus {
             problems: Vec::new(),
             next: Vec::new(),
             next_steps: Vec::new(),
+            assessment: None,
         }
     }
 

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{exit_code::ExitCode, names::ClusterRef, version::Version};
 
-use super::{API_VERSION, ErrorBody};
+use super::{API_VERSION, ErrorBody, VersionDataUse};
 
 /// The result of `preflight --list-targets`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = super::version_data::add_to_schema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TargetList {
     /// Version of the schema.
@@ -26,6 +26,9 @@ pub struct TargetList {
     pub from: Version,
     /// The newer versions, oldest first.
     pub targets: Vec<Target>,
+    /// The date and origin of the facts about OpenBao releases.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub version_data: Option<VersionDataUse>,
 }
 
 /// A possible target version.
@@ -53,6 +56,7 @@ impl TargetList {
             cluster,
             from,
             targets,
+            version_data: None,
         }
     }
 }

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::exit_code::ExitCode;
 
-use super::{API_VERSION, ErrorBody};
+use super::{API_VERSION, ErrorBody, VersionDataUse};
 
 /// The result of `version`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = super::version_data::add_to_schema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct VersionInfo {
     /// Version of the schema.
@@ -29,6 +29,9 @@ pub struct VersionInfo {
     pub target: String,
     /// The versions that baoctl was tested with.
     pub tested: Tested,
+    /// The date and origin of the facts about OpenBao releases.
+    #[serde(default, skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub version_data: Option<VersionDataUse>,
 }
 
 /// The versions of other software that baoctl was tested with.
@@ -57,6 +60,7 @@ impl VersionInfo {
             commit: None,
             target: String::new(),
             tested: Tested::default(),
+            version_data: None,
         }
     }
 }

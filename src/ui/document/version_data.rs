@@ -6,10 +6,10 @@ use serde::Serialize;
 use crate::model::version_data::VersionData;
 
 /// The date and origin of the facts about OpenBao releases.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct VersionDataUse {
+pub struct VersionDataUse {
     /// The date of the data. baoctl does not know about later releases and advisories.
     pub(crate) as_of: Date,
     /// The file that was passed with `--version-data`.
@@ -42,11 +42,4 @@ impl VersionDataUse {
         }
         lines
     }
-}
-
-/// Adds `versionData`, which `SupplementedDocument` writes, to the schema of a document.
-#[cfg(test)]
-pub(super) fn add_to_schema(schema: &mut schemars::Schema) {
-    let description = "The date and origin of the facts about OpenBao releases.";
-    super::add_to_schema::<VersionDataUse>(schema, "versionData", description);
 }

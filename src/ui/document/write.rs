@@ -2,8 +2,6 @@
 
 use std::io::{self, BufWriter, Write};
 
-use serde::Serialize;
-
 use crate::model::{
     ci_commands::{escape_json, escape_text},
     json_template::JsonTemplate,
@@ -16,10 +14,6 @@ use super::Document;
 /// # Errors
 /// If writing to `out` fails.
 pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
-    json_of(out, document)
-}
-
-pub(crate) fn json_of(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
     let mut lines = EscapedLines {
         out: BufWriter::new(out),
         line: Vec::new(),
@@ -56,10 +50,6 @@ impl<W: Write> Write for EscapedLines<W> {
 /// # Errors
 /// If writing to `out` fails.
 pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
-    yaml_of(out, document)
-}
-
-pub(crate) fn yaml_of(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
     let text = serde_yaml::to_string(document).map_err(io::Error::other)?;
     out.write_all(escape_text(text.trim_end()).as_bytes())?;
     out.write_all(b"\n")
@@ -71,14 +61,6 @@ pub(crate) fn yaml_of(out: &mut dyn Write, document: &impl Serialize) -> io::Res
 /// # Errors
 /// If writing to `out` fails.
 pub fn filled(out: &mut dyn Write, template: &JsonTemplate, document: &Document) -> io::Result<()> {
-    filled_from(out, template, document)
-}
-
-pub(crate) fn filled_from(
-    out: &mut dyn Write,
-    template: &JsonTemplate,
-    document: &impl Serialize,
-) -> io::Result<()> {
     let text = template.fill(&serde_json::to_value(document)?);
     out.write_all(escape_text(&text).as_bytes())?;
     if text.is_empty() || text.ends_with('\n') {

@@ -32,13 +32,7 @@ struct Problem<'a> {
     failure: Option<&'a MemberFailure>,
 }
 
-pub(crate) fn table(
-    out: &mut dyn Write,
-    look: Look,
-    report: &FleetReport,
-    credentials: &[CredentialUse],
-    failures: &[MemberFailure],
-) -> io::Result<()> {
+pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io::Result<()> {
     let head = [
         "WAVE",
         "CONTEXT",
@@ -68,10 +62,12 @@ pub(crate) fn table(
         ]
     }));
     table::write_grouped(out, look, &rows, &[8, 4, 7], 1)?;
-    for used in credentials.iter().filter(|_| !report.started) {
-        write_credential(out, look, used)?;
+    if !report.started {
+        for used in &report.credentials {
+            write_credential(out, look, used)?;
+        }
     }
-    for problem in problems(report, failures) {
+    for problem in problems(report, &report.failures) {
         write_problem(out, look, &problem)?;
     }
     let to = report
@@ -256,7 +252,7 @@ mod tests {
         let mut report = FleetReport::new(ExitCode::PreflightFailed);
         report.clusters = (0..8).map(member).collect();
         let mut out = Vec::new();
-        table(&mut out, Look::default(), &report, &[], &[]).expect("written");
+        table(&mut out, Look::default(), &report).expect("written");
         let text = String::from_utf8(out).expect("UTF-8");
         assert_eq!(text.matches("the same cause").count(), 1, "{text}");
         assert!(text.contains("team-4/bao, and 2 more"), "{text}");

@@ -13,8 +13,8 @@ use crate::{
     },
     model::fleet::{ClusterId, MemberReport, MemberState},
     ui::{
-        Closing, Format, Screen,
-        document::SupplementedDocument,
+        Format, Renderer as _, Screen,
+        document::Document,
         event_filter::EventFilter,
         ndjson::Ndjson,
         status_line::StatusLine,
@@ -100,12 +100,12 @@ impl FleetView {
         }
     }
 
-    pub(crate) fn close(&mut self, result: &SupplementedDocument<'_>) -> io::Result<()> {
+    pub(crate) fn close(&mut self, result: &Document) -> io::Result<()> {
         self.status = None;
         if let Some(stream) = &mut self.stream {
-            return stream.write(&Closing { result });
+            return stream.close(result);
         }
-        self.screen.present_supplemented(result)
+        self.screen.print(result)
     }
 
     /// Updates the rows from an event, and returns the permanent line to print for it, if any.
