@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 use crate::model::{blue_green_run::Until, version::Version};
 
 use super::{
-    change::{ChangeArgs, parse_image},
+    change::{ChangeArgs, UnattendedArg, parse_image},
     duration,
 };
 
@@ -21,10 +21,8 @@ pub struct BlueGreenArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
     /// Target version. Defaults to spec.version
-    // Making this field an `Option` would break the public API, so the placeholder version
-    // `DECLARED` means that the flag was omitted.
-    #[arg(long, value_name = "VERSION", default_value = DECLARED_WORD, hide_default_value = true, value_parser = target)]
-    pub to: Version,
+    #[arg(long, value_name = "VERSION")]
+    pub to: Option<Version>,
     /// Target image
     ///
     /// Defaults to the declared image, or to the current repository with the new tag.
@@ -56,27 +54,8 @@ pub struct BlueGreenArgs {
     /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
-}
-
-impl BlueGreenArgs {
-    /// `--to`, or `None` if it was omitted.
-    #[must_use]
-    pub fn version(&self) -> Option<&Version> {
-        Some(&self.to).filter(|version| **version != DECLARED)
-    }
-}
-
-const DECLARED_WORD: &str = "spec.version";
-const DECLARED: Version = Version::new(0, 0, 0);
-
-pub(crate) fn target(text: &str) -> Result<Version, String> {
-    if text == DECLARED_WORD {
-        return Ok(DECLARED);
-    }
-    match text.parse::<Version>() {
-        Ok(version) if version == DECLARED => Err("0.0.0 is not an OpenBao release".to_owned()),
-        parsed => parsed.map_err(|error| error.to_string()),
-    }
+    #[command(flatten)]
+    pub unattended: UnattendedArg,
 }
 
 /// Flags of `baoctl upgrade promote`.

@@ -7,14 +7,15 @@ use clap::{Args, ValueEnum};
 use crate::model::{
     image::is_reference,
     intent::{OrderChoice, StepDownVia},
+    one_way_limit::OneWayLimit,
     waiver::Waiver,
 };
 
 use super::{
     access::AccessArgs,
     duration,
+    one_way::{OneWayConsent, SWITCHED_ON},
     reports::ReportArgs,
-    standing_flags::{self, StandingFlags},
     trial::TrialArgs,
     verify::VerifyArgs,
     version_data::VersionDataArgs,
@@ -27,7 +28,11 @@ pub struct ChangeArgs {
     #[command(flatten)]
     pub run: RunArgs,
     #[command(flatten)]
-    pub(crate) supplement: ChangeSupplement,
+    pub verify: VerifyArgs,
+    #[command(flatten)]
+    pub trial: TrialArgs,
+    #[command(flatten)]
+    pub version_data: VersionDataArgs,
     /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
@@ -42,17 +47,16 @@ pub struct ChangeArgs {
     pub reports: ReportArgs,
 }
 
-/// Additional flags of `ChangeArgs`, grouped here to keep them out of the public API.
-#[derive(Debug, Clone, Default, Args)]
-pub(crate) struct ChangeSupplement {
-    #[command(flatten)]
-    pub(crate) verify: VerifyArgs,
-    #[command(flatten)]
-    pub(crate) trial: TrialArgs,
-    #[command(flatten)]
-    pub(crate) version_data: VersionDataArgs,
-    #[command(flatten)]
-    pub(crate) standing: StandingFlags,
+/// The flag of the commands that can run without a person.
+#[derive(Debug, Clone, Args)]
+pub struct UnattendedArg {
+    /// Run without a person, also on a timer. Implies --yes
+    ///
+    /// The checks are the same as without this flag. The command also leaves a person's pause
+    /// alone, tests that the next change could be applied, and stores its result. A halted run stays
+    /// halted until its cause is gone, or what is declared changes.
+    #[arg(long, help_heading = None)]
+    pub unattended: bool,
 }
 
 /// The flag that sets the pod order of a rolling upgrade.
@@ -149,9 +153,11 @@ pub struct WaiverArgs {
         value_name = "VERSION",
         num_args = 0..=1,
         require_equals = true,
-        value_parser = standing_flags::is_general_consent
+        default_value = "false",
+        default_missing_value = SWITCHED_ON,
+        hide_default_value = true
     )]
-    pub accept_one_way: bool,
+    pub(crate) accept_one_way: OneWayConsent,
     /// Wait up to 30 minutes for the key holders to unseal each new pod. The cluster has one
     /// voter fewer while a pod is sealed
     #[arg(long)]
@@ -171,12 +177,19 @@ impl WaiverArgs {
                 Waiver::IgnoreCheck(id) => flags.ignore_check.push(id.clone()),
                 Waiver::AllowDowntime => flags.allow_downtime = true,
                 Waiver::AllowNoSnapshot => flags.allow_no_snapshot = true,
-                Waiver::AcceptOneWay => flags.accept_one_way = true,
+                Waiver::AcceptOneWay => flags.accept_one_way = OneWayConsent::Any,
                 Waiver::WaitForUnseal => flags.wait_for_unseal = true,
                 Waiver::NoToken => flags.no_token = true,
             }
         }
         flags
+    }
+
+    pub(crate) const fn one_way_limit(&self) -> Option<OneWayLimit> {
+        match self.accept_one_way {
+            OneWayConsent::UpTo(limit) => Some(limit),
+            OneWayConsent::None | OneWayConsent::Any => None,
+        }
     }
 
     /// The waivers that were given.
@@ -186,7 +199,10 @@ impl WaiverArgs {
         let named = [
             (self.allow_downtime, Waiver::AllowDowntime),
             (self.allow_no_snapshot, Waiver::AllowNoSnapshot),
-            (self.accept_one_way, Waiver::AcceptOneWay),
+            (
+                self.accept_one_way == OneWayConsent::Any,
+                Waiver::AcceptOneWay,
+            ),
             (self.wait_for_unseal, Waiver::WaitForUnseal),
             (self.no_token, Waiver::NoToken),
         ];

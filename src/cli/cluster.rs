@@ -77,6 +77,8 @@ impl Command {
             Self::SupportBundle(typed) => typed.cluster.as_mut(),
             Self::Rbac(typed) => typed.cluster.as_mut(),
             Self::Rehearse(typed) => typed.arguments_mut().from_cluster.as_mut(),
+            Self::Guide(typed) => typed.cluster.as_mut(),
+            Self::Recovery(typed) => typed.connection_mut().0.as_mut(),
             Self::Fleet(_)
             | Self::Replay(_)
             | Self::Report(_)

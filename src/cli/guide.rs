@@ -5,11 +5,9 @@ use std::ffi::OsString;
 use clap::{CommandFactory as _, Subcommand as _};
 
 use super::{
-    Cli, Command, Parsed,
-    output::OutputArgs,
-    target::TargetArgs,
+    Cli, Command,
     typed::{self, Typed},
-    upgrade::{RollingArgs, UpgradeCommand},
+    upgrade::UpgradeCommand,
 };
 use crate::model::command;
 
@@ -29,52 +27,37 @@ const ANSWERS: &[&str] = &[
     "--log-file",
 ];
 
-/// The command line of a guided upgrade. It is parsed as if it had the subcommand `rolling`, so its
-/// flags mean the same as there.
-#[derive(Debug, Clone)]
-pub(crate) struct GuideCli {
-    pub(crate) target: TargetArgs,
-    pub(crate) output: OutputArgs,
-    pub(crate) arguments: Box<RollingArgs>,
-    pub(crate) typed: Typed,
+/// Whether `upgrade rolling` has this flag, and the guide does not.
+pub(crate) fn lacks(flag: &str) -> bool {
+    let rolling = command::Command::new(command::Command::BAOCTL, "upgrade rolling");
+    typed::accepts(&rolling, flag) && !Typed::default().with(flag).only_selects_access_or(ANSWERS)
 }
 
-impl GuideCli {
-    /// Whether `upgrade rolling` has this flag, and the guide does not.
-    pub(crate) fn lacks(flag: &str) -> bool {
-        let rolling = command::Command::new(command::Command::BAOCTL, "upgrade rolling");
-        typed::accepts(&rolling, flag)
-            && !Typed::default().with(flag).only_selects_access_or(ANSWERS)
-    }
-
-    /// Returns `None` for any other command line.
-    pub(crate) fn of(arguments: &[OsString]) -> Option<Self> {
-        // A flag's value can also be this word.
-        let mut positions = (1..arguments.len()).filter(|at| {
-            arguments[*at] == "upgrade" && arguments.get(at + 1).is_none_or(|it| it != "rolling")
-        });
-        positions.find_map(|at| {
-            let mut words = arguments.to_vec();
-            words.insert(at + 1, "rolling".into());
-            let Parsed::Released(cli, supplement) = Cli::supplemented(&words).ok()? else {
-                return None;
-            };
-            let Command::Upgrade(UpgradeCommand::Rolling(rolling)) = cli.command else {
-                return None;
-            };
-            let is_written = |name: &&String| arguments.iter().any(|it| it == name.as_str());
-            let name = rolling.cluster.as_ref().filter(is_written);
-            let is_guided = supplement.typed.only_selects_access_or(ANSWERS)
-                && !rolling.change.run.yes
-                && !name.is_some_and(|it| resembles_subcommand(it));
-            is_guided.then_some(Self {
-                target: cli.target,
-                output: cli.output,
-                arguments: rolling,
-                typed: supplement.typed,
-            })
+/// Parses the command line as if it had the subcommand `rolling`, so that its flags mean the same as there.
+/// Returns `None` if it is no guided upgrade.
+pub(super) fn parse(arguments: &[OsString]) -> Option<Cli> {
+    // A flag's value can also be this word.
+    let mut positions = (1..arguments.len()).filter(|at| {
+        arguments[*at] == "upgrade" && arguments.get(at + 1).is_none_or(|it| it != "rolling")
+    });
+    positions.find_map(|at| {
+        let mut words = arguments.to_vec();
+        words.insert(at + 1, "rolling".into());
+        let cli = Cli::of_subcommand(&words).ok()?;
+        let Command::Upgrade(UpgradeCommand::Rolling(rolling)) = cli.command else {
+            return None;
+        };
+        let is_written = |name: &&String| arguments.iter().any(|it| it == name.as_str());
+        let name = rolling.cluster.as_ref().filter(is_written);
+        let is_guided = cli.typed.only_selects_access_or(ANSWERS)
+            && !rolling.change.run.yes
+            && !rolling.unattended.unattended
+            && !name.is_some_and(|it| resembles_subcommand(it));
+        is_guided.then_some(Cli {
+            command: Command::Guide(rolling),
+            ..cli
         })
-    }
+    })
 }
 
 /// A misspelled subcommand must get its usage error, and not be taken for a cluster's name.
@@ -91,8 +74,8 @@ fn resembles_subcommand(word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn guided(line: &str) -> Option<GuideCli> {
-        GuideCli::of(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
+    fn guided(line: &str) -> Option<Cli> {
+        parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
     }
 
     #[test]
@@ -107,9 +90,13 @@ mod tests {
                 Some("rolling"),
             ),
         ] {
-            let cli = guided(line).expect(line);
+            let mut cli = guided(line).expect(line);
             assert_eq!(cli.target.namespace.as_deref(), namespace, "{line}");
-            assert_eq!(cli.arguments.cluster.as_deref(), name, "{line}");
+            assert_eq!(
+                cli.command.cluster_mut().map(|it| it.as_str()),
+                name,
+                "{line}"
+            );
         }
     }
 
@@ -119,6 +106,7 @@ mod tests {
             "--dry-run",
             "--restart",
             "--yes",
+            "--unattended",
             "--to 2.7.2 --set-image",
             "--verify true",
             "--no-token",

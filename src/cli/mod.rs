@@ -10,28 +10,28 @@ pub(crate) mod guide;
 pub mod help;
 pub mod kind;
 mod misspelt;
+pub mod one_way;
 pub mod output;
 pub mod preflight;
 pub mod program;
 pub mod rbac;
-pub(crate) mod recovery;
+pub mod recovery;
 pub mod rehearse;
 pub mod reports;
 pub mod resume;
-pub(crate) mod standing_flags;
+
 pub mod status;
 pub mod support_bundle;
 pub mod target;
-pub(crate) mod trial;
+pub mod trial;
 pub(crate) mod typed;
 pub mod upgrade;
-pub(crate) mod verify;
-pub(crate) mod version_data;
+pub mod verify;
+pub mod version_data;
 
 use std::{
     env,
     ffi::{OsStr, OsString},
-    path::PathBuf,
     time::Duration,
 };
 
@@ -40,26 +40,20 @@ use clap::{
     error::ErrorKind, parser::ValueSource,
 };
 
-use crate::model::rights::RecoveryPurpose;
-
 use self::{
     fleet::FleetCommand,
-    guide::GuideCli,
     output::OutputArgs,
     preflight::PreflightArgs,
     rbac::RbacArgs,
-    recovery::{RecoveryCli, RecoveryCommand},
+    recovery::RecoveryCommand,
     rehearse::RehearseCommand,
     reports::ReplayArgs,
     resume::ResumeArgs,
-    standing_flags::StandingFlags,
-    status::{StatusArgs, StatusSupplement},
+    status::StatusArgs,
     support_bundle::SupportBundleArgs,
     target::TargetArgs,
-    trial::TrialArgs,
     typed::Typed,
-    upgrade::UpgradeCommand,
-    version_data::VersionDataArgs,
+    upgrade::{RollingArgs, UpgradeCommand},
 };
 
 /// Upgrade and repair OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
@@ -78,7 +72,7 @@ use self::{
     subcommand_required = true,
     arg_required_else_help = true,
     max_term_width = 100,
-    subcommands = RecoveryCommand::definitions(),
+    
     after_help = help::ROOT_EXAMPLES,
     after_long_help = help::with_exit_codes(help::ROOT_EXAMPLES)
 )]
@@ -92,49 +86,9 @@ pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
     pub command: Command,
-}
-
-/// Parsed flags that are kept outside `Cli`, because adding fields to its public types would break
-/// the API.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct CliSupplement {
+    /// The flags as the user typed them, for the commands that baoctl prints.
+    #[arg(skip)]
     pub(crate) typed: Typed,
-    pub(crate) status: StatusSupplement,
-    pub(crate) version_data: VersionDataArgs,
-    /// The trial's flags of `preflight` and `rbac`.
-    pub(crate) trial: TrialArgs,
-    pub(crate) standing: StandingFlags,
-    /// The values of `preflight --filename`.
-    pub(crate) manifests: Vec<PathBuf>,
-    /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
-    pub(crate) recovery_purpose: Option<RecoveryPurpose>,
-    /// Whether `rbac --self-init` was given.
-    pub(crate) self_init: bool,
-    /// Whether `rbac --rolling-update` was given.
-    pub(crate) rolling_update: bool,
-    /// The value of `rbac --step-down-via`.
-    pub(crate) step_down: change::StepDownArg,
-}
-
-/// A parsed command line. The public `Command` includes neither the recovery commands nor the guide.
-#[derive(Debug, Clone)]
-pub(crate) enum Parsed {
-    /// A command of the public `Cli`. Its fields are frozen as they were released, so the supplement
-    /// holds the newer flags.
-    Released(Cli, CliSupplement),
-    Recovery(RecoveryCli),
-    Guide(GuideCli),
-}
-
-impl Parsed {
-    /// Parses any command line.
-    pub(crate) fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
-        standing_flags::reject_detached_limit(arguments)?;
-        match GuideCli::of(arguments) {
-            Some(cli) => Ok(Self::Guide(cli)),
-            None => Cli::supplemented(arguments),
-        }
-    }
 }
 
 impl Cli {
@@ -145,21 +99,13 @@ impl Cli {
     /// or namespace.
     ///
     /// # Errors
-    /// Returns a usage error, or the help text if it was requested. Also fails for `snapshot`,
-    /// `restore` and `repair`, which `Command` does not include.
+    /// Returns a usage error, or the help text if it was requested.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
-        match Self::supplemented(arguments)? {
-            Parsed::Released(cli, _) => Ok(cli),
-            Parsed::Recovery(_) | Parsed::Guide(_) => Err(clap::Error::raw(
-                ErrorKind::InvalidSubcommand,
-                "this command is available only through commands::main",
-            )),
-        }
+        one_way::reject_detached_limit(arguments)?;
+        guide::parse(arguments).map_or_else(|| Self::of_subcommand(arguments), Ok)
     }
 
-    /// Like `of`, but also accepts `snapshot`, `restore` and `repair`, and returns the flags in
-    /// `CliSupplement`.
-    pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
+    fn of_subcommand(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let command = typed::with_overrides(without_variables(Self::command(), is_empty));
         let mut command = help::shorten(command);
@@ -174,36 +120,14 @@ impl Cli {
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
         let has_namespace = matches.value_source("namespace") == Some(ValueSource::CommandLine);
-        if let Some(mut cli) =
-            RecoveryCli::of(&matches).map_err(|error| error.format(&mut command))?
-        {
-            cli.target.plugin = plugin;
-            let written = cli.command.connection_mut().0.as_mut();
-            let settled = cli.target.settle_cluster(written, has_namespace);
-            settled.map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
-            cli.typed = Typed::of(&matches, &cli.target);
-            return Ok(Parsed::Recovery(cli));
-        }
-        let mut cli =
-            Self::of_matches(matches.clone()).map_err(|error| error.format(&mut command))?;
+        let mut cli = Self::of_matches(&matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
         cli.target
             .settle_cluster(cli.command.cluster_mut(), has_namespace)
             .and_then(|()| cli.check_fleet_scope(is_empty))
             .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
-        let supplement = CliSupplement {
-            typed: Typed::of(&matches, &cli.target),
-            status: StatusSupplement::of(&matches),
-            version_data: VersionDataArgs::of(&matches),
-            trial: TrialArgs::of(&matches),
-            standing: StandingFlags::of(&matches),
-            manifests: preflight::manifests(&matches),
-            recovery_purpose: rbac::recovery_purpose(&matches),
-            self_init: rbac::is_self_init(&matches),
-            rolling_update: rbac::is_rolling_update(&matches),
-            step_down: rbac::step_down(&matches),
-        };
-        Ok(Parsed::Released(cli, supplement))
+        cli.typed = Typed::of(&matches, &cli.target);
+        Ok(cli)
     }
 
     /// Rejects a blank context or namespace for a fleet command. Falling back to the default could
@@ -236,25 +160,20 @@ impl Cli {
     /// Parses a command line, ignoring environment variables.
     pub(crate) fn without_environment(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let command = without_variables(Self::command(), |_| true);
-        let mut cli = Self::of_matches(command.try_get_matches_from(arguments)?)?;
+        let matches = command.try_get_matches_from(arguments)?;
+        let mut cli = Self::of_matches(&matches)?;
+        cli.typed = Typed::of(&matches, &cli.target);
         if let Some(access) = cli.command.access_mut() {
             access.flags_only = true;
         }
         Ok(cli)
     }
 
-    fn of_matches(mut matches: ArgMatches) -> Result<Self, clap::Error> {
-        let given = access::Given::of(&matches);
-        let mut cli = Self::from_arg_matches_mut(&mut matches)?;
+    fn of_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut cli = Self::from_arg_matches(matches)?;
         if let Some(access) = cli.command.access_mut() {
-            access.given = given;
+            access.given = access::Given::of(matches);
         }
-        let change = match &mut cli.command {
-            Command::Upgrade(UpgradeCommand::Rolling(it)) => &mut it.change,
-            Command::Upgrade(UpgradeCommand::BlueGreen(it)) => &mut it.change,
-            _ => return Ok(cli),
-        };
-        change.run.yes |= change.supplement.standing.is_unattended;
         Ok(cli)
     }
 }
@@ -271,7 +190,7 @@ fn without_variables(command: clap::Command, is_ignored: fn(&OsStr) -> bool) -> 
         .mut_subcommands(|command| without_variables(command, is_ignored))
 }
 
-/// The subcommands, except `snapshot`, `restore` and `repair`.
+/// The subcommands.
 #[derive(Debug, Clone, Subcommand)]
 pub enum Command {
     /// Check whether a cluster is ready to upgrade, without changing it
@@ -281,10 +200,7 @@ pub enum Command {
     #[command(
         display_order = 3,
         after_help = help::PREFLIGHT_EXAMPLES,
-        after_long_help = help::with_untimed_exit_codes(help::PREFLIGHT_EXAMPLES),
-        arg = preflight::manifests_flag(),
-        args = TrialArgs::flags(),
-        arg = VersionDataArgs::flag()
+        after_long_help = help::with_untimed_exit_codes(help::PREFLIGHT_EXAMPLES)
     )]
     Preflight(Box<PreflightArgs>),
     /// Upgrade a cluster. Without a subcommand, baoctl guides you through the upgrade
@@ -298,7 +214,7 @@ pub enum Command {
     )]
     Upgrade(UpgradeCommand),
     /// Show a cluster's health, its problems with their remedies, and any unfinished run
-    #[command(display_order = 2, after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
+    #[command(display_order = 2, after_help = help::STATUS_EXAMPLES)]
     Status(Box<StatusArgs>),
     /// Stop upgrades, hold a Helm chart's rollout, or pause the operator
     ///
@@ -307,7 +223,7 @@ pub enum Command {
     /// cluster with RollingUpdate, run this before you change the values: Kubernetes then replaces
     /// no pod until you run the upgrade. If baoctl cannot hold that rollout, it exits with code 3.
     /// On an operator cluster, the operator stops reconciling. `baoctl resume` ends the pause.
-    #[command(display_order = 4, after_help = help::PAUSE_EXAMPLES, arg = require_hold_flag())]
+    #[command(display_order = 4, after_help = help::PAUSE_EXAMPLES)]
     Pause(PauseArgs),
     /// Finish an interrupted upgrade, or end a pause
     ///
@@ -350,17 +266,7 @@ pub enum Command {
     ///
     /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
     /// CLUSTER and --namespace, the cluster does not need to exist yet.
-    #[command(
-        display_order = 21,
-        after_help = help::RBAC_EXAMPLES,
-        arg = rbac::rolling_update_flag(),
-        arg = rbac::step_down_flag(),
-        arg = rbac::self_init_flag(),
-        arg = TrialArgs::waiver(
-            "Omit the permissions to create a throwaway server, and to exec into and patch the \
-             servers. baoctl then cannot see a new configuration"
-        )
-    )]
+    #[command(display_order = 21, after_help = help::RBAC_EXAMPLES)]
     Rbac(RbacArgs),
     /// Print a shell completion script
     #[command(alias = "completion", display_order = 30, after_help = help::COMPLETIONS_EXAMPLES)]
@@ -368,6 +274,11 @@ pub enum Command {
     /// Show the baoctl version and the versions it was tested with
     #[command(display_order = 31)]
     Version,
+    #[command(flatten)]
+    Recovery(RecoveryCommand),
+    /// `upgrade` without a subcommand. It has the flags of `upgrade rolling`.
+    #[command(skip)]
+    Guide(Box<RollingArgs>),
 }
 
 /// Flags of `baoctl pause`.
@@ -384,14 +295,9 @@ pub struct PauseArgs {
     /// Maximum time to wait; exits with code 124 on timeout
     #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
-}
-
-/// The manual of 0.8 shows this flag, which asks for what `pause` always does.
-fn require_hold_flag() -> clap::Arg {
-    clap::Arg::new("require_hold")
-        .long("require-hold")
-        .action(clap::ArgAction::SetTrue)
-        .hide(true)
+    // The manual of 0.8 shows this flag, which asks for what `pause` always does.
+    #[arg(long = "require-hold", hide = true)]
+    _require_hold: bool,
 }
 
 /// Arguments of `baoctl completions`.
@@ -414,6 +320,8 @@ impl Command {
             Self::Upgrade(UpgradeCommand::Abort(it) | UpgradeCommand::Rollback(it)) => {
                 &mut it.change.access
             }
+            Self::Guide(it) => &mut it.change.access,
+            Self::Recovery(it) => return it.connection_mut().1,
             Self::Pause(_)
             | Self::Fleet(_)
             | Self::Rehearse(_)
@@ -423,35 +331,6 @@ impl Command {
             | Self::Completions(_)
             | Self::Version => return None,
         })
-    }
-
-    /// The command as it is typed, for messages.
-    #[must_use]
-    pub const fn name(&self) -> &'static str {
-        match self {
-            Self::Preflight(_) => "preflight",
-            Self::Upgrade(UpgradeCommand::Rolling(_)) => "upgrade rolling",
-            Self::Upgrade(UpgradeCommand::BlueGreen(_)) => "upgrade bluegreen",
-            Self::Upgrade(UpgradeCommand::Promote(_)) => "upgrade promote",
-            Self::Upgrade(UpgradeCommand::Abort(_)) => "upgrade abort",
-            Self::Upgrade(UpgradeCommand::Rollback(_)) => "upgrade rollback",
-            Self::Status(_) => "status",
-            Self::Pause(_) => "pause",
-            Self::Resume(_) => "resume",
-            Self::Fleet(FleetCommand::Plan(_)) => "fleet plan",
-            Self::Fleet(FleetCommand::Upgrade(_)) => "fleet upgrade",
-            Self::Fleet(FleetCommand::Manifests(_)) => "fleet manifests",
-            Self::Fleet(FleetCommand::Job(_)) => "fleet job",
-            Self::Rehearse(RehearseCommand::Fleet(_)) => "rehearse fleet",
-            Self::Rehearse(RehearseCommand::Rolling(_)) => "rehearse rolling",
-            Self::Rehearse(RehearseCommand::BlueGreen(_)) => "rehearse bluegreen",
-            Self::Replay(_) => "replay",
-            Self::Report(_) => "report",
-            Self::SupportBundle(_) => "support-bundle",
-            Self::Rbac(_) => "rbac",
-            Self::Completions(_) => "completions",
-            Self::Version => "version",
-        }
     }
 }
 

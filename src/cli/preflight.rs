@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, ArgAction, ArgMatches, Args, ValueEnum, value_parser};
+use clap::{Args, ValueEnum};
 
 use crate::model::version::Version;
 
@@ -10,6 +10,8 @@ use super::{
     access::AccessArgs,
     change::{LockArgs, WaiverArgs, parse_image},
     reports::ReportArgs,
+    trial::TrialArgs,
+    version_data::VersionDataArgs,
 };
 
 /// Flags of `baoctl preflight`.
@@ -56,6 +58,12 @@ pub struct PreflightArgs {
     /// Lowest verdict that fails the command
     #[arg(long, value_enum, value_name = "VERDICT", default_value_t)]
     pub fail_on: FailOn,
+    /// Check the output of `helm template` instead of the current template. FILE can be a
+    /// directory, or - for stdin; can be repeated
+    #[arg(short, long, value_name = "FILE", conflicts_with_all = ["image", "list_checks", "list_targets"])]
+    pub filename: Vec<PathBuf>,
+    #[command(flatten)]
+    pub trial: TrialArgs,
     /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
@@ -68,30 +76,8 @@ pub struct PreflightArgs {
     /// The report and recording files to write.
     #[command(flatten)]
     pub reports: ReportArgs,
-}
-
-const FILENAME: &str = "filename";
-
-/// The `--filename` flag, for which the public [`PreflightArgs`] has no field.
-pub(super) fn manifests_flag() -> Arg {
-    Arg::new(FILENAME)
-        .short('f')
-        .long(FILENAME)
-        .value_name("FILE")
-        .action(ArgAction::Append)
-        .value_parser(value_parser!(PathBuf))
-        .conflicts_with_all(["image", "list_checks", "list_targets"])
-        .help_heading(None::<&str>)
-        .help(
-            "Check the output of `helm template` instead of the current template. FILE can be a \
-             directory, or - for stdin; can be repeated",
-        )
-}
-
-pub(super) fn manifests(matches: &ArgMatches) -> Vec<PathBuf> {
-    let preflight = matches.subcommand_matches("preflight");
-    let paths = preflight.and_then(|it| it.get_many(FILENAME));
-    paths.into_iter().flatten().cloned().collect()
+    #[command(flatten)]
+    pub version_data: VersionDataArgs,
 }
 
 /// The value of `--strategy`.

@@ -27,7 +27,7 @@ pub(super) fn as_plugin(called: &OsStr) -> Option<String> {
 pub fn retyped(text: &str, program: &str) -> String {
     let mut commands = Command::new("");
     commands = <super::Command as clap::Subcommand>::augment_subcommands(commands);
-    commands = commands.subcommands(super::RecoveryCommand::definitions());
+
     let is_command = |rest: &str| {
         let verb = rest
             .split(|c: char| !c.is_alphanumeric() && c != '-')

@@ -1,12 +1,8 @@
 //! `baoctl rbac`.
 
-use clap::{
-    Arg, ArgAction, ArgMatches, Args, ValueEnum,
-    builder::{PossibleValue, PossibleValuesParser, TypedValueParser},
-    parser::ValueSource,
-};
+use clap::{Args, ValueEnum};
 
-use crate::model::rights::{Purpose, RecoveryPurpose, Subject};
+use crate::model::rights::{Purpose, Subject};
 
 use super::change::{OperatorAccount, StepDownArg};
 
@@ -15,11 +11,18 @@ const OPERATOR: &str = "openbao-operator-system/openbao-operator-controller";
 
 /// Flags of `baoctl rbac`.
 #[derive(Debug, Clone, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct RbacArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
     /// Command to grant permissions for
-    #[arg(long = "for", value_parser = purposes(), value_name = "COMMAND", default_value = "rolling")]
+    #[arg(
+        long = "for",
+        value_enum,
+        value_name = "COMMAND",
+        default_value_t,
+        default_value_if("self_init", "true", "repair")
+    )]
     pub purpose: PurposeArg,
     /// Subject to bind the Role to; can be repeated
     ///
@@ -55,115 +58,22 @@ pub struct RbacArgs {
     /// `bao policy write NAME -`.
     #[arg(long, conflicts_with = "subject")]
     pub openbao_policy: bool,
-}
-
-/// The values of `--for` that name recovery commands, as (value, purpose, help text). They are not
-/// in [`PurposeArg`], because adding variants would break the public API.
-const RECOVERY: [(&str, RecoveryPurpose, &str); 5] = [
-    (
-        "snapshot",
-        RecoveryPurpose::Snapshot,
-        "`baoctl snapshot save`",
-    ),
-    (
-        "repair",
-        RecoveryPurpose::Repair,
-        "`baoctl repair` and `baoctl restore`",
-    ),
-    ("restore", RecoveryPurpose::Repair, "The same as repair"),
-    ("migrate", RecoveryPurpose::Migrate, "`baoctl migrate`"),
-    (
-        "new-volume",
-        RecoveryPurpose::NewVolume,
-        "A repair that gives a server a new volume. This adds a ClusterRole",
-    ),
-];
-
-/// Returns the parser for `--for`. A `RECOVERY` value parses as `PurposeArg::Status`, because the
-/// recovery commands need the permissions of `status` plus their own. `recovery_purpose` reads the
-/// actual value.
-fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
-    let released = PurposeArg::value_variants()
-        .iter()
-        .filter_map(ValueEnum::to_possible_value);
-    let recovery = RECOVERY.map(|(name, _, help)| PossibleValue::new(name).help(help));
-    PossibleValuesParser::new(released.chain(recovery))
-        .map(|name| PurposeArg::from_str(&name, false).unwrap_or(PurposeArg::Status))
-}
-
-pub(super) fn self_init_flag() -> Arg {
-    let help = "Print a repair login for the operator's spec.selfInit.requests";
-    let details = "The requests create an OpenBao policy and a JWT role for `baoctl repair` and \
-                   `baoctl restore`. Use --service-account to choose the role's ServiceAccount.";
-    Arg::new("self_init")
-        .long("self-init")
-        .action(ArgAction::SetTrue)
-        .conflicts_with_all([
-            "openbao_policy",
-            "subject",
-            "as_operator",
-            "maintenance_override",
-            "set_image",
-        ])
-        .help(help)
-        .long_help(format!("{help}\n\n{details}"))
-}
-
-pub(super) fn rolling_update_flag() -> Arg {
-    Arg::new("rolling_update")
-        .long("rolling-update")
-        .action(ArgAction::SetTrue)
-        .conflicts_with_all([
-            "openbao_policy",
-            "as_operator",
-            "maintenance_override",
-            "self_init",
-        ])
-        .help("Allow holding the rollout of a Helm chart cluster that uses RollingUpdate")
-}
-
-pub(super) fn step_down_flag() -> Arg {
-    Arg::new("step_down_via")
-        .long("step-down-via")
-        .value_name("HOW")
-        .value_parser(clap::value_parser!(StepDownArg))
-        .conflicts_with_all(["openbao_policy", "self_init", "rolling_update", "set_image"])
-        .help("Grant the permissions for upgrading with this --step-down-via")
-}
-
-/// The value of `rbac --step-down-via` in the whole command line.
-pub(super) fn step_down(matches: &ArgMatches) -> StepDownArg {
-    let rbac = matches.subcommand_matches("rbac");
-    rbac.and_then(|it| it.get_one("step_down_via").copied())
-        .unwrap_or_default()
-}
-
-/// Whether the whole command line has `rbac --rolling-update`.
-pub(super) fn is_rolling_update(matches: &ArgMatches) -> bool {
-    matches
-        .subcommand_matches("rbac")
-        .is_some_and(|it| it.get_flag("rolling_update"))
-}
-
-/// Whether the whole command line has `rbac --self-init`.
-pub(super) fn is_self_init(matches: &ArgMatches) -> bool {
-    matches
-        .subcommand_matches("rbac")
-        .is_some_and(|it| it.get_flag("self_init"))
-}
-
-/// Returns the recovery purpose that `rbac --for` names, if any. `matches` is the whole command
-/// line. With `--self-init`, the default is `repair`.
-pub(super) fn recovery_purpose(matches: &ArgMatches) -> Option<RecoveryPurpose> {
-    let rbac = matches.subcommand_matches("rbac")?;
-    if is_self_init(matches) && rbac.value_source("purpose") == Some(ValueSource::DefaultValue) {
-        return Some(RecoveryPurpose::Repair);
-    }
-    let given = rbac.get_raw("purpose")?.next()?;
-    RECOVERY
-        .iter()
-        .find(|(name, ..)| given == *name)
-        .map(|(_, purpose, _)| *purpose)
+    /// Allow holding the rollout of a Helm chart cluster that uses RollingUpdate
+    #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator", "maintenance_override", "self_init"])]
+    pub rolling_update: bool,
+    /// Grant the permissions for upgrading with this --step-down-via
+    #[arg(long, value_enum, value_name = "HOW", conflicts_with_all = ["openbao_policy", "self_init", "rolling_update", "set_image"])]
+    pub step_down_via: Option<StepDownArg>,
+    /// Print a repair login for the operator's spec.selfInit.requests
+    ///
+    /// The requests create an OpenBao policy and a JWT role for `baoctl repair` and `baoctl restore`.
+    /// Use --service-account to choose the role's ServiceAccount.
+    #[arg(long, conflicts_with_all = ["openbao_policy", "subject", "as_operator", "maintenance_override", "set_image"])]
+    pub self_init: bool,
+    /// Omit the permissions to create a throwaway server, and to exec into and patch the servers.
+    /// baoctl then cannot see a new configuration
+    #[arg(long)]
+    pub no_trial: bool,
 }
 
 /// The value of `--for`.
@@ -182,6 +92,16 @@ pub enum PurposeArg {
     /// Every blue/green command, including preflight
     #[value(name = "bluegreen")]
     BlueGreen,
+    /// `baoctl snapshot save`
+    Snapshot,
+    /// `baoctl repair` and `baoctl restore`
+    Repair,
+    /// The same as repair
+    Restore,
+    /// `baoctl migrate`
+    Migrate,
+    /// A repair that gives a server a new volume. This adds a ClusterRole
+    NewVolume,
 }
 
 impl From<PurposeArg> for Purpose {
@@ -192,6 +112,10 @@ impl From<PurposeArg> for Purpose {
             PurposeArg::Preflight => Self::Preflight,
             PurposeArg::Rolling => Self::Rolling,
             PurposeArg::BlueGreen => Self::BlueGreen,
+            PurposeArg::Snapshot => Self::Snapshot,
+            PurposeArg::Repair | PurposeArg::Restore => Self::Repair,
+            PurposeArg::Migrate => Self::Migrate,
+            PurposeArg::NewVolume => Self::NewVolume,
         }
     }
 }

@@ -1,20 +1,16 @@
-//! The recovery commands: `snapshot`, `restore`, `repair` and `migrate`. They are not in
-//! [`super::Command`], because adding variants would break the public API.
+//! The recovery commands: `snapshot`, `restore`, `repair` and `migrate`.
 
 use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use clap::{ArgMatches, Args, FromArgMatches as _, Subcommand};
+use clap::{Args, Subcommand};
 
 use super::{
-    access::{AccessArgs, Given},
+    access::AccessArgs,
     change::{LockArgs, parse_image},
     duration, help,
-    output::OutputArgs,
-    target::TargetArgs,
-    typed::Typed,
 };
 use crate::model::{
     names::PodName,
@@ -22,17 +18,8 @@ use crate::model::{
     store::Store,
 };
 
-/// A parsed command line for a recovery command, the counterpart of [`super::Cli`].
-#[derive(Debug, Clone)]
-pub(crate) struct RecoveryCli {
-    pub(crate) target: TargetArgs,
-    pub(crate) output: OutputArgs,
-    pub(crate) command: RecoveryCommand,
-    pub(crate) typed: Typed,
-}
-
 #[derive(Debug, Clone, Subcommand)]
-pub(crate) enum RecoveryCommand {
+pub enum RecoveryCommand {
     /// Save or verify a snapshot of a cluster's data
     #[command(
         subcommand,
@@ -83,7 +70,7 @@ pub(crate) enum RecoveryCommand {
 }
 
 #[derive(Debug, Clone, Subcommand)]
-pub(crate) enum SnapshotCommand {
+pub enum SnapshotCommand {
     /// Download a snapshot from the leader, and verify it
     ///
     /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
@@ -100,7 +87,7 @@ pub(crate) enum SnapshotCommand {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct VerifyArgs {
+pub struct VerifyArgs {
     #[command(flatten)]
     pub(crate) operands: Operands,
     /// Also open the snapshot with CLUSTER's seal, on a throwaway server in a temporary pod
@@ -109,7 +96,7 @@ pub(crate) struct VerifyArgs {
 }
 
 #[derive(Debug, Clone, Subcommand)]
-pub(crate) enum RepairCommand {
+pub enum RepairCommand {
     /// Set one server's data aside, and let it rejoin with the leader's
     ///
     /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
@@ -188,7 +175,7 @@ pub(crate) enum RepairCommand {
 /// The positional arguments `[CLUSTER] VALUE`, where VALUE is a file or a pod. They are hidden,
 /// because clap's help would show the cluster as required and the value as optional.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct Operands {
+pub struct Operands {
     #[arg(index = 1, required = true, hide = true, value_name = "FILE")]
     pub(crate) cluster: Option<String>,
     #[arg(index = 2, hide = true)]
@@ -212,7 +199,7 @@ impl Operands {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct SaveArgs {
+pub struct SaveArgs {
     #[command(flatten)]
     pub(crate) operands: Operands,
     /// Overwrite FILE if it exists
@@ -224,7 +211,7 @@ pub(crate) struct SaveArgs {
 
 #[derive(Debug, Clone, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
-pub(crate) struct RestoreArgs {
+pub struct RestoreArgs {
     #[command(flatten)]
     operands: Operands,
     /// Stop every server, set its data aside, and restore onto empty volumes
@@ -254,7 +241,7 @@ pub(crate) struct RestoreArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct MigrateArgs {
+pub struct MigrateArgs {
     /// Name of the Helm chart's StatefulSet
     pub(crate) cluster: Option<String>,
     /// Data to copy if the volume holds several stores, such as file:/openbao/data
@@ -280,7 +267,7 @@ pub(crate) struct MigrateArgs {
 /// The flags shared by `restore`, `migrate` and the `repair` subcommands.
 #[derive(Debug, Clone, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
-pub(crate) struct RepairArgs {
+pub struct RepairArgs {
     /// Check the cluster and show the plan, without changing anything
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -320,7 +307,7 @@ fn parse_label(text: &str) -> Result<(String, String), &'static str> {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct BackupArg {
+pub struct BackupArg {
     /// File for the snapshot of the current data [default: CLUSTER-before-ID.snap]
     ///
     /// Inside a chart or a Git work tree, the default is in `$XDG_STATE_HOME/baoctl/NAMESPACE`.
@@ -329,7 +316,7 @@ pub(crate) struct BackupArg {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct ReplacementArgs {
+pub struct ReplacementArgs {
     /// Continue although a server that is replaced may have data that the others lack. Its
     /// files are still set aside
     #[arg(long)]
@@ -356,7 +343,7 @@ impl ReplacementArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct CancelArgs {
+pub struct CancelArgs {
     /// Skip the steps for a volume or server that baoctl cannot reach, change or check
     #[arg(long)]
     skip_unreachable: bool,
@@ -387,7 +374,7 @@ impl CancelArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct ConfigArg {
+pub struct ConfigArg {
     /// Continue although part of the servers' configuration is unreadable. Check first that it
     /// has no initialize stanzas
     #[arg(long)]
@@ -434,11 +421,6 @@ pub(crate) enum Task<'a> {
 }
 
 impl RecoveryCommand {
-    pub(super) fn definitions() -> Vec<clap::Command> {
-        let root = Self::augment_subcommands(clap::Command::default());
-        root.get_subcommands().cloned().collect()
-    }
-
     pub(crate) fn task(&self) -> Task<'_> {
         let pod = |name: &str| PodName(name.strip_prefix("pod/").unwrap_or(name).to_owned());
         let mut options = Options::default();
@@ -563,27 +545,5 @@ impl RecoveryCommand {
             },
         };
         (cluster, Some(access))
-    }
-}
-
-impl RecoveryCli {
-    /// Builds the recovery command from `matches`, or returns `None` for any other command.
-    pub(super) fn of(matches: &ArgMatches) -> Result<Option<Self>, clap::Error> {
-        if !matches
-            .subcommand_name()
-            .is_some_and(RecoveryCommand::has_subcommand)
-        {
-            return Ok(None);
-        }
-        let mut command = RecoveryCommand::from_arg_matches(matches)?;
-        if let (_, Some(access)) = command.connection_mut() {
-            access.given = Given::of(matches);
-        }
-        Ok(Some(Self {
-            target: TargetArgs::from_arg_matches(matches)?,
-            output: OutputArgs::from_arg_matches(matches)?,
-            command,
-            typed: Typed::default(),
-        }))
     }
 }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use clap::{Arg, ArgAction, ArgMatches, Args};
+use clap::Args;
 
-use super::{access::AccessArgs, duration};
+use super::{access::AccessArgs, duration, version_data::VersionDataArgs};
 
 /// Flags of `baoctl status`.
 #[derive(Debug, Clone, Args)]
@@ -49,9 +49,17 @@ pub struct StatusArgs {
     /// Maximum time to wait or watch; exits with code 124 on timeout
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
+    /// Exit with a non-zero code if the cluster has a problem
+    ///
+    /// The code is 5 if there is a problem, 6 if data or availability is at risk, and 10 if
+    /// something could not be read.
+    #[arg(long, conflicts_with_all = ["all_namespaces", "watch", "wait"])]
+    pub check: bool,
     /// How to reach OpenBao.
     #[command(flatten)]
     pub access: AccessArgs,
+    #[command(flatten)]
+    pub version_data: VersionDataArgs,
 }
 
 impl StatusArgs {
@@ -59,34 +67,5 @@ impl StatusArgs {
     #[must_use]
     pub const fn goes_on(&self) -> bool {
         self.watch || self.wait
-    }
-}
-
-/// Additional flags of `baoctl status`. Add new flags here, because adding a field to
-/// [`StatusArgs`] would break the public API.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct StatusSupplement {
-    pub(crate) check: bool,
-}
-
-impl StatusSupplement {
-    pub(super) fn flags() -> [Arg; 1] {
-        let help = "Exit with a non-zero code if the cluster has a problem";
-        let codes = "The code is 5 if there is a problem, 6 if data or availability is at risk, \
-                     and 10 if something could not be read.";
-        [Arg::new("check")
-            .long("check")
-            .action(ArgAction::SetTrue)
-            .conflicts_with_all(["all_namespaces", "watch", "wait"])
-            .help(help)
-            .long_help(format!("{help}\n\n{codes}"))]
-    }
-
-    /// Reads the flags from the matches of the whole command line.
-    pub(super) fn of(matches: &ArgMatches) -> Self {
-        let status = matches.subcommand_matches("status");
-        Self {
-            check: status.is_some_and(|it| it.get_flag("check")),
-        }
     }
 }

@@ -6,8 +6,8 @@ use crate::model::version::Version;
 
 use super::{
     blue_green::{BlueGreenArgs, PromoteArgs, WayBackArgs},
-    change::{ChangeArgs, OrderArgs, parse_image},
-    help, standing_flags,
+    change::{ChangeArgs, OrderArgs, UnattendedArg, parse_image},
+    help,
 };
 
 /// The subcommands of `baoctl upgrade`.
@@ -23,7 +23,7 @@ pub enum UpgradeCommand {
     #[command(
         after_help = help::first_examples(help::ROLLING_EXAMPLES),
         after_long_help = help::with_exit_codes(help::ROLLING_EXAMPLES),
-        arg = standing_flags::unattended_flag(&["restart", "take_over", "until_point_of_no_return"])
+        mut_arg("unattended", |it| it.conflicts_with_all(["restart", "take_over", "until_point_of_no_return"]))
     )]
     Rolling(Box<RollingArgs>),
     /// Start new pods alongside the old ones, then cut over to them
@@ -36,7 +36,7 @@ pub enum UpgradeCommand {
         name = "bluegreen",
         after_help = help::first_examples(help::BLUE_GREEN_EXAMPLES),
         after_long_help = help::with_exit_codes(help::BLUE_GREEN_EXAMPLES),
-        arg = standing_flags::unattended_flag(&["take_over", "until"])
+        mut_arg("unattended", |it| it.conflicts_with_all(["take_over", "until"]))
     )]
     BlueGreen(Box<BlueGreenArgs>),
     /// Continue a blue/green upgrade that stopped at an `--until` stage
@@ -99,6 +99,8 @@ pub struct RollingArgs {
     /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
+    #[command(flatten)]
+    pub unattended: UnattendedArg,
 }
 
 impl UpgradeCommand {
@@ -110,6 +112,14 @@ impl UpgradeCommand {
             Self::BlueGreen(typed) => &typed.change,
             Self::Promote(typed) => &typed.change,
             Self::Abort(typed) | Self::Rollback(typed) => &typed.change,
+        }
+    }
+
+    pub(crate) const fn is_unattended(&self) -> bool {
+        match self {
+            Self::Rolling(typed) => typed.unattended.unattended,
+            Self::BlueGreen(typed) => typed.unattended.unattended,
+            Self::Promote(_) | Self::Abort(_) | Self::Rollback(_) => false,
         }
     }
 

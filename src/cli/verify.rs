@@ -12,7 +12,7 @@ pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 /// Flags of the commands that start or continue a run.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Smoke test")]
-pub(crate) struct VerifyArgs {
+pub struct VerifyArgs {
     /// Run this shell command as a smoke test, and halt if it fails
     ///
     /// The command runs before the first change, after each pod, before the point of no return

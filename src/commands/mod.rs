@@ -42,12 +42,11 @@ use self::{
 };
 use crate::{
     cli::{
-        Cli, CliSupplement, Command, Parsed,
+        Cli, Command,
         output::{Format, OutputArgs},
-        recovery::{RecoveryCli, Task},
+        recovery::{RecoveryCommand, Task},
         rehearse::RehearseCommand,
         reports::ReportArgs,
-        typed::Typed,
     },
     error::Error,
     logging,
@@ -64,26 +63,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     if completions::answered(arguments) {
         return ExitCode::Ok;
     }
-    match Parsed::of(arguments) {
-        Ok(Parsed::Released(cli, supplement)) => run_with(&cli, &supplement),
-        Ok(Parsed::Recovery(cli)) => {
-            reporting(&cli.output, &cli.typed, |screen| run_recovery(&cli, screen))
-        }
-        Ok(Parsed::Guide(cli)) => reporting(&cli.output, &cli.typed, |screen| {
-            wait_for(Box::pin(guide::run(&cli, screen)))
-        }),
+    match Cli::of(arguments) {
+        Ok(cli) => run(&cli),
         Err(error) => usage(&error, arguments),
     }
-}
-
-/// Runs a parsed command line and returns the exit code.
-#[must_use]
-pub fn run(cli: &Cli) -> ExitCode {
-    let supplement = CliSupplement {
-        typed: Typed::of_cli(cli),
-        ..CliSupplement::default()
-    };
-    run_with(cli, &supplement)
 }
 
 /// Sets up the screen and logging. Also returns whether the log file could be opened.
@@ -98,28 +81,10 @@ fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
     (screen, opened)
 }
 
-/// Runs a command that writes no report file, and prints its error.
-fn reporting(
-    output: &OutputArgs,
-    typed: &Typed,
-    run: impl FnOnce(Screen) -> Result<ExitCode, Error>,
-) -> ExitCode {
-    let (screen, opened) = start(output);
-    opened
-        .and_then(|()| defect::caught(|| run(screen)))
-        .unwrap_or_else(|error| {
-            fail(
-                (&Suggestions::of(typed), Kind::Result),
-                screen,
-                &error,
-                None,
-            )
-        })
-}
-
-fn run_recovery(cli: &RecoveryCli, screen: Screen) -> Result<ExitCode, Error> {
-    let (target, flags) = (&cli.target, Suggestions::of(&cli.typed));
-    match cli.command.task() {
+fn run_recovery(cli: &Cli, command: &RecoveryCommand, screen: Screen) -> Result<ExitCode, Error> {
+    let target = &cli.target;
+    let flags = Suggestions::of(&cli.typed);
+    match command.task() {
         Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments, &flags)),
         Task::WriteValues(arguments, file) => wait_for(Box::pin(storage_values::write(
             target, screen, arguments, file,
@@ -136,7 +101,7 @@ fn run_recovery(cli: &RecoveryCli, screen: Screen) -> Result<ExitCode, Error> {
     }
 }
 
-fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
+fn run(cli: &Cli) -> ExitCode {
     let (screen, opened) = start(&cli.output);
     let files = reports::of(&cli.command);
     let files = files.as_ref();
@@ -144,61 +109,43 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
     let ready = opened
         .and(typed)
         .and_then(|()| files.map_or(Ok(()), reports::check));
-    let data_file = supplement.version_data.file.as_deref();
-    let data_file = data_file.or_else(|| cli.command.version_data());
-    let flags = Suggestions::of(&supplement.typed);
+    let data_file = cli.command.version_data();
+    let flags = Suggestions::of(&cli.typed);
     let command = (&flags, Kind::of(&cli.command));
     if let Err(error) = ready {
         return fail(command, screen, &error, None);
     }
-    defect::caught(|| dispatch(cli, supplement, &version_data::load(data_file)?, screen))
+    defect::caught(|| dispatch(cli, &version_data::load(data_file)?, screen))
         .unwrap_or_else(|error| fail(command, screen, &error, files))
 }
 
 /// Calls the command's function. Commands that need a cluster are `async` and run through
 /// [`wait_for`].
-fn dispatch(
-    cli: &Cli,
-    supplement: &CliSupplement,
-    versions: &VersionData,
-    screen: Screen,
-) -> Result<ExitCode, Error> {
+fn dispatch(cli: &Cli, versions: &VersionData, screen: Screen) -> Result<ExitCode, Error> {
     let target = &cli.target;
-    let run_upgrade = |request| {
-        wait_for(upgrade::run(Request {
-            versions: versions.clone(),
-            typed: supplement.typed.clone(),
-            ..request
-        }))
-    };
+
     match &cli.command {
         Command::Completions(arguments) => completions::run(arguments),
         Command::Version => version::run(screen),
         Command::Replay(arguments) => recordings::replay(screen, arguments),
         Command::Report(arguments) => recordings::report(screen, arguments),
-        Command::Rbac(arguments) if supplement.self_init => wait_for(rbac::self_init(
-            target,
-            screen,
-            arguments,
-            supplement.recovery_purpose,
-        )),
-        Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments, supplement)),
-        Command::Preflight(arguments) => wait_for(preflight::run(
-            target,
-            screen,
-            cli.output.quiet,
-            arguments,
-            supplement,
-            versions,
-        )),
-        Command::Status(arguments) => {
-            wait_for(status::run(target, screen, arguments, supplement, versions))
+        Command::Rbac(arguments) if arguments.self_init => {
+            wait_for(rbac::self_init(target, screen, arguments))
         }
+        Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
+        Command::Preflight(arguments) => wait_for(preflight::run(cli, screen, arguments, versions)),
+        Command::Status(arguments) => wait_for(status::run(cli, screen, arguments, versions)),
         Command::SupportBundle(arguments) => {
             wait_for(support_bundle::run(target, screen, arguments))
         }
         Command::Pause(arguments) => wait_for(pause::run(target, screen, arguments)),
-        Command::Upgrade(arguments) => run_upgrade(request::of_upgrade(target, screen, arguments)),
+        Command::Upgrade(_) | Command::Resume(_) => {
+            wait_for(upgrade::run(Request::of(cli, screen, versions)?))
+        }
+        Command::Guide(arguments) => {
+            wait_for(Box::pin(guide::run(cli, arguments, screen, versions)))
+        }
+        Command::Recovery(command) => run_recovery(cli, command, screen),
         Command::Fleet(command) => {
             wait_for(Box::pin(fleet::run(target, screen, command, versions)))
         }
@@ -206,7 +153,6 @@ fn dispatch(
             rehearse::fleet::run(target, screen, arguments, versions)
         }
         Command::Rehearse(rehearsed) => rehearse::run(target, screen, &rehearsed.with_strategy()),
-        Command::Resume(arguments) => run_upgrade(request::of_resume(target, screen, arguments)),
     }
 }
 

@@ -10,12 +10,11 @@ use super::{
 };
 use crate::{
     cli::{
-        CliSupplement, access,
+        access,
         change::{OperatorAccount, StepDownArg},
         kind::KindArg,
         rbac::RbacArgs,
         target::TargetArgs,
-        trial::TrialArgs,
     },
     error::Error,
     model::{
@@ -27,8 +26,8 @@ use crate::{
         next_step::NextStep,
         platform::ApiGroup,
         rights::{
-            ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind,
-            ReplaceableStorage, Subject, policy_json, policy_needs,
+            ClusterKind, Grants, LockAccess, Purpose, ReferenceKind, ReplaceableStorage, Subject,
+            policy_json,
         },
         server_details::ConfigSources,
     },
@@ -40,14 +39,12 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
-    supplement: &CliSupplement,
 ) -> Result<ExitCode, Error> {
-    let (recovery, rolling_update) = (supplement.recovery_purpose, supplement.rolling_update);
     let destinations = &Destinations::default();
-    let purpose = arguments.purpose.into();
+    let purpose = Purpose::from(arguments.purpose);
     let mut text = Vec::new();
     if arguments.openbao_policy {
-        text = openbao_policy(screen, purpose, recovery)?;
+        text = openbao_policy(screen, purpose)?;
     } else {
         if !matches!(screen.format, Format::Human | Format::Yaml | Format::Json) {
             let message = "Kubernetes manifests can be printed only as YAML or JSON";
@@ -59,7 +56,8 @@ pub(super) async fn run(
             }
             Some(OperatorAccount::Find) | None => None,
         };
-        let kind = rolling_update
+        let kind = arguments
+            .rolling_update
             .then_some(KindArg::StatefulSet)
             .or(target.kind);
         let declared = ClusterKind::declared(kind.map(Into::into), arguments.set_image);
@@ -80,25 +78,24 @@ pub(super) async fn run(
             .as_ref()
             .map_or(declared, |it| Conventions::of(it).kind);
         check_flags(kind, &reference, arguments)?;
-        let storage = match recovery {
-            Some(RecoveryPurpose::NewVolume) => storage(destinations, target, &reference).await?,
+        let storage = match purpose {
+            Purpose::NewVolume => storage(destinations, target, &reference).await?,
             _ => ReplaceableStorage::default(),
         };
         // Of the recovery commands, only a migration needs a hold.
-        let needs_hold = recovery.is_none_or(|it| it == RecoveryPurpose::Migrate);
+        let needs_hold = purpose == purpose.base() || purpose == Purpose::Migrate;
         let account = Account {
             operator,
             maintenance: arguments.maintenance_override,
             sets_image: arguments.set_image,
-            holds_rollout: rolling_update || needs_hold && hold != ChartHold::Unneeded,
+            holds_rollout: arguments.rolling_update || needs_hold && hold != ChartHold::Unneeded,
             logs_in_as: service_account(arguments)?,
-            recovery,
             storage,
-            trial: supplement.trial,
-            step_down: supplement.step_down,
+            omits_trial: arguments.no_trial,
+            step_down: arguments.step_down_via.unwrap_or_default(),
         };
         let mut grants = if let Some(live) = &live {
-            if account.writes(purpose) {
+            if purpose.writes() {
                 announce_secrets(screen, live);
             }
             for_cluster(live, purpose, &account, &arguments.subject)
@@ -110,7 +107,7 @@ pub(super) async fn run(
             account.grants(purpose, cluster, &groups, &arguments.subject)
         };
         if kind != ClusterKind::OpenBaoCluster && purpose != Purpose::Pause {
-            let writes = account.writes(purpose);
+            let writes = purpose.writes();
             grants.allow_sources(
                 other_sources(destinations, target, screen, &reference, writes).await,
             );
@@ -129,23 +126,16 @@ pub(super) async fn run(
     print(&text)
 }
 
-fn openbao_policy(
-    screen: Screen,
-    purpose: Purpose,
-    recovery: Option<RecoveryPurpose>,
-) -> Result<Vec<u8>, Error> {
+fn openbao_policy(screen: Screen, purpose: Purpose) -> Result<Vec<u8>, Error> {
     let mut text = Vec::new();
-    let needs: Vec<_> = recovery.map_or_else(
-        || policy_needs(purpose).collect(),
-        |it| it.policy_needs().collect(),
-    );
+    let needs = purpose.policy_needs();
     match screen.format {
         _ if purpose == Purpose::Pause => {
             return Err(usage("`baoctl pause` does not need an OpenBao policy")
                 .hint("Omit --openbao-policy"));
         }
-        Format::Human => policy::hcl_of(&mut text, needs.into_iter())?,
-        Format::Json => writeln!(text, "{:#}", policy_json(needs.into_iter()))?,
+        Format::Human => policy::hcl_of(&mut text, needs)?,
+        Format::Json => writeln!(text, "{:#}", policy_json(needs))?,
         _ => {
             return Err(
                 usage("an OpenBao policy can be printed only as HCL or JSON")
@@ -161,9 +151,8 @@ pub(super) async fn self_init(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
-    recovery: Option<RecoveryPurpose>,
 ) -> Result<ExitCode, Error> {
-    if recovery.is_none_or(|it| it == RecoveryPurpose::Snapshot) {
+    if !Purpose::from(arguments.purpose).is_repair() {
         return Err(usage("--self-init prints only the login for repairs").hint("Omit --for"));
     }
     if target.kind == Some(KindArg::StatefulSet) {
@@ -242,6 +231,7 @@ fn check_flags(kind: ClusterKind, cluster: &ClusterRef, arguments: &RbacArgs) ->
 
 /// The options that determine which extra permissions an account needs.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(super) struct Account {
     /// The operator's ServiceAccount to impersonate, as namespace and name.
     pub(super) operator: Option<(String, String)>,
@@ -251,11 +241,10 @@ pub(super) struct Account {
     pub(super) holds_rollout: bool,
     /// The ServiceAccount to log in to OpenBao as, from `--service-account`.
     pub(super) logs_in_as: Option<String>,
-    /// The recovery command, if any, whose permissions are added to those of `status`.
-    pub(super) recovery: Option<RecoveryPurpose>,
+
     /// The storage that `--for new-volume` is limited to.
     pub(super) storage: ReplaceableStorage,
-    pub(super) trial: TrialArgs,
+    pub(super) omits_trial: bool,
     pub(super) step_down: StepDownArg,
 }
 
@@ -275,7 +264,7 @@ pub(super) fn for_cluster(
     };
     let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, (kind, &cluster.reference), &groups, subjects);
-    if cluster.operator.authorizes_references() && account.writes(purpose) {
+    if cluster.operator.authorizes_references() && purpose.writes() {
         grants.allow_references(
             &cluster.reference,
             cluster.operator.group,
@@ -286,13 +275,6 @@ pub(super) fn for_cluster(
 }
 
 impl Account {
-    fn writes(&self, purpose: Purpose) -> bool {
-        purpose != Purpose::Status
-            || self
-                .recovery
-                .is_some_and(|it| it != RecoveryPurpose::Snapshot)
-    }
-
     fn grants(
         &self,
         purpose: Purpose,
@@ -304,7 +286,7 @@ impl Account {
             .operator
             .as_ref()
             .map(|(namespace, name)| (&**namespace, &**name));
-        let mut grants = Grants::least_in(groups, purpose, cluster, operator, subjects);
+        let mut grants = Grants::least_in(groups, purpose.base(), cluster, operator, subjects);
         if let Some(name) = self
             .logs_in_as
             .as_ref()
@@ -312,29 +294,26 @@ impl Account {
         {
             grants.allow_login_as(name);
         }
-        if let Some(recovery) = self.recovery {
+        if purpose != purpose.base() {
             let lock = match (operator, self.maintenance) {
                 (Some(_), _) => LockAccess::AsOperator,
                 (None, true) => LockAccess::Maintenance,
                 (None, false) => LockAccess::None,
             };
-            recovery.extend(&mut grants, cluster, groups, lock, &self.storage);
+            purpose.extend(&mut grants, cluster, groups, lock, &self.storage);
         }
-        if self.holds_rollout && self.writes(purpose) {
+        if self.holds_rollout && purpose.writes() {
             grants.allow_hold(cluster.1);
         }
-        let has_trial = match self.recovery {
-            Some(recovery) => recovery != RecoveryPurpose::Snapshot,
-            None => !matches!(purpose, Purpose::Status | Purpose::Pause),
-        };
-        let is_chart = cluster.0 != ClusterKind::OpenBaoCluster && self.recovery.is_none();
+        let has_trial = purpose.writes() && purpose != Purpose::Pause;
+        let is_chart = cluster.0 != ClusterKind::OpenBaoCluster && purpose == purpose.base();
         if has_trial || is_chart && purpose == Purpose::Status {
             grants.allow_comparison();
         }
         if is_chart && purpose != Purpose::Pause {
             grants.allow_cron_jobs();
         }
-        if has_trial && self.trial != TrialArgs::Waived {
+        if has_trial && !self.omits_trial {
             grants.allow_trial(cluster.1);
             if is_chart {
                 grants.allow_update_in_place(cluster.1);
@@ -343,7 +322,7 @@ impl Account {
         if self.step_down == StepDownArg::Job && cluster.0 == ClusterKind::OpenBaoCluster {
             grants.allow_step_down_job(operator.is_some(), self.maintenance);
         }
-        if self.maintenance && self.writes(purpose) {
+        if self.maintenance && purpose.writes() {
             grants.allow_maintenance(cluster.1, groups);
         }
         grants

@@ -9,11 +9,11 @@ use super::{
 };
 use crate::{
     cli::{
+        Cli, Command,
         change::ChangeArgs,
         preflight::{FailOn, PreflightArgs},
         resume::ResumeArgs,
         target::TargetArgs,
-        trial::TrialArgs,
         typed::Typed,
         upgrade::UpgradeCommand,
     },
@@ -24,8 +24,10 @@ use crate::{
             policy::{Consent, EndsPause, Policy},
         },
     },
+    error::Error,
     model::{
         check_id,
+        exit_code::ExitCode,
         intent::{DriverChange, OrderChoice},
         version_data::VersionData,
         waiver::Waiver,
@@ -42,18 +44,31 @@ pub(super) struct Request {
     pub(super) goal: Goal,
     pub(super) driver_change: DriverChange,
     pub(super) dry_run: bool,
+    pub(super) is_unattended: bool,
     pub(super) order: OrderChoice,
     /// Whether to stop before the first irreversible step. `None` keeps the setting with which the
     /// run started.
     pub(super) until_no_return: Option<bool>,
     pub(super) change: ChangeArgs,
     pub(super) ends_pause: EndsPause,
-    /// The OpenBao release data. It starts as the built-in data, and the caller replaces it to
-    /// apply `--version-data`.
+
     pub(super) versions: VersionData,
 }
 
 impl Request {
+    /// Fails for any other command than `upgrade` and `resume`.
+    pub(super) fn of(cli: &Cli, screen: Screen, versions: &VersionData) -> Result<Self, Error> {
+        let request = match &cli.command {
+            Command::Upgrade(upgrade) => of_upgrade(cli, screen, upgrade),
+            Command::Resume(resume) => of_resume(cli, screen, resume),
+            _ => return Err(Error::new(ExitCode::Unexpected, "not an upgrade")),
+        };
+        Ok(Self {
+            versions: versions.clone(),
+            ..request
+        })
+    }
+
     /// Whether the user accepts a change that the operator applies without a trial.
     pub(crate) fn waives_pending_spec(&self) -> bool {
         let waiver = Waiver::IgnoreCheck(check_id::OPERATOR_SPEC.to_owned());
@@ -62,7 +77,7 @@ impl Request {
 
     pub(super) fn policy(&self) -> Policy {
         let change = &self.change;
-        let consent = if change.supplement.standing.is_unattended {
+        let consent = if self.is_unattended {
             Consent::Standing
         } else if change.run.yes {
             Consent::Given
@@ -81,10 +96,15 @@ impl Request {
 
     /// The options of the checks before this upgrade's run.
     pub(super) fn options<T, C>(&self, policy: &Policy, session: &Session<T, C>) -> Options<'_> {
-        let (flags, supplement) = (&self.change.run, &self.change.supplement);
+        let ChangeArgs {
+            run: flags,
+            waivers,
+            trial,
+            ..
+        } = &self.change;
         Options {
-            waivers: trial::waivers(&self.change.waivers, supplement.trial),
-            one_way_limit: supplement.standing.one_way_limit,
+            waivers: trial::waivers(waivers, *trial),
+            one_way_limit: waivers.one_way_limit(),
             image: None,
             order: self.order,
             snapshot: flags.snapshot.clone(),
@@ -102,10 +122,10 @@ impl Request {
             is_unattended: policy.is_unattended(),
             subject: Subject::Run,
             proposal: None,
-            trial: match (self.driver_change, supplement.trial) {
+            trial: match self.driver_change {
                 // After a hand-over, the operator replaces the pods.
-                (DriverChange::ToOperator, _) => TrialUse::Never,
-                (_, TrialArgs::Forced) => TrialUse::Forced,
+                DriverChange::ToOperator => TrialUse::Never,
+                _ if trial.is_forced => TrialUse::Forced,
                 _ => TrialUse::IfNeeded,
             },
             is_asked: !self.dry_run && policy.consent == Consent::AtPrompt,
@@ -132,6 +152,9 @@ impl Request {
             snapshot: change.run.snapshot.clone(),
             end_pause: change.run.end_pause,
             fail_on: FailOn::Fail,
+            filename: Vec::new(),
+            trial: change.trial,
+            version_data: change.version_data.clone(),
             waivers: change.waivers.clone(),
             lock: change.lock.clone(),
             access: change.access.clone(),
@@ -141,7 +164,7 @@ impl Request {
 }
 
 /// Builds the request for `baoctl upgrade`.
-pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeCommand) -> Request {
+fn of_upgrade(cli: &Cli, screen: Screen, upgrade: &UpgradeCommand) -> Request {
     let mut order = OrderChoice::Auto;
     let (cluster, goal) = match upgrade {
         UpgradeCommand::Rolling(typed) => {
@@ -161,7 +184,7 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
                 delete_blue_volumes: typed.delete_blue_volumes,
                 delete_leftover_volumes: typed.delete_leftover_volumes,
             };
-            let goal = ColourGoal::upgrade(typed.version().cloned(), typed.image.clone(), options);
+            let goal = ColourGoal::upgrade(typed.to.clone(), typed.image.clone(), options);
             (&typed.cluster, Goal::Colours(goal))
         }
         UpgradeCommand::Promote(typed) => {
@@ -173,9 +196,12 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
         UpgradeCommand::Abort(typed) => (&typed.cluster, Goal::Colours(ColourGoal::Abort)),
         UpgradeCommand::Rollback(typed) => (&typed.cluster, Goal::Colours(ColourGoal::Rollback)),
     };
+    let mut change = upgrade.change().clone();
+    change.run.yes |= upgrade.is_unattended();
     Request {
-        target: target.clone(),
-        typed: Typed::of_upgrade(target, upgrade),
+        target: cli.target.clone(),
+        typed: cli.typed.clone(),
+        is_unattended: upgrade.is_unattended(),
         screen,
         cluster: cluster.clone(),
         goal,
@@ -190,17 +216,18 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
             UpgradeCommand::Rolling(typed) => Some(typed.until_point_of_no_return),
             _ => None,
         },
-        change: upgrade.change().clone(),
+        change,
         ends_pause: EndsPause::Any,
         versions: VersionData::default(),
     }
 }
 
 /// Builds the request for `baoctl resume`.
-pub(super) fn of_resume(target: &TargetArgs, screen: Screen, typed: &ResumeArgs) -> Request {
+fn of_resume(cli: &Cli, screen: Screen, typed: &ResumeArgs) -> Request {
     Request {
-        target: target.clone(),
-        typed: Typed::of_resume(target, typed),
+        target: cli.target.clone(),
+        typed: cli.typed.clone(),
+        is_unattended: false,
         screen,
         cluster: typed.cluster.clone(),
         goal: Goal::Resume {

@@ -59,7 +59,7 @@ const RECENT: SignedDuration = SignedDuration::from_mins(15);
 /// The waivers of a command line. `--no-trial` is stored like an ignored check.
 pub(super) fn waivers(flags: &WaiverArgs, trial: TrialArgs) -> Vec<Waiver> {
     let mut waivers = flags.waivers();
-    waivers.extend((trial == TrialArgs::Waived).then(waiver));
+    waivers.extend((trial.is_waived).then(waiver));
     waivers
 }
 

@@ -169,7 +169,7 @@ mod tests {
                 "serviceaccount:ci:7",
             ]
             .map(|text| text.parse().expect(text));
-            for purpose in Purpose::ALL {
+            for purpose in Purpose::BASIC {
                 let operator = Some((namespace, name));
                 let kind = ClusterKind::OpenBaoCluster;
                 let grants = Grants::least(purpose, (kind, &cluster), operator, &subjects);

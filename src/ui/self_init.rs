@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::{Value, json};
 
 use super::policy;
-use crate::model::{next_step::NextStep, rights::RecoveryPurpose};
+use crate::model::{next_step::NextStep, rights::Purpose};
 
 /// The name of the policy and of the role.
 pub(crate) const ROLE: &str = "baoctl-repair";
@@ -19,7 +19,7 @@ pub(crate) struct Login<'a> {
 
 fn requests(login: &Login<'_>) -> io::Result<Value> {
     let mut rules = Vec::new();
-    policy::hcl_of(&mut rules, RecoveryPurpose::Repair.policy_needs())?;
+    policy::hcl_of(&mut rules, Purpose::Repair.policy_needs())?;
     Ok(json!([
         {
             "name": format!("{ROLE}-policy"),

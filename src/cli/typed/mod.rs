@@ -11,7 +11,7 @@ use std::{fmt::Display, sync::LazyLock};
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory as _, parser::ValueSource};
 
 use self::class::Class;
-use super::{Cli, standing_flags::SWITCHED_ON, target::TargetArgs};
+use super::{Cli, one_way::SWITCHED_ON, target::TargetArgs};
 use crate::model::{command::Command, names::ClusterRef};
 
 static DEFINITIONS: LazyLock<clap::Command> = LazyLock::new(|| {
@@ -142,7 +142,7 @@ pub(super) fn with_overrides(command: clap::Command) -> clap::Command {
                     Some(Class::Carried | Class::Kept | Class::Protective),
                     ArgAction::SetTrue
                 )
-        );
+        ) || class == Some(Class::Kept) && argument.is_require_equals_set();
         let id =
             Some(argument.get_id().clone()).filter(|_| is_harmless && !argument.is_global_set());
         argument.overrides_with_all(id)

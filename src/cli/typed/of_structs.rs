@@ -1,5 +1,5 @@
-//! Recovers the flags from parsed values, for fleets and for `commands::run`, which have no command
-//! line. A test compares the result with that of parsing each flag.
+//! Recovers the flags from parsed values, for fleets, which have no command line.
+//! A test compares the result with that of parsing each flag.
 
 use std::{fmt::Display, path::PathBuf, time::Duration};
 
@@ -8,34 +8,15 @@ use clap::{ValueEnum, builder::PossibleValue};
 use super::Typed;
 use crate::{
     cli::{
-        Cli, Command,
         access::{AUDIENCE, AccessArgs, MOUNT},
-        blue_green::UntilArg,
         change::{ChangeArgs, LockArgs, OperatorAccount},
         kind::KindArg,
-        resume::ResumeArgs,
         target::TargetArgs,
-        trial::TrialArgs,
-        upgrade::UpgradeCommand,
     },
     model::waiver::Waiver,
 };
 
 impl Typed {
-    pub(crate) fn of_cli(cli: &Cli) -> Self {
-        let typed = Self::of_target(&cli.target).named(cli.command.name());
-        match &cli.command {
-            Command::Upgrade(it) => Self::of_upgrade(&cli.target, it),
-            Command::Resume(it) => Self::of_resume(&cli.target, it),
-            Command::Preflight(it) => typed.lock(&it.lock).access(&it.access),
-            Command::Status(it) => typed.access(&it.access),
-            other => typed.value(
-                "--version-data",
-                other.version_data().map(|it| it.display()),
-            ),
-        }
-    }
-
     pub(crate) fn of_target(target: &TargetArgs) -> Self {
         let typed = Self {
             plugin: target.plugin.clone(),
@@ -53,43 +34,8 @@ impl Typed {
             .value("--api-group", target.api_group)
     }
 
-    pub(crate) fn of_upgrade(target: &TargetArgs, upgrade: &UpgradeCommand) -> Self {
-        let named = |name| Self::of_change(name, target, upgrade.change());
-        let typed = match upgrade {
-            UpgradeCommand::Rolling(it) => named("upgrade rolling")
-                .value("--to", it.to.as_ref())
-                .value("--image", it.image.as_ref())
-                .switch("--set-image", it.set_image)
-                .switch("--restart", it.restart)
-                .switch("--until-point-of-no-return", it.until_point_of_no_return)
-                .unless_default("--order", it.order.order),
-            UpgradeCommand::BlueGreen(it) => named("upgrade bluegreen")
-                .value("--to", it.version())
-                .value("--image", it.image.as_ref())
-                .choice("--until", it.until)
-                .duration("--soak", it.soak)
-                .switch("--delete-blue-volumes", it.delete_blue_volumes)
-                .switch("--delete-leftover-volumes", it.delete_leftover_volumes),
-            UpgradeCommand::Promote(it) => named("upgrade promote")
-                .choice("--until", Some(it.until).filter(|it| *it != UntilArg::Done)),
-            UpgradeCommand::Abort(_) => named("upgrade abort"),
-            UpgradeCommand::Rollback(_) => named("upgrade rollback"),
-        };
-        typed
-            .switch("--take-over", upgrade.takes_over())
-            .switch("--dry-run", upgrade.is_dry_run())
-    }
-
-    pub(crate) fn of_resume(target: &TargetArgs, resume: &ResumeArgs) -> Self {
-        Self::of_change("resume", target, &resume.change)
-            .switch("--take-over", resume.take_over)
-            .switch("--cr-only", resume.cr_only)
-            .switch("--hand-over", resume.hand_over)
-            .unless_default("--order", resume.order.order)
-    }
-
     pub(crate) fn of_change(subcommand: &str, target: &TargetArgs, change: &ChangeArgs) -> Self {
-        let (run, supplement, reports) = (&change.run, &change.supplement, &change.reports);
+        let ChangeArgs { run, reports, .. } = change;
         let typed = Self::of_target(target)
             .named(subcommand)
             .duration("--request-timeout", Some(target.request_timeout))
@@ -102,13 +48,13 @@ impl Typed {
             .switch("--end-pause", run.end_pause)
             .file("--snapshot", run.snapshot.as_ref())
             .switch("--force", run.force)
-            .switch("--verify", supplement.verify.verify.is_some())
-            .switch("--no-verify", supplement.verify.no_verify)
-            .duration("--verify-timeout", Some(supplement.verify.verify_timeout))
-            .switch("--trial", supplement.trial == TrialArgs::Forced)
-            .switch("--no-trial", supplement.trial == TrialArgs::Waived)
-            .value("--accept-one-way", supplement.standing.one_way_limit)
-            .file("--version-data", supplement.version_data.file.as_ref())
+            .switch("--verify", change.verify.verify.is_some())
+            .switch("--no-verify", change.verify.no_verify)
+            .duration("--verify-timeout", Some(change.verify.verify_timeout))
+            .switch("--trial", change.trial.is_forced)
+            .switch("--no-trial", change.trial.is_waived)
+            .value("--accept-one-way", change.waivers.one_way_limit())
+            .file("--version-data", change.version_data.file.as_ref())
             .file("--junit", reports.junit.as_ref())
             .file("--summary", reports.summary.as_ref())
             .file("--record", reports.record.as_ref());

@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use clap::{builder::PossibleValue, error::ErrorKind};
 
 use super::*;
-use crate::cli::Parsed;
 
 /// Asserts that baoctl can parse the command. Called for every command that a library test prints.
 pub(crate) fn assert_parses(command: &Command) {
@@ -20,7 +19,7 @@ pub(crate) fn assert_parses(command: &Command) {
     });
     let words: Vec<OsString> = words.map(Into::into).collect();
     if let Err(error) = DEFINITIONS.clone().try_get_matches_from(&words)
-        && crate::cli::guide::GuideCli::of(&words).is_none()
+        && crate::cli::guide::parse(&words).is_none()
     {
         assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
     }
@@ -30,17 +29,13 @@ fn words(line: &str) -> Vec<String> {
     shlex::split(line).expect("a command line")
 }
 
-fn parsed(line: &str) -> Parsed {
+fn parsed(line: &str) -> Cli {
     let words: Vec<OsString> = words(line).into_iter().map(Into::into).collect();
-    Cli::supplemented(&words).unwrap_or_else(|error| panic!("{line}: {error}"))
+    Cli::of(&words).unwrap_or_else(|error| panic!("{line}: {error}"))
 }
 
 pub(crate) fn typed(line: &str) -> Typed {
-    match parsed(line) {
-        Parsed::Released(_, supplement) => supplement.typed,
-        Parsed::Recovery(cli) => cli.typed,
-        Parsed::Guide(cli) => cli.typed,
-    }
+    parsed(line).typed
 }
 
 fn command(line: &str) -> Command {
@@ -192,16 +187,26 @@ fn check_printed_flags(bases: &[&'static str]) -> usize {
                     assert!(parsed.is_ok(), "{line}: {printed}");
                 }
             }
-            // A fleet or a library caller has only the parsed values.
-            if let Parsed::Released(cli, _) = parsed(&line)
-                && (base.starts_with("upgrade") || base.starts_with("resume"))
+            // A fleet has only the parsed values. This subcommand has only one flag of its own.
+            let cli = parsed(&line);
+            if let crate::cli::Command::Upgrade(upgrade) = &cli.command
+                && base.starts_with("upgrade abort")
+                && name != "--take-over"
                 && name != "--log-file"
             {
                 let sorted = |mut it: Typed| {
                     it.flags.sort_by(|a, b| a.name.cmp(&b.name));
                     it
                 };
-                assert_eq!(sorted(Typed::of_cli(&cli)), sorted(typed), "{line}");
+                assert_eq!(
+                    sorted(Typed::of_change(
+                        "upgrade abort",
+                        &cli.target,
+                        upgrade.change()
+                    )),
+                    sorted(typed),
+                    "{line}"
+                );
             }
             walked += 1;
         }

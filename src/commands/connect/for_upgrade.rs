@@ -59,7 +59,7 @@ pub(crate) async fn open_session(
     let step_down = request.change.run.step_down_via.into();
     let waivers = Use::Upgrade(&request.change.waivers);
     let cluster = kubernetes.cluster().await?;
-    if request.change.run.yes || request.change.supplement.standing.is_unattended {
+    if request.change.run.yes {
         kubernetes.forgo_questions();
     }
     let access = (&request.change.access, waivers);

@@ -335,14 +335,9 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         member.entry.access.as_operator = Some(AsOperator::Named(account));
     }
     let account = Account {
-        recovery: None,
         step_down: request.change.run.step_down_via,
         storage: ReplaceableStorage::default(),
-        trial: if request.change.waivers.waivers().contains(&trial::waiver()) {
-            TrialArgs::Waived
-        } else {
-            TrialArgs::IfNeeded
-        },
+        omits_trial: request.change.waivers.waivers().contains(&trial::waiver()),
         holds_rollout: kubernetes.kube.chart_hold() != ChartHold::Unneeded,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: request.change.lock.maintenance_override,

@@ -17,12 +17,14 @@ use super::{
 use crate::{
     cli::{
         access::AccessArgs,
-        blue_green,
-        change::{ChangeArgs, ChangeSupplement, LockArgs, RunArgs, StepDownArg, WaiverArgs},
+        change::{ChangeArgs, LockArgs, RunArgs, StepDownArg, WaiverArgs},
         kind::KindArg,
         reports::ReportArgs,
         target::TargetArgs,
+        trial::TrialArgs,
         typed::Typed,
+        verify::VerifyArgs,
+        version_data::VersionDataArgs,
     },
     commands::request::Request,
     decide::{
@@ -251,7 +253,9 @@ impl Entry {
                 step_down_via: StepDownArg::default(),
                 step_down_timeout: STEP_DOWN_TIMEOUT,
             },
-            supplement: ChangeSupplement::default(),
+            verify: VerifyArgs::default(),
+            trial: TrialArgs::default(),
+            version_data: VersionDataArgs::default(),
             waivers: WaiverArgs::of(&self.waivers),
             lock: LockArgs::default(),
             access: AccessArgs::default(),
@@ -304,7 +308,7 @@ impl Shared {
     /// `--version-data`.
     pub(super) fn change(&self, entry: &Entry, snapshot: Option<PathBuf>) -> ChangeArgs {
         let mut change = entry.change(snapshot);
-        change.supplement.version_data.file = self.versions.file().map(Path::to_owned);
+        change.version_data.file = self.versions.file().map(Path::to_owned);
         change
     }
 
@@ -351,6 +355,7 @@ impl Shared {
         let typed = Typed::of_change(subcommand, &target, &change);
         Ok(Request {
             typed: goal_flags.into_iter().flatten().fold(typed, Typed::with),
+            is_unattended: false,
             target,
             screen: self.screen,
             cluster: Some(member.id.cluster.name.clone()),
@@ -368,14 +373,8 @@ impl Shared {
     /// Returns the usage error that `baoctl upgrade` would report for these settings, if any.
     /// Validating the fleet file does not detect these.
     fn conflict(&self, member: &Member, strategy: FleetStrategy) -> Option<String> {
-        if strategy == FleetStrategy::BlueGreen {
-            let to = self.to.to_string();
-            if let Err(why) = blue_green::target(&to) {
-                return Some(format!("invalid value '{to}' for '--to <VERSION>': {why}"));
-            }
-            if member.sets_image() {
-                return Some("unexpected argument '--set-image' found".to_owned());
-            }
+        if strategy == FleetStrategy::BlueGreen && member.sets_image() {
+            return Some("unexpected argument '--set-image' found".to_owned());
         }
         let mut seen = BTreeSet::new();
         let mut waivers = member.waivers().iter();
@@ -470,7 +469,7 @@ mod tests {
     use super::*;
     use crate::{
         cli::{self, Cli},
-        commands::{output::screen, request::of_upgrade},
+        commands::output::screen,
     };
 
     #[test]
@@ -519,12 +518,8 @@ mod tests {
             let request = shared.request(&member, strategy, Timestamp::UNIX_EPOCH);
             let text = |it: Request| format!("{:?}", (it.goal, it.until_no_return, it.change));
             match parse(&format!("{flags} --snapshot a_b_19700101T000000Z.snap")) {
-                Ok(Cli {
-                    target,
-                    command: cli::Command::Upgrade(typed),
-                    ..
-                }) => {
-                    let expected = of_upgrade(&target, shared.screen, &typed);
+                Ok(cli) => {
+                    let expected = Request::of(&cli, shared.screen, &shared.versions).expect(flags);
                     assert_eq!(text(request.expect(fields)), text(expected));
                 }
                 other => {

@@ -7,10 +7,10 @@ use super::{
     environment::{Environment, SessionOf},
 };
 use crate::{
-    cli::{guide::GuideCli, preflight::PreflightArgs},
+    cli::{self, preflight::PreflightArgs},
     commands::{
         files,
-        preflight::{self, Extras, flags::first_unused_path},
+        preflight::{self, Caller, flags::first_unused_path},
         snapshot::check_destination,
     },
     error::Error,
@@ -156,22 +156,21 @@ impl<E: Environment> Guide<'_, E> {
 
     async fn findings(&self, session: &SessionOf<E>) -> Result<Vec<Finding>, Error> {
         let request = self.request()?;
-        let change = &request.change;
+
         let arguments = PreflightArgs {
             to: self.to.clone(),
             image: self.image.clone(),
             ..request.as_preflight()
         };
-        let extras = Extras {
+        let caller = Caller {
             manifests: None,
-            trial: change.supplement.trial,
-            one_way_limit: change.supplement.standing.one_way_limit,
+
             screen: Some(self.user.screen),
             is_guided: true,
             takes_over: request.driver_change.takes_over(),
         };
         let report =
-            preflight::report(session, &arguments, extras, self.versions, |_| request.goal);
+            preflight::report(session, &arguments, caller, self.versions, |_| request.goal);
         let suggestions = self.user.suggestions.clone().within(session);
         match suggestions.document(Box::pin(report).await?) {
             Document::PreflightReport(report) => Ok(report.findings),
@@ -245,7 +244,7 @@ impl<E: Environment> Guide<'_, E> {
             .flat_map(|it| &it.next_steps)
             .filter(|it| it.command.is_none());
         let mut words = hints.flat_map(|it| it.description.split([' ', ',', '.']));
-        let other = words.find(|it| it.starts_with("--") && GuideCli::lacks(it));
+        let other = words.find(|it| it.starts_with("--") && cli::guide::lacks(it));
         Error::new(ExitCode::PreflightFailed, message)
             .steps(other.map(|it| NextStep::run(format!("To use {it}, add it to"), self.command())))
     }

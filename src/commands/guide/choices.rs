@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use super::{Guide, Seen, environment::Environment, user::User};
 use crate::{
-    cli::guide::GuideCli,
+    cli::target::TargetArgs,
     commands::{
         connect::{
             api_server::{ApiServer, unconfigured},
@@ -39,8 +39,11 @@ pub(in crate::commands) struct Selection {
     pub(in crate::commands) is_confirmed: bool,
 }
 
-pub(super) async fn cluster(cli: &GuideCli, user: &User) -> Result<Selection, Error> {
-    let (target, name) = (&cli.target, cli.arguments.cluster.as_deref());
+pub(super) async fn cluster(
+    target: &TargetArgs,
+    name: Option<&str>,
+    user: &User,
+) -> Result<Selection, Error> {
     let connection = user.destinations.logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
     let context = connection.context().map(str::to_owned);
@@ -179,7 +182,7 @@ impl<E: Environment> Guide<'_, E> {
             let declared = seen
                 .template_image()
                 .map_or_else(|| seen.cluster().spec.version.parse().ok(), by_tag)?;
-            let waived = &self.cli.arguments.change.waivers.ignore_check;
+            let waived = &self.arguments.change.waivers.ignore_check;
             let is_wanted = match declared.without_vendor_suffix().cmp(from?) {
                 Ordering::Greater => true,
                 Ordering::Equal => false,

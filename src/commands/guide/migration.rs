@@ -7,7 +7,7 @@ use super::{
     values::APPLIED,
 };
 use crate::{
-    cli::{Parsed, recovery::Task},
+    cli::{self, recovery::Task},
     commands::{
         files,
         repair::{Finished, Input},
@@ -183,16 +183,17 @@ impl<E: Environment> Guide<'_, E> {
     async fn run_migration(&self, session: &SessionOf<E>, mode: Mode) -> Result<Finished, Error> {
         let command = self.typed.carry(Command::baoctl("migrate", &self.cluster));
         let command = command.args(self.typed.has("--no-trial").then_some("--no-trial"));
-        let Parsed::Recovery(mut cli) = parsed(&command)? else {
+        let mut cli = parsed(&command)?;
+        cli.typed.plugin.clone_from(&self.typed.plugin);
+        let cli::Command::Recovery(migrate) = &cli.command else {
             return Err(unexpected(&command));
         };
-        cli.typed.plugin.clone_from(&self.typed.plugin);
         let Task::Repair {
             requested,
             mut options,
             arguments,
             ..
-        } = cli.command.task()
+        } = migrate.task()
         else {
             return Err(unexpected(&command));
         };

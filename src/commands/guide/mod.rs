@@ -40,7 +40,7 @@ use super::{
 };
 use crate::{
     bao::TokenSource,
-    cli::{self, Cli, Parsed, guide::GuideCli, typed::Typed},
+    cli::{self, Cli, typed::Typed, upgrade::RollingArgs},
     decide::facts::versions::is_one_way,
     engine,
     error::Error,
@@ -60,7 +60,8 @@ const RESUME: &str = "resume";
 
 struct Guide<'a, E> {
     environment: E,
-    cli: &'a GuideCli,
+    cli: &'a Cli,
+    arguments: &'a RollingArgs,
     versions: &'a VersionData,
     user: User,
     cluster: ClusterRef,
@@ -117,13 +118,18 @@ impl<E: Environment> Seen<E> {
     }
 }
 
-pub(super) async fn run(cli: &GuideCli, screen: Screen) -> Result<ExitCode, Error> {
+pub(super) async fn run(
+    cli: &Cli,
+    arguments: &RollingArgs,
+    screen: Screen,
+    versions: &VersionData,
+) -> Result<ExitCode, Error> {
     if !(prompt::can_ask()
         && screen.err.terminal
         && screen.format == Format::Human
         && screen.shows_progress())
     {
-        let command = Command::new(Command::BAOCTL, "upgrade rolling").args(&cli.arguments.cluster);
+        let command = Command::new(Command::BAOCTL, "upgrade rolling").args(&arguments.cluster);
         let command = cli
             .typed
             .keep(command.optional("-n", cli.target.namespace.as_ref()));
@@ -137,20 +143,26 @@ pub(super) async fn run(cli: &GuideCli, screen: Screen) -> Result<ExitCode, Erro
             command.arg("--dry-run"),
         ));
     }
-    let versions =
-        version_data::load(cli.arguments.change.supplement.version_data.file.as_deref())?;
+
     let user = User::new(
         Box::new(Console(screen.err)),
         screen,
         signals::listen(None)?,
     );
-    let selection = user.unless_stopped(choices::cluster(cli, &user)).await?;
-    Box::pin(run_in(Real, cli, &versions, user, selection)).await
+    let selection = user
+        .unless_stopped(choices::cluster(
+            &cli.target,
+            arguments.cluster.as_deref(),
+            &user,
+        ))
+        .await?;
+    Box::pin(run_in(Real, cli, arguments, versions, user, selection)).await
 }
 
 pub(super) async fn run_in(
     environment: impl Environment,
-    cli: &GuideCli,
+    cli: &Cli,
+    arguments: &RollingArgs,
     versions: &VersionData,
     mut user: User,
     selection: Selection,
@@ -168,6 +180,7 @@ pub(super) async fn run_in(
     let mut guide = Guide {
         environment,
         cli,
+        arguments,
         versions,
         user,
         cluster: selection.cluster,
@@ -175,7 +188,7 @@ pub(super) async fn run_in(
         is_confirmed: selection.is_confirmed,
         subcommand: RESUME,
         to: None,
-        image: cli.arguments.image.clone(),
+        image: arguments.image.clone(),
         typed,
         accepted_doubts: Vec::new(),
         token: Token::Found,
@@ -195,10 +208,10 @@ pub(super) async fn run_in(
     })
 }
 
-fn parsed(command: &Command) -> Result<Parsed, Error> {
+fn parsed(command: &Command) -> Result<Cli, Error> {
     let words = [&command.program].into_iter().chain(&command.args);
     let words: Vec<OsString> = words.map(Into::into).collect();
-    Cli::supplemented(&words).map_err(|error| unexpected(command).because(error))
+    Cli::of(&words).map_err(|error| unexpected(command).because(error))
 }
 
 fn unexpected(command: &Command) -> Error {
@@ -225,9 +238,9 @@ impl<E: Environment> Guide<'_, E> {
         }
         if seen.cluster().run != Fact::Known(None) {
             // `resume` takes the target from the cluster, and must not appear to accept another one.
-            if self.cli.arguments.to.is_some() || self.image.is_some() {
+            if self.arguments.to.is_some() || self.image.is_some() {
                 self.use_strategy(seen.cluster());
-                self.to.clone_from(&self.cli.arguments.to);
+                self.to.clone_from(&self.arguments.to);
             }
             return Box::pin(self.replace_pods()).await;
         }
@@ -361,22 +374,10 @@ impl<E: Environment> Guide<'_, E> {
     }
 
     fn request(&self) -> Result<Request, Error> {
-        let (command, screen) = (self.command(), self.user.screen);
-        let Parsed::Released(mut cli, mut supplement) = parsed(&command)? else {
-            return Err(unexpected(&command));
-        };
+        let mut cli = parsed(&self.command())?;
         cli.target.plugin.clone_from(&self.typed.plugin);
-        supplement.typed.plugin.clone_from(&self.typed.plugin);
-        let request = match &cli.command {
-            cli::Command::Upgrade(it) => request::of_upgrade(&cli.target, screen, it),
-            cli::Command::Resume(it) => request::of_resume(&cli.target, screen, it),
-            _ => return Err(unexpected(&command)),
-        };
-        Ok(Request {
-            versions: self.versions.clone(),
-            typed: supplement.typed,
-            ..request
-        })
+        cli.typed.plugin.clone_from(&self.typed.plugin);
+        Request::of(&cli, self.user.screen, self.versions)
     }
 
     async fn open(&self, token: Option<TokenOf<E>>) -> Result<SessionOf<E>, Error> {

@@ -42,6 +42,8 @@ impl Kind {
             Command::Version => Self::Version,
             Command::Upgrade(_)
             | Command::Rehearse(_)
+            | Command::Guide(_)
+            | Command::Recovery(_)
             | Command::Pause(_)
             | Command::Resume(_)
             | Command::Rbac(_)

@@ -33,6 +33,8 @@ pub(crate) fn of(command: &Command) -> Option<ReportArgs> {
         Command::Fleet(typed) => typed.reports().map(FleetReportArgs::files),
         Command::Rehearse(RehearseCommand::Fleet(typed)) => Some(typed.reports.files()),
         Command::Status(_)
+        | Command::Guide(_)
+        | Command::Recovery(_)
         | Command::Pause(_)
         | Command::Rehearse(_)
         | Command::SupportBundle(_)

@@ -29,7 +29,9 @@ pub(crate) fn reject_unknown(command: &Command) -> Result<(), Error> {
         Command::Upgrade(typed) => (Some(&typed.change().waivers), &[]),
         Command::Resume(typed) => (Some(&typed.change.waivers), &[]),
         Command::Rehearse(typed) => (Some(&typed.arguments().waivers), &[]),
+        Command::Guide(typed) => (Some(&typed.change.waivers), &[]),
         Command::Status(_)
+        | Command::Recovery(_)
         | Command::Fleet(_)
         | Command::Pause(_)
         | Command::SupportBundle(_)

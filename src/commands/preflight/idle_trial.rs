@@ -33,7 +33,7 @@ async fn plan<'a, T: Transport, C: Clock + Clone + 'static>(
     first: &FirstObservation,
     assignment: Assignment,
 ) -> Result<Option<Planned<'a, C>>, Error> {
-    let waivers = trial::waivers(&request.change.waivers, request.change.supplement.trial);
+    let waivers = trial::waivers(&request.change.waivers, request.change.trial);
     if request.dry_run || session.is_simulated || waivers.contains(&waiver()) {
         return Ok(None);
     }

@@ -41,10 +41,8 @@ use super::{
 use crate::{
     bao::Transport,
     cli::{
-        CliSupplement,
+        Cli,
         preflight::{FailOn, PreflightArgs, StrategyArg},
-        target::TargetArgs,
-        trial::TrialArgs,
     },
     decide::{
         assessment::assess,
@@ -74,7 +72,6 @@ use crate::{
         intent::{DriverChange, OrderChoice, StepDownVia},
         next_step::NextStep,
         observation::Observation,
-        one_way_limit::OneWayLimit,
         record::{PinnedTarget, RunRecord},
         run_kind::RunKind,
         trial::{Assignment, Reason},
@@ -95,17 +92,16 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(6);
 
 pub(super) async fn run(
-    target: &TargetArgs,
+    cli: &Cli,
     screen: Screen,
-    is_quiet: bool,
     arguments: &PreflightArgs,
-    supplement: &CliSupplement,
     versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.list_checks {
         return check_ids::list(screen);
     }
-    let manifests = proposal::read(&supplement.manifests)?;
+    let target = &cli.target;
+    let manifests = proposal::read(&arguments.filename)?;
     let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
@@ -128,18 +124,17 @@ pub(super) async fn run(
         .await?;
     session.announce_credentials(screen);
     // A trial needs the login for the cluster's mounts.
-    if supplement.trial == TrialArgs::Forced {
+    if arguments.trial.is_forced {
         session.kubernetes.kube.allow_account_creation();
     }
     let work = Box::pin(async {
-        let extras = Extras {
+        let caller = Caller {
             manifests: manifests.as_ref(),
-            trial: supplement.trial,
-            one_way_limit: supplement.standing.one_way_limit,
+
             screen: Some(screen),
-            ..Extras::default()
+            ..Caller::default()
         };
-        let report = report(&session, arguments, extras, versions, |it| {
+        let report = report(&session, arguments, caller, versions, |it| {
             goal(arguments, it.cluster)
         });
         let report = Box::pin(report).await?;
@@ -147,11 +142,11 @@ pub(super) async fn run(
             let _ = screen.note(&note);
             Box::pin(session.kubernetes.kube.remove_unmarked_account()).await;
         }
-        let flags = Suggestions::of(&supplement.typed).within(&session);
+        let flags = Suggestions::of(&cli.typed).within(&session);
         let document = flags.document(report);
         // With `--quiet` or `--filename`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
-        quiet.out.terminal |= is_quiet || manifests.is_some();
+        quiet.out.terminal |= cli.output.quiet || manifests.is_some();
         let mut shows = reports::beside(quiet, &arguments.reports, Audience::Anyone);
         let mut written = shows.close(&document);
         if matches!(&document, Document::PreflightReport(it) if it.findings.is_empty()) {
@@ -169,12 +164,11 @@ pub(super) async fn run(
         .await
 }
 
-/// The inputs of `preflight` that the public `PreflightArgs` has no fields for.
+/// What the caller of the checks provides besides flags.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Extras<'a> {
+pub(super) struct Caller<'a> {
     pub(super) manifests: Option<&'a Manifests>,
-    pub(super) trial: TrialArgs,
-    pub(super) one_way_limit: Option<OneWayLimit>,
+
     /// Shows the progress of a trial. Without it, the checks create nothing.
     pub(super) screen: Option<Screen>,
     /// Whether the upgrade follows, and asks for confirmation. A template that is yet to be applied
@@ -188,23 +182,23 @@ pub(super) struct Extras<'a> {
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
-    extras: Extras<'_>,
+    caller: Caller<'_>,
     versions: &VersionData,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
-    let mut proposal = Proposal::of(arguments, extras.manifests, &first.observed)?;
+    let mut proposal = Proposal::of(arguments, caller.manifests, &first.observed)?;
     let mut proposed = None;
     if let Some(proposal) = &mut proposal {
         proposal.check_version(arguments, &first.observed)?;
         proposed = Some(Box::pin(proposal.compare(&session.kubernetes, &first.observed)).await?);
         proposal.apply(&mut first.observed);
     }
-    let has_trial = extras.screen.is_some() && extras.trial == TrialArgs::Forced;
+    let has_trial = caller.screen.is_some() && arguments.trial.is_forced;
     let goal = goal(&first.beginning());
     let aim = Aim {
         goal: &goal,
-        driver_change: if extras.takes_over {
+        driver_change: if caller.takes_over {
             DriverChange::FromOperator
         } else {
             goal.driver_change()
@@ -219,11 +213,12 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let reading = Box::pin(Reading::take(session, first, aim, proposed)).await?;
     let cluster = &reading.first.cluster;
     let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
-    let waivers = trial::waivers(&arguments.waivers, extras.trial);
-    let mut run = match Box::pin(run_to_check(session, &reading, aim, extras.is_guided)).await? {
+    let waivers = trial::waivers(&arguments.waivers, arguments.trial);
+    let mut run = match Box::pin(run_to_check(session, &reading, aim, caller.is_guided)).await? {
         Ok(run) => run,
         Err(evidence) => {
-            let findings = check_idle_cluster(session, &reading, &evidence, &waivers, extras);
+            let findings =
+                check_idle_cluster(session, &reading, &evidence, &waivers, arguments, caller);
             let findings = Box::pin(findings).await?;
             // The cluster already runs the target.
             let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
@@ -232,13 +227,13 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     let options = Options {
         waivers,
-        one_way_limit: extras.one_way_limit,
+        one_way_limit: arguments.waivers.one_way_limit(),
         image: arguments.image.clone(),
         order: OrderChoice::Auto,
         snapshot: arguments.snapshot.clone(),
         existing_file: ExistingFile::Refuse,
         step_down: StepDownVia::Direct,
-        driver_change: if extras.takes_over {
+        driver_change: if caller.takes_over {
             DriverChange::FromOperator
         } else {
             DriverChange::None
@@ -258,12 +253,12 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         } else {
             TrialUse::IfNeeded
         },
-        is_asked: extras.is_guided,
+        is_asked: caller.is_guided,
         patience: PATIENCE,
     };
     let checked = Box::pin(check(session, options, &reading, &mut run)).await;
-    let halt = kept_halt(&reading, &run, aim).filter(|_| !extras.is_guided);
-    let findings = complete_findings(checked, &run.record, halt, arguments, extras);
+    let halt = kept_halt(&reading, &run, aim).filter(|_| !caller.is_guided);
+    let findings = complete_findings(checked, &run.record, halt, arguments, caller);
     let findings = Box::pin(findings).await;
     check_ids::require_findings(&findings, &arguments.only)?;
     Ok(document(
@@ -349,7 +344,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     run: &RunRecord,
     halt: Option<Finding>,
     arguments: &PreflightArgs,
-    extras: Extras<'_>,
+    caller: Caller<'_>,
 ) -> Vec<Finding> {
     let session = checks.session;
     let (mut findings, mut survey) = (evaluation.findings, evaluation.survey);
@@ -359,9 +354,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
             .any(|it| it.verdict.stops() && is_selected(&it.id))
     };
     // The guide's upgrade follows at once, and does all this after its own confirmation.
-    let may_create = extras.screen.is_some()
+    let may_create = caller.screen.is_some()
         && !is_read_only(&survey)
-        && (!extras.is_guided || checks.options.proposal.is_some());
+        && (!caller.is_guided || checks.options.proposal.is_some());
     if survey.login_deferred && may_create && passes(&findings) {
         session.kubernetes.kube.allow_account_creation();
         let mut later = Box::pin(checks.evaluate_after_login(run, &mut survey)).await;
@@ -371,12 +366,12 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     }
     finding::update(&mut findings, Vec::from_iter(halt));
     let survey = &survey;
-    let migrates_seal = evaluation.restart == Restart::ByUser && !extras.is_guided;
-    let is_needed = (evaluation.restart == Restart::ByRun || extras.is_guided)
+    let migrates_seal = evaluation.restart == Restart::ByUser && !caller.is_guided;
+    let is_needed = (evaluation.restart == Restart::ByRun || caller.is_guided)
         && may_create
         && is_selected(check_id::TRIAL_SERVER)
         && passes(&findings);
-    if let Some((screen, planned)) = extras.screen.zip(planned)
+    if let Some((screen, planned)) = caller.screen.zip(planned)
         && (is_needed || checks.options.trial == TrialUse::Forced)
     {
         let mut tried = match after_refused_seal(&findings) {
@@ -387,9 +382,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         finding::update(&mut findings, tried);
     }
     let precedes_irreversible_step = checks.options.proposal.is_some()
-        && !extras.is_guided
+        && !caller.is_guided
         && irreversible::needs_consent(checks.options.versions, run, &survey.observed);
-    if let Some((screen, path)) = extras.screen.zip(arguments.snapshot.as_deref())
+    if let Some((screen, path)) = caller.screen.zip(arguments.snapshot.as_deref())
         && precedes_irreversible_step
         && may_create
         && is_selected(check_id::BACKUP_SNAPSHOT)
@@ -404,7 +399,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
             &mut findings,
             (run, survey),
             &details,
-            extras.manifests.is_some(),
+            caller.manifests.is_some(),
         );
     }
     findings
@@ -416,7 +411,8 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     reading: &Reading,
     evidence: &Evidence,
     waivers: &[Waiver],
-    extras: Extras<'_>,
+    arguments: &PreflightArgs,
+    caller: Caller<'_>,
 ) -> Result<Vec<Finding>, Error> {
     let FirstObservation {
         cluster, observed, ..
@@ -437,8 +433,8 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
                 .then(|| preflight::without_restart(pending)),
         );
     }
-    let screen = extras.screen.filter(|_| extras.trial != TrialArgs::Waived);
-    if extras.trial != TrialArgs::Forced {
+    let screen = caller.screen.filter(|_| !arguments.trial.is_waived);
+    if !arguments.trial.is_forced {
         findings.extend(Box::pin(idle::check_changed_key(session, reading, screen)).await?);
     } else if let Some(screen) = screen {
         let (assignment, new_devices) = (Assignment::new(Reason::Requested), BTreeSet::new());

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{Extras, refusal::refusal, report};
+use super::{Caller, refusal::refusal, report};
 use crate::{
     bao::Transport,
     cli::trial::TrialArgs,
@@ -29,19 +29,18 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
     request: &Request,
     with_trial: bool,
 ) -> Result<Vec<Finding>, Error> {
-    let has_trial = with_trial && request.change.supplement.trial != TrialArgs::Waived;
-    let extras = Extras {
-        trial: if has_trial {
-            TrialArgs::Forced
-        } else {
-            TrialArgs::Waived
-        },
+    let has_trial = with_trial && !request.change.trial.is_waived;
+    let caller = Caller {
         screen: Some(request.screen),
-        one_way_limit: request.change.supplement.standing.one_way_limit,
-        ..Extras::default()
+        ..Caller::default()
     };
-    let arguments = request.as_preflight();
-    let checked = report(session, &arguments, extras, &request.versions, |_| {
+    let mut arguments = request.as_preflight();
+    arguments.trial = if has_trial {
+        TrialArgs::FORCED
+    } else {
+        TrialArgs::WAIVED
+    };
+    let checked = report(session, &arguments, caller, &request.versions, |_| {
         request.goal.clone()
     });
     Ok(match Box::pin(checked).await? {
@@ -97,8 +96,7 @@ async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
     observed: &Observation,
 ) -> Result<Vec<Finding>, Error> {
     let (kube, clock) = (&session.kubernetes.kube, &session.kubernetes.clock);
-    let is_repeated =
-        request.policy().is_unattended() && request.change.supplement.trial != TrialArgs::Waived;
+    let is_repeated = request.policy().is_unattended() && !request.change.trial.is_waived;
     let Some(commit) = Commit::of(observed, &kube.server_details()).filter(|_| is_repeated) else {
         return check(session, request, true).await;
     };

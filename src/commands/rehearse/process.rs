@@ -26,7 +26,9 @@ use crate::{
     engine::{Events, Stop},
     error::Error,
     k8s::{self, Access, Kube, RequestCounts},
-    model::{exit_code::ExitCode, intent::StepDownVia, names::ClusterRef},
+    model::{
+        exit_code::ExitCode, intent::StepDownVia, names::ClusterRef, version_data::VersionData,
+    },
     sim::{
         api, clock::VirtualClock, kubernetes::Caller, nodes::WorldTransport, scenario::Scenario,
         servers::GIVEN, world::Shared,
@@ -39,11 +41,7 @@ pub(super) const USER: &str = "rehearsal";
 
 /// Converts an `upgrade` or `resume` command line to a request.
 pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request, Error> {
-    match &cli.command {
-        Command::Upgrade(typed) => Ok(request::of_upgrade(&cli.target, screen, typed)),
-        Command::Resume(typed) => Ok(request::of_resume(&cli.target, screen, typed)),
-        _ => Err(Error::new(ExitCode::Unexpected, "not an upgrade")),
-    }
+    Request::of(cli, screen, VersionData::built_in())
 }
 
 /// One simulated invocation of baoctl. A rehearsal has several if baoctl is killed or run again.
@@ -104,7 +102,7 @@ pub(super) async fn invoke(
     let request = request(&cli, screen)?;
     let session = open_session(world, scenario, &request).await?;
     let (events, receiver) = Events::channel();
-    let verify = &request.change.supplement.verify;
+    let verify = &request.change.verify;
     let invocation = Invocation {
         events,
         show: Show::new(

@@ -30,7 +30,10 @@ use super::{
 };
 use crate::{
     bao::RepairTransport,
-    cli::recovery::{RecoveryCli, RepairArgs, RequestedRepair},
+    cli::{
+        Cli,
+        recovery::{RepairArgs, RequestedRepair},
+    },
     engine::{
         Stop,
         repair::{Repairer, Settings},
@@ -53,7 +56,7 @@ type OpenSnapshot = (File, Snapshot);
 
 /// A `repair` or `restore` command line, with its snapshot opened and verified.
 pub(super) struct Input<'a> {
-    cli: &'a RecoveryCli,
+    cli: &'a Cli,
     goal: Option<Goal>,
     opened: Option<OpenSnapshot>,
     options: Options,
@@ -62,7 +65,7 @@ pub(super) struct Input<'a> {
 
 impl<'a> Input<'a> {
     pub(super) fn open(
-        cli: &'a RecoveryCli,
+        cli: &'a Cli,
         requested: RequestedRepair<'_>,
         options: Options,
         arguments: &'a RepairArgs,
@@ -97,7 +100,7 @@ pub(super) struct RepairOutcome {
 }
 
 pub(super) async fn run(
-    cli: &RecoveryCli,
+    cli: &Cli,
     screen: Screen,
     name: Option<&str>,
     requested: RequestedRepair<'_>,

@@ -8,7 +8,7 @@ use crate::{
     commands::{
         connect::session::{KubeSession, Session},
         output::{screen::machine, suggestions::Suggestions},
-        request,
+        request::{self, Request},
     },
     decide::run_choice::{
         Beginning,
@@ -26,6 +26,7 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         record::RunRecord,
+        version_data::VersionData,
     },
     ports::{Clock, within},
     ui::document::UpgradeStatus,
@@ -212,15 +213,8 @@ impl Admission<'_> {
         if !typed::accepts(command, "--end-pause") {
             return None;
         }
-        let (cli, screen) = (
-            Cli::without_environment(&words).ok()?,
-            machine(Format::Json),
-        );
-        let request = match &cli.command {
-            cli::Command::Upgrade(it) => request::of_upgrade(&cli.target, screen, it),
-            cli::Command::Resume(it) => request::of_resume(&cli.target, screen, it),
-            _ => return None,
-        };
+        let cli = Cli::without_environment(&words).ok()?;
+        let request = Request::of(&cli, machine(Format::Json), VersionData::built_in()).ok()?;
         let goal = (&request.goal, request.driver_change);
         obstacle(goal, self.facts, self.newer_leader.as_ref())
     }

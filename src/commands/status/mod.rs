@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     bao::Transport,
-    cli::{CliSupplement, kind::KindArg, status::StatusArgs, target::TargetArgs},
+    cli::{Cli, kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
@@ -70,12 +70,12 @@ const ATTEMPTS: u32 = 3;
 const REFUSED: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(
-    target: &TargetArgs,
+    cli: &Cli,
     screen: Screen,
     arguments: &StatusArgs,
-    supplement: &CliSupplement,
     data: &VersionData,
 ) -> Result<ExitCode, Error> {
+    let target = &cli.target;
     if arguments.all_namespaces {
         report_unused(
             arguments.access.server_flags(),
@@ -113,7 +113,7 @@ pub(super) async fn run(
         .open_session(cluster, (&arguments.access, Use::Read), StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
-    let suggestions = Suggestions::of(&supplement.typed).within(&session);
+    let suggestions = Suggestions::of(&cli.typed).within(&session);
     let observe = || Box::pin(observe(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;
@@ -136,7 +136,7 @@ pub(super) async fn run(
     let once = async {
         let mut report = observe().await;
         Box::pin(unattended::report(&session, &mut report)).await;
-        if supplement.status.check {
+        if arguments.check {
             report.check();
         }
         let has_problem = report.has_problem();

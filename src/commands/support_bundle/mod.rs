@@ -26,6 +26,8 @@ use crate::{
         reports::ReportArgs,
         support_bundle::SupportBundleArgs,
         target::TargetArgs,
+        trial::TrialArgs,
+        version_data::VersionDataArgs,
     },
     decide::run_choice::{Beginning, Goal, RunChoice, choose},
     error::Error,
@@ -193,6 +195,9 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
         snapshot: None,
         end_pause: false,
         fail_on: FailOn::Fail,
+        filename: Vec::new(),
+        trial: TrialArgs::default(),
+        version_data: VersionDataArgs::default(),
         waivers: WaiverArgs::default(),
         lock: LockArgs::default(),
         access: arguments.access.clone(),
@@ -216,7 +221,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     let report = preflight::report(
         session,
         &checked,
-        preflight::Extras::default(),
+        preflight::Caller::default(),
         VersionData::built_in(),
         goal,
     );

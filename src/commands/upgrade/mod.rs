@@ -147,7 +147,7 @@ impl Invocation {
             nonce: nonce(),
             stop,
             begun,
-            verifier: verify::verifier(&request.change.supplement.verify, &cluster.reference),
+            verifier: verify::verifier(&request.change.verify, &cluster.reference),
         }
     }
 }

@@ -45,7 +45,7 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     if request.driver_change == DriverChange::ToOperator {
         hand_over::add_rendering(&mut plan, record, &survey.observed);
     }
-    if request.change.supplement.verify.verify.is_some() {
+    if request.change.verify.verify.is_some() {
         verification::add_to_plan(&mut plan, record);
     }
     let unknown = may_be_one_way(&request.versions, &plan.from, &plan.to).then(|| {

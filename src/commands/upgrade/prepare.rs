@@ -190,7 +190,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let (request, session, first) = (self.request, self.session, &reading.first);
         let (pending, cluster) = (&reading.evidence.pending, &first.cluster.reference);
         show.suggestions.own = Some(UpgradeLine::of(&run.record, cluster).opening_command());
-        verify::record(&request.change.supplement.verify, &mut run.record, cluster)?;
+        verify::record(&request.change.verify, &mut run.record, cluster)?;
         if run.record.snapshot.is_none() {
             // A cure has saved it before its first change.
             run.record.snapshot.clone_from(&show.result.snapshot);

@@ -132,7 +132,7 @@ fn complete_command<T, C>(
     names.extend(lacks_yes.then_some("--yes"));
     typed = missing.iter().fold(typed, Typed::with);
     // In a pipeline, the flag without a version would also accept every later upgrade.
-    let has_limit = request.change.supplement.standing.one_way_limit.is_some();
+    let has_limit = request.change.waivers.one_way_limit().is_some();
     if !has_terminal
         && !has_limit
         && typed.has("--accept-one-way")

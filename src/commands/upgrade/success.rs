@@ -138,7 +138,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         require(unapplied.or(changed).as_slice())?;
         Box::pin(self.check_certificates(reading, show)).await?;
         if changed_key(pending, observed).is_some() {
-            let may_try = !request.dry_run && request.change.supplement.trial != TrialArgs::Waived;
+            let may_try = !request.dry_run && !request.change.trial.is_waived;
             let tried =
                 idle::check_changed_key(session, reading, may_try.then_some(request.screen));
             return require(&Box::pin(tried).await?);

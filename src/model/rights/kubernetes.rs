@@ -88,7 +88,7 @@ use Condition::{
     SetsImage, StepDownJob,
 };
 
-const ALL: &[Purpose] = &Purpose::ALL;
+const ALL: &[Purpose] = &Purpose::BASIC;
 const OBSERVE: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
 const CHANGES: &[Purpose] = &[Pause, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];

@@ -17,7 +17,7 @@ pub use kubernetes::{Condition, NEEDS, Need, Object};
 pub(crate) use openbao::{AUTOPILOT_CONFIGURATION, CAPABILITIES_SELF, policy_json, policy_needs};
 pub use openbao::{BY_DEFAULT, PATHS, PathNeed, line};
 pub use purpose::Purpose;
-pub(crate) use recovery::{LockAccess, RecoveryPurpose, ReplaceableStorage};
+pub(crate) use recovery::{LockAccess, ReplaceableStorage};
 pub use reference::{Reference, ReferenceKind};
 pub use role::{Role, Rule, operator_groups};
 pub use subject::Subject;

@@ -14,11 +14,19 @@ pub enum Purpose {
     Rolling,
     /// The commands of a blue/green upgrade, including its `preflight`.
     BlueGreen,
+    /// `snapshot save`.
+    Snapshot,
+    /// `repair` and `restore`.
+    Repair,
+    /// `migrate`.
+    Migrate,
+    /// A repair that gives a server new volumes.
+    NewVolume,
 }
 
 impl Purpose {
-    /// All purposes.
-    pub const ALL: [Self; 5] = [
+    /// The purposes that the tables of permissions name. The others extend `Status`.
+    pub const BASIC: [Self; 5] = [
         Self::Status,
         Self::Pause,
         Self::Preflight,
@@ -26,7 +34,7 @@ impl Purpose {
         Self::BlueGreen,
     ];
 
-    /// Returns the name that is used on the command line.
+    /// The end of the Role's name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -35,6 +43,26 @@ impl Purpose {
             Self::Preflight => "preflight",
             Self::Rolling => "rolling",
             Self::BlueGreen => "bluegreen",
+            Self::Snapshot => "snapshot",
+            Self::Repair | Self::Migrate | Self::NewVolume => "repair",
         }
+    }
+
+    pub(crate) const fn is_repair(self) -> bool {
+        matches!(self, Self::Repair | Self::Migrate | Self::NewVolume)
+    }
+
+    /// The basic purpose whose permissions this one has too.
+    pub(crate) const fn base(self) -> Self {
+        if self.is_repair() || matches!(self, Self::Snapshot) {
+            Self::Status
+        } else {
+            self
+        }
+    }
+
+    /// Whether the commands change the cluster.
+    pub(crate) const fn writes(self) -> bool {
+        !matches!(self, Self::Status | Self::Snapshot)
     }
 }

@@ -1,22 +1,7 @@
 //! The permissions of the recovery commands, which all need more than `status` does.
-//!
-//! These commands have their own enum, because adding a variant to the public [`super::Purpose`]
-//! would break library users.
 
 use super::{ClusterKind, Grants, PathNeed, Purpose, Role, Rule, policy_needs};
 use crate::model::{names::ClusterRef, platform::ApiGroup};
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RecoveryPurpose {
-    /// `snapshot save`.
-    Snapshot,
-    /// `repair` and `restore`.
-    Repair,
-    /// `migrate`. Its Role is that of a repair.
-    Migrate,
-    /// A repair that gives a server new volumes.
-    NewVolume,
-}
 
 const fn need(
     path: &'static str,
@@ -62,19 +47,20 @@ pub(crate) struct ReplaceableStorage {
     pub(crate) volumes: Vec<String>,
 }
 
-impl RecoveryPurpose {
+impl Purpose {
     /// Every path of the OpenBao policy.
     pub(crate) fn policy_needs(self) -> impl Iterator<Item = &'static PathNeed> {
         let own: &[&[PathNeed]] = match self {
             Self::Snapshot => &[SNAPSHOT],
             Self::Migrate => &[MIGRATE],
             Self::Repair | Self::NewVolume => &[REPAIR, MIGRATE],
+            _ => &[],
         };
         let own = own.iter().copied().flatten();
-        own.chain(policy_needs(Purpose::Status))
+        own.chain(policy_needs(self.base()))
     }
 
-    /// Turns the `status` Role in `grants` into the Role for this purpose, by renaming it and
+    /// Turns the Role of its base in `grants` into the Role for this purpose, by renaming it and
     /// adding the extra rules. The rules for new volumes apply only to `storage`.
     pub(crate) fn extend(
         self,
@@ -88,11 +74,10 @@ impl RecoveryPurpose {
             allow_new_volumes(grants, cluster, lock, storage);
         }
         let (role, name) = (&mut grants.roles[0], &cluster.name);
-        if self == Self::Snapshot {
-            role.name = format!("baoctl-{name}-snapshot");
+        role.name = format!("baoctl-{name}-{}", self.name());
+        if !self.is_repair() {
             return;
         }
-        role.name = format!("baoctl-{name}-repair");
         let mut allow = |group, resource, object: Option<String>, verbs: &[&'static str], why| {
             let objects = Vec::from_iter(object);
             role.rules.push(Rule {

@@ -66,7 +66,7 @@ fn help_lists_every_exit_code() {
 fn a_usage_error_exits_with_2_and_shows_the_correct_usage() {
     usage_error("", "Usage: baoctl");
     usage_error("upgrade rolling prod --set-image", "--to <VERSION>");
-    usage_error("upgrade bluegreen prod --to 0.0.0", "--to <VERSION>");
+    usage_error("upgrade bluegreen prod --to 2.7", "--to <VERSION>");
     usage_error("upgrade rolling prod --to 2.7", "MAJOR.MINOR.PATCH");
     usage_error("upgrade rolling prod --to 2.7.2 --timeout 30", "30s");
     usage_error("upgrade roling prod", "rolling");

@@ -27,7 +27,7 @@ const OFFLINE: &str = "--kubeconfig no-such-file";
 
 #[test]
 fn rbac_prints_a_valid_role_and_binding_without_a_cluster() {
-    for purpose in Purpose::ALL {
+    for purpose in Purpose::BASIC {
         let line = format!(
             "rbac prod -n vault --for {} --subject group:ops --subject serviceaccount:ci {OFFLINE}",
             purpose.name()

@@ -50,24 +50,9 @@ fn manuals() -> Vec<PathBuf> {
 
 /// Returns the parse error for a command line, if any.
 fn refused(words: &[String]) -> Option<String> {
-    let mut words: Vec<OsString> = words.iter().map(OsString::from).collect();
-    // The guided upgrade is parsed like this subcommand.
-    let is_cluster = |word: &OsString| word.to_string_lossy().contains('/');
-    if words[1] == "upgrade" && words.get(2).is_none_or(is_cluster) {
-        words.insert(2, "rolling".into());
-    }
-    // The public `Cli` type has no variants for these subcommands, so use clap directly.
-    let parsed = if words.get(1).is_some_and(|it| {
-        ["snapshot", "restore", "repair", "migrate"]
-            .iter()
-            .any(|name| it == name)
-    }) {
-        Cli::command().try_get_matches_from(&words).map(drop)
-    } else {
-        Cli::of(&words).map(drop)
-    };
-    match parsed {
-        Ok(()) => None,
+    let words: Vec<OsString> = words.iter().map(OsString::from).collect();
+    match Cli::of(&words) {
+        Ok(_) => None,
         Err(error) if error.kind() == ErrorKind::DisplayHelp => None,
         Err(error) => Some(error.to_string()),
     }

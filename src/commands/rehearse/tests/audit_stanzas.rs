@@ -43,7 +43,7 @@ fn a_new_device_is_refused_untried_only_in_an_irreversible_upgrade() {
 
 #[test]
 fn a_device_is_not_new_only_because_the_running_configuration_is_unreadable() {
-    let mut cluster = with_role(chart("2.7.2"), Purpose::Rolling, TrialArgs::Waived);
+    let mut cluster = with_role(chart("2.7.2"), Purpose::Rolling, TrialArgs::WAIVED);
     cluster.configure(&format!("{RAFT}{DEVICE}"));
     let finding = cluster.checked("config.audit");
     assert_eq!(finding.verdict, Verdict::Warn, "{finding:?}");

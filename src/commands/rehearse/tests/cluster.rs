@@ -279,9 +279,9 @@ impl Cluster {
             Box::pin(preflight::report(
                 &session,
                 &arguments,
-                preflight::Extras {
+                preflight::Caller {
                     manifests: manifests.as_ref(),
-                    ..preflight::Extras::default()
+                    ..preflight::Caller::default()
                 },
                 &request.versions,
                 |it| preflight::goal(&arguments, it.cluster),

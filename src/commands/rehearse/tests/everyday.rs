@@ -34,7 +34,7 @@ pub(super) fn installed(replicas: u32, rest: &str) -> Cluster {
 
 pub(super) fn with_role(mut cluster: Cluster, purpose: Purpose, trial: TrialArgs) -> Cluster {
     let account = Account {
-        trial,
+        omits_trial: trial.is_waived,
         holds_rollout: true,
         ..Account::default()
     };
@@ -297,7 +297,7 @@ fn a_killed_run_for_the_configuration_follows_the_present_one() {
 
 #[test]
 fn a_role_that_cannot_compare_restarts_only_for_a_new_template_or_on_request() {
-    let mut cluster = with_role(installed(3, ""), Purpose::Rolling, TrialArgs::Waived);
+    let mut cluster = with_role(installed(3, ""), Purpose::Rolling, TrialArgs::WAIVED);
     append(&cluster, DEBUG);
     let next = refused(&mut cluster, &format!("{UPGRADE} --to 2.6.2"));
     assert_eq!(next[0], "baoctl rbac prod -n vault");

@@ -13,7 +13,7 @@ use super::{
     cluster::{Cluster, DONE},
 };
 use crate::{
-    cli::{Parsed, output::Format},
+    cli::output::Format,
     commands::{
         guide::{
             Selection,
@@ -146,7 +146,8 @@ fn guided_by(
     meanwhile: impl AsyncFnOnce(),
 ) -> (Ended<ExitCode>, String) {
     let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-    let Ok(Parsed::Guide(cli)) = Parsed::of(&words) else {
+    let cli = crate::cli::Cli::of(&words).expect(line);
+    let crate::cli::Command::Guide(arguments) = &cli.command else {
         panic!("not the guide");
     };
     let (script, (_stopper, stop)) = (Script::default(), Stop::new());
@@ -167,7 +168,14 @@ fn guided_by(
             cluster.clock().sleep(Duration::from_secs(60)).await;
             meanwhile().await;
         };
-        let guide = run_in(cluster, &cli, VersionData::built_in(), user, selection);
+        let guide = run_in(
+            cluster,
+            &cli,
+            arguments,
+            VersionData::built_in(),
+            user,
+            selection,
+        );
         futures::join!(Box::pin(guide), Box::pin(other))
             .0
             .unwrap_or_else(|error| {

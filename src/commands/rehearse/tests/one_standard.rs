@@ -92,7 +92,11 @@ impl Case {
             replicas: pick(random, &[1, 2, 3]),
             role: pick(
                 random,
-                &[TrialArgs::IfNeeded, TrialArgs::IfNeeded, TrialArgs::Waived],
+                &[
+                    TrialArgs::default(),
+                    TrialArgs::default(),
+                    TrialArgs::WAIVED,
+                ],
             ),
             change: pick(random, changes),
             flags: waivers.join(" "),
@@ -103,7 +107,7 @@ impl Case {
         Self {
             platform,
             replicas,
-            role: TrialArgs::IfNeeded,
+            role: TrialArgs::default(),
             change,
             flags: flags.to_owned(),
         }
@@ -239,7 +243,7 @@ fn a_read_only_role_checks_an_operator_cluster_and_names_what_it_omits() {
                 "name: reader\nto: 2.6.3\ncluster: {{ {shape} replicas: {replicas}, leader: 0 }}\n"
             ));
             cluster.wait(Duration::from_secs(5));
-            let mut cluster = with_role(cluster, Purpose::Status, TrialArgs::IfNeeded);
+            let mut cluster = with_role(cluster, Purpose::Status, TrialArgs::default());
             let before = object(&cluster, RESOURCE.0, RESOURCE.1);
             let findings = cluster.preflight_findings("--to 2.6.3 --allow-downtime", None);
             let stopping: Vec<_> = findings.iter().filter(|it| it.verdict.stops()).collect();

@@ -111,7 +111,7 @@ fn a_configuration_that_the_role_cannot_compare_fails() {
     let mut cluster = with_role(
         super::everyday::installed(3, ""),
         Purpose::Rolling,
-        TrialArgs::Waived,
+        TrialArgs::WAIVED,
     );
     append(&cluster, DEBUG);
     let error = fails(&mut cluster, TIMER, REFUSED);

@@ -177,7 +177,7 @@ impl Cluster {
             at,
             stopper,
         });
-        let args = &request.change.supplement.verify;
+        let args = &request.change.verify;
         let (events, receiver) = Events::channel();
         let invocation = Invocation {
             events,

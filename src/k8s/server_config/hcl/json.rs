@@ -9,7 +9,7 @@ use winnow::{
 };
 
 use super::{
-    Items, Keys, Node, Parsed, deeper,
+    Items, Keys, Node, deeper,
     literal::{Dialect, boolean, identifier, number, skip, skip_whitespace, string},
     problem,
 };

@@ -6,7 +6,7 @@ use winnow::{
 };
 
 use super::{
-    Items, Keys, Node, Parsed, deeper,
+    Items, Keys, Node, deeper,
     literal::{Dialect, boolean, heredoc, identifier, number, skip, skip_whitespace, string},
     problem,
 };

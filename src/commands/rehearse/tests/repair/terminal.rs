@@ -4,7 +4,7 @@ use std::{cell::RefCell, ffi::OsString, fs, rc::Rc, sync::Arc, time::Duration};
 
 use super::kubectl;
 use crate::{
-    cli::{Cli, Parsed, output::Format, recovery::Task},
+    cli::{Cli, output::Format, recovery::Task},
     commands::{
         connect::session::Session,
         output::screen::machine,
@@ -200,16 +200,16 @@ impl Terminal {
     }
 
     async fn process(&self, words: Vec<OsString>) -> Result<UpgradeResult, Error> {
-        let cli = match Cli::supplemented(&words) {
-            Ok(Parsed::Recovery(cli)) => cli,
-            other => panic!("{words:?} is not a valid repair: {other:?}"),
+        let cli = Cli::of(&words).expect("a command line");
+        let crate::cli::Command::Recovery(command) = &cli.command else {
+            panic!("{words:?} is not a repair")
         };
         let Task::Repair {
             requested,
             options,
             arguments,
             ..
-        } = cli.command.task()
+        } = command.task()
         else {
             panic!("{words:?} is not a repair");
         };

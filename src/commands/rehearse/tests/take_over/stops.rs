@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, between, image};
 use crate::{
-    cli::{Cli, Parsed},
+    cli::Cli,
     commands::{
         output::suggestions::Suggestions,
         rehearse::tests::{
@@ -108,9 +108,9 @@ fn stop_and_follow((shape, command): (&str, &str), way: Way, delay: Duration) ->
     }
     // A rehearsal does not add the typed flags to the commands that it prints. `pause` has none.
     let words: Vec<_> = line.split(' ').map(Into::into).collect();
-    let typed = match (way, Cli::supplemented(&words)) {
+    let typed = match (way, Cli::of(&words)) {
         (Way::OwnPause, _) if is_recorded => Suggestions::default(),
-        (_, Ok(Parsed::Released(_, it))) => Suggestions::of(&it.typed),
+        (_, Ok(it)) => Suggestions::of(&it.typed),
         other => panic!("{other:?}"),
     };
     let next = next_step::commands(&typed.steps(&result.next_steps));
