@@ -54,9 +54,7 @@ fn taking_over(world: &Example) -> Decision {
         &World {
             driver_change: DriverChange::FromOperator,
             ..world.world()
-        },
-        &Default::default(),
-    )
+        })
 }
 
 /// An unfinished run that this process has just started to resume.
