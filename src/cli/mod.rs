@@ -72,7 +72,6 @@ use self::{
     subcommand_required = true,
     arg_required_else_help = true,
     max_term_width = 100,
-    
     after_help = help::ROOT_EXAMPLES,
     after_long_help = help::with_exit_codes(help::ROOT_EXAMPLES)
 )]

@@ -173,7 +173,6 @@ impl<E: Environment> Guide<'_, E> {
     fn given_version(&self, seen: &Seen<E>, from: Option<&Version>) -> Option<Version> {
         let by_tag = |image| image_version::by_tag(image, &seen.observed);
         let typed = self
-            .cli
             .arguments
             .to
             .clone()

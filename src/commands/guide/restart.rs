@@ -19,7 +19,6 @@ impl<E: Environment> Guide<'_, E> {
     pub(super) async fn choose_way(&mut self, seen: &Seen<E>) -> Result<Option<Way>, Error> {
         let wants_other = self.image.is_some()
             || self
-                .cli
                 .arguments
                 .to
                 .as_ref()

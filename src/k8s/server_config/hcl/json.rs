@@ -8,11 +8,7 @@ use winnow::{
     token::one_of,
 };
 
-use super::{
-    Items, Keys, Node, deeper,
-    literal::{Dialect, boolean, identifier, number, skip, skip_whitespace, string},
-    problem,
-};
+use super::{Items, Keys, Node, deeper, literal::{Dialect, boolean, identifier, number, skip, skip_whitespace, string}, problem, Parsed};
 
 /// Parses a file. Text after the outermost object is ignored.
 pub(super) fn file(input: &mut &str) -> Parsed<Items> {

@@ -5,11 +5,7 @@ use winnow::{
     token::{take_till, take_until},
 };
 
-use super::{
-    Items, Keys, Node, deeper,
-    literal::{Dialect, boolean, heredoc, identifier, number, skip, skip_whitespace, string},
-    problem,
-};
+use super::{Items, Keys, Node, deeper, literal::{Dialect, boolean, heredoc, identifier, number, skip, skip_whitespace, string}, problem, Parsed};
 
 pub(super) fn file(input: &mut &str) -> Parsed<Items> {
     // HCL 1 reserves these two characters, even in comments.
