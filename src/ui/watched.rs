@@ -50,8 +50,6 @@ impl Watched {
             line.text(&String::from_utf8_lossy(&text));
         }
         let now = summarize(result);
-        let problems = problems.map(|it| (it.id, it.pods.clone())).collect();
-        let now = (without_counters(result.document), problems);
         if !self.writes_changes || self.last.as_ref() == Some(&now) {
             return Ok(());
         }

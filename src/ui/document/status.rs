@@ -26,7 +26,6 @@ use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 /// The result of `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[cfg_attr(test)]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeStatus {
     /// Version of the schema.
