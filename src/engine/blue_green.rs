@@ -1,12 +1,6 @@
 //! Reads the blue/green resources for an observation.
 
-use crate::{
-    model::{
-        blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact,
-        hook::HookJob, names::Pool, revision::Revision, workload::Workload,
-    },
-    ports::{BaoNodes, Clock, Colours, Freshness, PortError},
-};
+use crate::{model::{blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact, hook::HookJob, names::Pool, revision::Revision, workload::Workload}, ports::{BaoNodes, Clock, Colours, Freshness, PortError}, engine::WithDeadlines};
 
 use super::{Kube, Ports};
 
@@ -46,8 +40,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
 
 /// Reads the voters' StatefulSet. In phase `Cleanup`, falls back to green's, because the operator
 /// deletes blue's before it updates the status.
-pub(super) async fn voters<K: Kube>(
-    kube: &K,
+pub(super) async fn voters<K: Kube, C: Clock>(kube: &WithDeadlines<'_, K, C>,
     cluster: &Cluster,
     freshness: Freshness,
 ) -> Result<Option<Workload>, PortError> {
