@@ -1,6 +1,6 @@
 //! Reads the blue/green resources for an observation.
 
-use crate::{model::{blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact, hook::HookJob, names::Pool, revision::Revision, workload::Workload}, ports::{BaoNodes, Clock, Colours, Freshness, PortError}, engine::WithDeadlines};
+use crate::{model::{blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact, hook::HookJob, names::Pool, revision::Revision, workload::Workload}, ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads}, engine::WithDeadlines};
 
 use super::{Kube, Ports};
 
