@@ -29,7 +29,7 @@ use crate::{
             ClusterKind, Grants, LockAccess, Purpose, ReferenceKind, ReplaceableStorage, Subject,
             policy_json,
         },
-        server_details::ConfigSources,
+        setting::ConfigSources,
     },
     ports::{Freshness, PortError, Workloads as _, within},
     ui::{Format, Screen, manifests, policy, self_init},

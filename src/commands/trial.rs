@@ -30,6 +30,7 @@ use crate::{
         plan::PlanStep,
         probe::Probe,
         seal_service::SealTest,
+        server_config::Server,
         trial::{
             self, Assignment, Design, Displacement, Outcome, PassedTrial, Proof, Reason, Skeleton,
             Witness,
@@ -122,15 +123,12 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         let workload = &workload.ok_or_else(|| {
             PortError::NotFound(format!("the StatefulSet of {}", cluster.reference))
         })?;
-        kube.servers(cluster, workload, Inspection::Containers)
+        let servers = kube
+            .servers(cluster, workload, Inspection::Containers)
             .await?;
         let candidate = Candidate {
             cluster,
-            rollout: Rollout {
-                workload,
-                image: None,
-                proposed: None,
-            },
+            rollout: Rollout::live(workload, &servers),
             has_spare: workload.replicas > 2,
             audit_table: None,
             new_devices,
@@ -413,17 +411,13 @@ pub(super) async fn consent_without(screen: Screen, yes: bool) -> Result<Consent
 pub(super) async fn replacement<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
+    servers: &[Server],
 ) -> Option<Finding> {
     let workload = observed.voters.known()?;
     let pods: Vec<PodName> = workload.pod_names().collect();
-    let read = kubernetes.kube.read_replacements(
-        Rollout {
-            workload,
-            image: None,
-            proposed: None,
-        },
-        &pods,
-    );
+    let read = kubernetes
+        .kube
+        .read_replacements(Rollout::live(workload, servers), &pods);
     Some(
         match within(
             &kubernetes.clock,

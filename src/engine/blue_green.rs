@@ -1,6 +1,13 @@
 //! Reads the blue/green resources for an observation.
 
-use crate::{model::{blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact, hook::HookJob, names::Pool, revision::Revision, workload::Workload}, ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads}, engine::WithDeadlines};
+use crate::{
+    engine::WithDeadlines,
+    model::{
+        blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact,
+        hook::HookJob, names::Pool, revision::Revision, workload::Workload,
+    },
+    ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads},
+};
 
 use super::{Kube, Ports};
 
@@ -40,7 +47,8 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
 
 /// Reads the voters' StatefulSet. In phase `Cleanup`, falls back to green's, because the operator
 /// deletes blue's before it updates the status.
-pub(super) async fn voters<K: Kube, C: Clock>(kube: &WithDeadlines<'_, K, C>,
+pub(super) async fn voters<K: Kube, C: Clock>(
+    kube: &WithDeadlines<'_, K, C>,
     cluster: &Cluster,
     freshness: Freshness,
 ) -> Result<Option<Workload>, PortError> {

@@ -10,7 +10,20 @@ use super::{
     answers::{answers, connect},
     blue_green, late_pods,
 };
-use crate::{decide::facts::{cluster_ids, leadership, members, storage_type}, model::{blocker::Blocker, colour_parts::ColourParts, fact::Fact, names::{PodName, Pool}, observation::Observation, raft::Membership, workload::{Pod, Workload}}, ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads}, engine::WithDeadlines};
+use crate::{
+    decide::facts::{cluster_ids, leadership, members, storage_type},
+    engine::WithDeadlines,
+    model::{
+        blocker::Blocker,
+        colour_parts::ColourParts,
+        fact::Fact,
+        names::{PodName, Pool},
+        observation::Observation,
+        raft::Membership,
+        workload::{Pod, Workload},
+    },
+    ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
+};
 
 /// If probing the servers takes longer than this, the voters' pods are read again. Only an
 /// unresponsive server causes such a delay, and a node drain can evict other pods meanwhile.
@@ -195,7 +208,11 @@ fn there(voters: Result<Option<Workload>, PortError>) -> Fact<Workload> {
 }
 
 /// Reads the voters' pods again, and discards the responses of those that no longer exist.
-async fn read_voters_again<K: Kube, C: Clock>(kube: &WithDeadlines<'_, K, C>, freshness: Freshness, observed: &mut Observation) {
+async fn read_voters_again<K: Kube, C: Clock>(
+    kube: &WithDeadlines<'_, K, C>,
+    freshness: Freshness,
+    observed: &mut Observation,
+) {
     let Fact::Known(cluster) = &observed.cluster else {
         return;
     };

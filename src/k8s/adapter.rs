@@ -35,7 +35,7 @@ use crate::{
         evidence::TargetPorts,
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
-        server_details::ServerDetails,
+        server_config::Server,
     },
     ports::{Clock, Freshness, PortError, SendBy},
 };
@@ -96,7 +96,6 @@ pub struct Kube<C> {
     /// The annotations of baoctl's Lease, as last read or written.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
 
-    pub(super) server_details: RefCell<Vec<ServerDetails>>,
     /// The part of the last read of the Services that the public `Service` has no field for.
     pub(super) target_ports: RefCell<TargetPorts>,
     /// The configuration file of each server container that was read, by pod UID and restart count.
@@ -146,7 +145,6 @@ impl<C: Clock + 'static> Kube<C> {
             profile: OnceCell::new(),
             notes: RefCell::default(),
 
-            server_details: RefCell::default(),
             target_ports: RefCell::default(),
             config_copies: RefCell::default(),
             revisions: RefCell::default(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::server_details::Digest;
+use super::setting::Digest;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AuditDevice {

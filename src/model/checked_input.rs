@@ -4,10 +4,7 @@ use std::{collections::BTreeMap, fmt};
 
 use jiff::Timestamp;
 
-use super::{
-    sanitize::sanitized,
-    server_details::{Digest, ServerDetails},
-};
+use super::{sanitize::sanitized, server_config::Server, setting::Digest};
 
 /// A ConfigMap or Secret in the cluster's namespace, by name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +37,7 @@ pub(crate) struct ConfigVersion(pub(crate) BTreeMap<Source, Option<SourceVersion
 
 impl ConfigVersion {
     /// The configuration of the next pods.
-    pub(crate) fn of(servers: &[ServerDetails]) -> Self {
+    pub(crate) fn of(servers: &[Server]) -> Self {
         let sources = servers.iter().flat_map(|it| it.next.version.0.clone());
         Self(sources.collect())
     }
@@ -60,6 +57,8 @@ impl ConfigVersion {
 pub(crate) struct CheckedInput {
     /// Empty under the operator, which writes no configuration while it is paused.
     pub(crate) config: ConfigVersion,
+    /// The configuration of the servers and of their replacements.
+    pub(crate) servers: Vec<Server>,
     /// Whether the run had a pod to replace.
     pub(crate) had_old_pod: bool,
     /// Whether a chart cluster had no leader, which excuses a trial and most doubts.

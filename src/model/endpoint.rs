@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{
-    server_details::{ApiListener, Interface},
+    setting::{ApiListener, Interface},
     workload::Pod,
 };
 

@@ -17,7 +17,6 @@ use super::{
     raft::Membership,
     repair::Repair,
     server_config::{SealStatus, Server},
-    server_details::ServerDetails,
     service::Service,
     template_revision::TemplateRevision,
     validity::Validity,
@@ -60,7 +59,8 @@ pub(crate) struct Evidence {
     pub(crate) namespaces: NamespaceSeals,
     /// The certificates that the servers present. A run or a repair does not read them.
     pub(crate) certificates: BTreeMap<PodName, Certificates>,
-    pub(crate) configuration: Fact<Configuration>,
+    /// The voters' configuration, which also shows the storage of those that are empty or down.
+    pub(crate) configuration: Fact<Vec<Server>>,
     pub(crate) pending: Pending,
     /// The history of the voters' pod template. It is read only if no leader shows the data's version.
     pub(crate) revisions: Fact<Vec<TemplateRevision>>,
@@ -136,20 +136,8 @@ impl Evidence {
 
     /// The servers whose configuration is known.
     pub(crate) fn servers(&self) -> &[Server] {
-        self.configuration.known().map_or(&[], |it| &it.servers)
+        self.configuration.known().map_or(&[], Vec::as_slice)
     }
-
-    /// The details of [`Self::servers`], in the same order.
-    pub(crate) fn details(&self) -> &[ServerDetails] {
-        self.configuration.known().map_or(&[], |it| &it.details)
-    }
-}
-
-/// The voters' configuration, which also shows the storage of those that are empty or down.
-#[derive(Debug, Clone)]
-pub(crate) struct Configuration {
-    pub(crate) servers: Vec<Server>,
-    pub(crate) details: Vec<ServerDetails>,
 }
 
 #[derive(Debug, Clone, Copy)]

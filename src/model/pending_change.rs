@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use super::{names::PodRef, server_details::ChartCopy};
+use super::{names::PodRef, setting::ChartCopy};
 
 /// The labels that only repeat a version. Any other label may be there to force a restart.
 pub(crate) const DERIVED_LABELS: [&str; 2] = ["app.kubernetes.io/version", "helm.sh/chart"];

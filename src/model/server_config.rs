@@ -1,20 +1,27 @@
 //! A server's effective configuration: its files, environment and mounts combined.
 
+use sha2::{Digest as _, Sha256};
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
+    time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
 
 use super::{
+    audit_device::AuditDevice,
+    checked_input::ConfigVersion,
+    destination::Destination,
     names::PodName,
+    plugin_settings::PluginSettings,
+    setting::{ApiListener, ChartCopy, Digest, PodScript, SealSecret, SealSetting},
     storage::{self, DataLocation, Mount},
 };
 
 /// One voter: the configuration that it runs, and the one that its next pod gets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone)]
 pub struct Server {
     /// The pod's name.
     pub pod: PodName,
@@ -29,11 +36,12 @@ pub struct Server {
     /// The ConfigMaps and Secrets that changed after the server read them. Always empty for a
     /// cluster that the operator manages.
     pub changed_since_start: BTreeSet<String>,
+    /// The pod has the IP address of its node.
+    pub uses_host_network: bool,
 }
 
 /// The parts of `sys/seal-status` that describe the configuration.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealStatus {
     /// The seal type; `None` if the response does not identify it.
     pub seal: Option<String>,
@@ -42,8 +50,9 @@ pub struct SealStatus {
 }
 
 /// The settings that affect an upgrade. They contain no credentials.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, Default)]
+#[cfg_attr(test, derive(PartialEq))]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct ServerConfig {
     /// The storage type.
     pub storage: Option<String>,
@@ -72,11 +81,67 @@ pub struct ServerConfig {
     /// Why part of the configuration is unknown, if it is. The other fields then describe only the
     /// readable part, so a field that is unset here may still be set on the server.
     pub gap: Option<Gap>,
+    /// The TCP listeners that serve the whole API.
+    pub(crate) api_listeners: Vec<ApiListener>,
+    /// The CA files with which the servers verify each other.
+    pub(crate) authorities: Vec<String>,
+    /// The settings of the seal that identify its key.
+    pub(crate) seal_settings: BTreeMap<&'static str, SealSetting>,
+    /// Whether there is an `initialize` stanza.
+    pub(crate) initializes_itself: bool,
+    /// Whether there is a `retry_join` stanza.
+    pub(crate) joins_itself: bool,
+    /// A setting with which a server cannot use Raft as its storage.
+    pub(crate) raft_conflict: Option<&'static str>,
+    pub(crate) audit_formats: BTreeSet<String>,
+    pub(crate) audit: Vec<AuditDevice>,
+    /// The files that the seal and the listeners read.
+    pub(crate) files: Vec<String>,
+    /// The `file://` and `env://` references to the keys of a static seal.
+    pub(crate) key_references: Vec<String>,
+    /// Whether the kubelet updates the file of the current key in a running container.
+    pub(crate) has_updated_key_file: bool,
+    pub(crate) plugin_settings: PluginSettings,
+    /// Why OpenBao would reject one of the files.
+    pub(crate) syntax_error: Option<String>,
+    /// The longest `http_read_timeout` of the API listeners, if any is known.
+    pub(crate) read_timeout: Option<Duration>,
+    /// How long the server may fail to respond before its liveness probe can restart it. `None`
+    /// if no liveness probe needs a response.
+    pub(crate) liveness_limit: Option<Duration>,
+    /// The containers and hooks that could initialize an empty server.
+    pub(crate) scripts: Vec<PodScript>,
+    /// Whether the pod's spec makes the storage's directory read-only.
+    pub(crate) has_read_only_data: bool,
+    /// Whether a running server's settings come from an object that may have changed since it started.
+    pub(crate) is_assumed: bool,
+    /// The ConfigMaps that the manifests of `preflight -f` lack, and that were read from the cluster.
+    pub(crate) not_proposed: Vec<String>,
+    /// Whether the user may not read one of the ConfigMaps or Secrets.
+    pub(crate) has_denied_source: bool,
+    /// Every setting of the files, by block and key. The top level has an empty block name.
+    pub(crate) settings: BTreeMap<String, BTreeMap<String, Vec<Digest>>>,
+    pub(crate) destinations: Vec<Destination>,
+    /// The ports of all TCP listeners, including their cluster ports.
+    pub(crate) ports: BTreeSet<u16>,
+    /// The ports of the listeners that require a client certificate.
+    pub(crate) mutual_tls_ports: BTreeSet<u16>,
+    /// A setting with which the server exits, although its file can be parsed.
+    pub(crate) invalid_setting: Option<&'static str>,
+    /// Whether the last `log_level` of the files is one that the server rejects.
+    pub(crate) has_unknown_log_level: bool,
+    /// What the container's copy of the chart's file has shown.
+    pub(crate) copy: ChartCopy,
+    /// Whether a source of the configuration was written after the pod was created.
+    pub(crate) is_newer_than_pod: bool,
+    /// The ConfigMaps and Secrets that the settings were read from.
+    pub(crate) version: ConfigVersion,
+    /// The chart label of the chart's own ConfigMap.
+    pub(crate) chart: Option<String>,
 }
 
 /// Why part of a configuration is unknown.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Gap {
     /// baoctl has no access to it, for example because it is in a Secret.
     Inaccessible(String),
@@ -92,7 +157,7 @@ impl fmt::Display for Gap {
 }
 
 /// A plugin's type and name, as in `plugin "kms" "awskms"`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Plugin {
     /// `auth`, `secret`, `database` or `kms`.
     pub kind: String,
@@ -116,7 +181,7 @@ impl fmt::Display for Plugin {
 }
 
 /// A TCP listener.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Listener {
     /// The address that it binds.
     pub address: String,
@@ -162,6 +227,56 @@ impl ServerConfig {
     /// Where the Raft data is stored; `None` if the path is unknown.
     pub(crate) fn data_location(&self) -> Option<DataLocation> {
         Some(storage::locate_raft(self.path.as_deref()?, &self.mounts))
+    }
+
+    /// Whether a part of the configuration is unknown.
+    pub(crate) const fn is_partial(&self) -> bool {
+        self.gap.is_some()
+    }
+
+    /// Whether both are fully known, and have the same storage, seal, plugins and addresses.
+    pub(crate) fn has_same_settings(&self, other: &Self) -> bool {
+        !self.is_partial()
+            && !other.is_partial()
+            && self.settings() == other.settings()
+            && self.mounts == other.mounts
+            && self.disabled_seals == other.disabled_seals
+    }
+
+    pub(crate) fn seal_secret(&self) -> SealSecret {
+        match self.seal_settings.get("current_key") {
+            _ if self.seal.as_deref().is_none_or(|it| it == SHAMIR) => SealSecret::Declared,
+            None => SealSecret::Credential,
+            Some(SealSetting::Material(_)) if self.key_references.is_empty() => {
+                SealSecret::Declared
+            }
+            Some(_) if self.has_updated_key_file => SealSecret::WatchedKey,
+            Some(_) => SealSecret::HiddenKey,
+        }
+    }
+
+    /// Whether a pod keeps its key in a file that outlasts a restart of the container, but not the pod.
+    pub(crate) fn has_key_only_in_pod(&self) -> bool {
+        let reference = self.key_references.first();
+        self.seal_secret() == SealSecret::HiddenKey
+            && reference.is_some_and(|it| it.starts_with("file://"))
+    }
+
+    pub(crate) const DEFAULT_READ_TIMEOUT: Duration = Duration::from_secs(30);
+
+    /// A short digest of the seal's type and settings, and of `context`, which is safe to store.
+    pub(crate) fn seal_fingerprint(&self, context: &str) -> String {
+        let kind = self.seal.as_deref().unwrap_or_default();
+        let mut hash = Sha256::new_with_prefix(format!("{context} {kind}"));
+        for (name, setting) in &self.seal_settings {
+            hash.update(format!("\n{name}="));
+            hash.update(match setting {
+                SealSetting::Name(value) => value.as_bytes(),
+                SealSetting::Location(digest) | SealSetting::Material(digest) => &digest.0,
+            });
+        }
+        let [a, b, c, d, ..]: [u8; 32] = hash.finalize().into();
+        format!("{:08x}", u32::from_be_bytes([a, b, c, d]))
     }
 
     pub(crate) fn declares(&self, kind: &str, name: &str) -> bool {
@@ -260,4 +375,13 @@ pub(crate) fn changes<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Vec<
     let all = servers.into_iter().flat_map(Server::changes);
     all.filter(|change| seen.insert(change.setting.clone()))
         .collect()
+}
+
+/// When the configuration of the next pods was last written.
+pub(crate) fn config_written_at(servers: &[Server]) -> Option<jiff::Timestamp> {
+    ConfigVersion::of(servers).written_at()
+}
+
+pub(crate) fn find<'a>(servers: &'a [Server], pod: &PodName) -> Option<&'a Server> {
+    servers.iter().find(|it| it.pod == *pod)
 }

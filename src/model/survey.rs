@@ -10,8 +10,7 @@ use super::{
 
 /// All input to the preflight checks. It comes from reads, access reviews and server-side dry runs.
 /// The only real writes are an OpenBao login and Raft entries that change no data.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone)]
 pub struct Survey {
     /// The current state of the cluster.
     pub observed: Observation,
@@ -63,8 +62,14 @@ pub struct Survey {
     pub certificate: Fact<ServerCertificate>,
     /// The reason why baoctl cannot verify the servers' certificates. If this is set, the servers
     /// were not queried.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_trust: Option<String>,
+}
+
+impl Survey {
+    /// The servers whose configuration is known.
+    pub(crate) fn servers(&self) -> &[Server] {
+        self.servers.known().map_or(&[], Vec::as_slice)
+    }
 }
 
 /// One permission.

@@ -139,7 +139,7 @@ impl Assignment {
 /// A trial that need not be repeated for the same inputs.
 #[derive(Debug, Clone)]
 pub(crate) struct PassedTrial {
-    pub(crate) inputs: super::server_details::Digest,
+    pub(crate) inputs: super::setting::Digest,
     pub(crate) at: jiff::Timestamp,
     pub(crate) outcome: Outcome,
 }

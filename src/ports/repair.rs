@@ -11,7 +11,7 @@ use crate::model::{
     names::{PodName, PodRef},
     record::RunRecord,
     repair::{Claim, FileOperation, Marker, MountIds, Repair, SealKey, Volume},
-    server_details::ServerDetails,
+    server_config::Server,
     template_revision::TemplateRevision,
     workload::{Pod, Workload},
 };
@@ -88,9 +88,6 @@ pub(crate) trait RepairKube: ExamineKube + super::Replacements {
         write: RecordWrite<'_>,
     ) -> Result<(), PortError>;
 
-    /// Returns the configuration details from the most recent read of the servers.
-    fn details(&self) -> Vec<ServerDetails>;
-
     /// Whether the operator's configuration has `initialize` stanzas, with which an empty first pod
     /// would initialize a new cluster.
     async fn has_self_init(&self) -> Result<bool, PortError>;
@@ -137,8 +134,8 @@ pub(crate) trait RepairKube: ExamineKube + super::Replacements {
     async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError>;
 
     /// Returns the file or the Secret with a static seal's key, if it has changed or disappeared since the last of
-    /// these `servers` started. Uses the configuration that was read last.
-    async fn replaced_key(&self, set: &Workload, servers: &[PodName]) -> Option<String>;
+    /// these `servers` started.
+    async fn replaced_key(&self, set: &Workload, servers: &[&Server]) -> Option<String>;
 
     /// Returns the pod templates that Kubernetes keeps in the StatefulSet's history.
     async fn template_history(&self, set: &Workload) -> Result<Vec<TemplateRevision>, PortError>;

@@ -267,9 +267,12 @@ impl FleetRun {
         let look = self.screen.err;
         let asks = extent == Extent::UpgradeIfConfirmed;
         if asks || self.screen.shows_progress() {
-            let plan = FleetReport { credentials: credentials.to_vec(), ..plan.clone() };
+            let plan = FleetReport {
+                credentials: credentials.to_vec(),
+                ..plan.clone()
+            };
             // Ignore a failed write: the upgrade can proceed even if the plan cannot be printed.
-let _ = view::table(&mut io::stderr().lock(), look, &plan);
+            let _ = view::table(&mut io::stderr().lock(), look, &plan);
         }
         if !asks {
             return Ok(());

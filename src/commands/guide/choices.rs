@@ -126,7 +126,8 @@ impl<E: Environment> Guide<'_, E> {
             &seen.observed,
             Comparing::ToApply,
         ))
-        .await?;
+        .await?
+        .pending;
         let needs_restart =
             pending.restarts() == 0 && pending.doubt().is_some_and(|it| it.follows_write());
         let downgraded = data_version::downgraded_from(&seen.observed, &Evidence::unread());

@@ -283,7 +283,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             let templates = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
             refuse_to_unpause(&cluster, &templates)?;
             if !accepts_spec {
-                refuse_doubtful_spec(&cluster, &kubernetes.kube.pending_spec())?;
+                refuse_doubtful_spec(&cluster, &kubernetes.kube.pending_spec(&[]))?;
             }
         }
         hold::end(kubernetes).await?;

@@ -172,11 +172,15 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
     let mut evaluation = Box::pin(checks.evaluate(record)).await;
     if record.kind().is_on_chart() {
         // The first read counts, so that a commit between two reads is checked again.
-        let read = || ConfigVersion::of(&session.kubernetes.kube.server_details());
-        run.checked.config = reading.config.clone().unwrap_or_else(read);
+        let first_read = reading
+            .compared
+            .as_deref()
+            .unwrap_or(evaluation.survey.servers());
+        run.checked.config = ConfigVersion::of(first_read);
         record.target.config_written_at = run.checked.config.written_at();
         run.checked.was_down = !leadership::is_claimed(&first.observed);
     }
+    run.checked.servers = evaluation.survey.servers().to_vec();
     run.checked.had_old_pod = record.kind().replaces_pods()
         && !run.resumed
         && !record.took_over
@@ -293,7 +297,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
                 &survey.observed,
                 Occasion::Preflight(survey, &known.pending)
             ),
-            Box::pin(self.read_replacements(run, &survey.observed)),
+            Box::pin(self.read_replacements(run, survey)),
         );
         evidence.volume_version.clone_from(&known.volume_version);
         if evidence.revisions.known().is_none() {
@@ -333,8 +337,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             failed_probe: Box::pin(self.test_changed_probes(run, survey, found)).await,
             replacements,
             lacks_plain_http_consent: session.missing_flags == ["--allow-plain-http"],
-            pending_spec: session.kubernetes.kube.pending_spec(),
-            servers: evidence.details().to_vec(),
+            pending_spec: session.kubernetes.kube.pending_spec(survey.servers()),
             backends: session.nodes.backend_details(),
             cleanup: Box::pin(settings::dead_server_cleanup(session, &survey.observed)).await,
             seal_log: Box::pin(settings::seal_log(session, &survey.observed)).await,
@@ -385,9 +388,15 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         (findings, supplement.restart, trial, changes)
     }
 
-    fn rollout<'r>(&'r self, run: &'r RunRecord, workload: &'r Workload) -> Rollout<'r> {
+    fn rollout<'r>(
+        &'r self,
+        run: &'r RunRecord,
+        workload: &'r Workload,
+        survey: &'r Survey,
+    ) -> Rollout<'r> {
         Rollout {
             workload,
+            servers: survey.servers(),
             image: Some(run.target.image.as_str()).filter(|it| !it.is_empty()),
             proposed: self.options.proposal.and_then(Proposal::objects),
         }
@@ -396,13 +405,13 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
     async fn read_replacements(
         &self,
         run: &RunRecord,
-        observed: &Observation,
+        survey: &Survey,
     ) -> Option<Fact<Vec<Replacement>>> {
-        let (kubernetes, set) = (&self.session.kubernetes, observed.voters.known()?);
+        let (kubernetes, set) = (&self.session.kubernetes, survey.observed.voters.known()?);
         let pods = Some(replacement::pending(set, run, &self.cures)).filter(|it| !it.is_empty())?;
         let read = kubernetes
             .kube
-            .read_replacements(self.rollout(run, set), &pods);
+            .read_replacements(self.rollout(run, set, survey), &pods);
         Some(
             within(
                 &kubernetes.clock,
@@ -509,7 +518,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         let table = Box::pin(settings::audit_devices(self.session, survey)).await;
         let candidate = Candidate {
             cluster,
-            rollout: self.rollout(run, workload),
+            rollout: self.rollout(run, workload, survey),
             has_spare: assignment.has_spare,
             audit_table: table.as_deref(),
             new_devices: Some(&assignment.new_devices),

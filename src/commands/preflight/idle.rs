@@ -21,16 +21,14 @@ use crate::{
 };
 
 /// The doubt that the servers run the declared release and configuration, if there is one.
-pub(crate) fn check_applied<T, C: Clock + 'static>(
-    session: &Session<T, C>,
+pub(crate) fn check_applied(
     reading: &Reading,
     servers: &[Server],
     waivers: &[Waiver],
 ) -> Option<Finding> {
-    let details = session.kubernetes.kube.server_details();
-    let cluster = &session.cluster.reference;
-    let warning = idle::partial_release(servers, &details)
-        .or_else(|| idle::uncompared(cluster, &reading.evidence.pending, &details))?;
+    let cluster = &reading.first.cluster.reference;
+    let warning = idle::partial_release(servers)
+        .or_else(|| idle::uncompared(cluster, &reading.evidence.pending, reading.servers()))?;
     Some(idle::into_doubt(warning, waivers))
 }
 

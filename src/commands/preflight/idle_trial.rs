@@ -18,6 +18,7 @@ use crate::{
         finding::Verdict,
         names::is_name,
         next_step::NextStep,
+        setting::SealSecret,
         trial::{Assignment, Proof},
     },
     ports::{Clock, within_or},
@@ -53,9 +54,9 @@ pub(in crate::commands) async fn try_restart<T: Transport, C: Clock + Clone + 's
     session: &Session<T, C>,
     first: &FirstObservation,
     proof: Proof,
+    secret: SealSecret,
 ) -> Result<(), Error> {
     let (kubernetes, observed) = (&session.kubernetes, &first.observed);
-    let secret = idle::secret(observed, &kubernetes.kube.server_details());
     let marker = marker(first);
     let age = |file: &PathBuf| file.metadata().ok()?.modified().ok()?.elapsed().ok();
     let age = marker.as_ref().and_then(age).unwrap_or(Duration::MAX);

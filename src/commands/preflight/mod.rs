@@ -394,11 +394,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         finding::update(&mut findings, vec![saved]);
     }
     if migrates_seal {
-        let details = session.kubernetes.kube.server_details();
         preflight::seal_migration::add_steps(
             &mut findings,
             (run, survey),
-            &details,
             caller.manifests.is_some(),
         );
     }
@@ -421,12 +419,7 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     let mut findings = preflight::without_change(&assess(observed, evidence), waivers);
     // A restart can make a cluster with a problem worse.
     if findings.is_empty() {
-        findings.extend(idle::check_applied(
-            session,
-            reading,
-            evidence.servers(),
-            waivers,
-        ));
+        findings.extend(idle::check_applied(reading, evidence.servers(), waivers));
         findings.extend(
             pending
                 .changes_template()
@@ -441,7 +434,12 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
         let planned =
             Planned::of_template(&session.kubernetes, cluster, Some(&new_devices), assignment);
         let planned = Box::pin(planned).await?;
-        let replacement = Box::pin(trial::replacement(&session.kubernetes, observed)).await;
+        let replacement = Box::pin(trial::replacement(
+            &session.kubernetes,
+            observed,
+            evidence.servers(),
+        ))
+        .await;
         findings.extend(
             replacement.filter(|it| !waivers.contains(&Waiver::IgnoreCheck(it.id.clone()))),
         );

@@ -17,28 +17,48 @@ use crate::{
         image,
         observation::Observation,
         pending_change::{Doubt, Pending},
+        server_config::Server,
     },
     ports::{Clock, PortError, of_requests, within},
 };
+
+/// The pending change, and the configuration from which it was found.
+pub(crate) struct Comparison {
+    pub(crate) pending: Pending,
+    /// `None` unless the pods were compared.
+    pub(crate) servers: Option<Vec<Server>>,
+}
+
+impl From<Pending> for Comparison {
+    fn from(pending: Pending) -> Self {
+        Self {
+            pending,
+            servers: None,
+        }
+    }
+}
 
 /// Compares each pod with its replacement.
 pub(crate) async fn read<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
     comparing: Comparing<'_>,
-) -> Result<Pending, PortError> {
+) -> Result<Comparison, PortError> {
     let (cluster, set) = match comparable(observed) {
         Ok(found) => found,
-        Err(pending) => return Ok(pending),
+        Err(pending) => return Ok(pending.into()),
     };
     let differences = Box::pin(kubernetes.kube.read_differences(cluster, set, comparing));
-    let differences = within(
+    let (servers, differences) = within(
         &kubernetes.clock,
         of_requests(kubernetes.request_timeout),
         differences,
     )
     .await?;
-    Ok(Pending::of(&differences, observed))
+    Ok(Comparison {
+        pending: Pending::of(&differences, observed),
+        servers: Some(servers),
+    })
 }
 
 /// Like [`read`], but repeats a request that fails, because a command must not report success then.
@@ -46,7 +66,7 @@ pub(crate) async fn read_with_retries<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     observed: &Observation,
     comparing: Comparing<'_>,
-) -> Result<Pending, Error> {
+) -> Result<Comparison, Error> {
     let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
     // Otherwise, the checks have the better explanation.
     let is_up = observed
@@ -55,9 +75,9 @@ pub(crate) async fn read_with_retries<C: Clock + 'static>(
         .all(|it| it.ready && !it.terminating);
     loop {
         let why = match read(kubernetes, observed, comparing).await {
-            Ok(pending) => match pending.doubt() {
+            Ok(found) => match found.pending.doubt() {
                 Some(Doubt::Failed(why)) if is_up => why,
-                _ => return Ok(pending),
+                _ => return Ok(found),
             },
             Err(error) if error.is_transient() => error.to_string(),
             Err(error) => return Err(error.into()),
@@ -89,14 +109,14 @@ pub(super) async fn read_for<C: Clock + 'static>(
     kubernetes: &KubeSession<C>,
     first: &FirstObservation,
     aim: Aim<'_>,
-) -> Result<Pending, Error> {
+) -> Result<Comparison, Error> {
     let (observed, goal) = (&first.observed, aim.goal);
     Ok(if let Err(pending) = comparable(observed) {
-        pending
+        pending.into()
     } else if observed.recorded_run().is_some() || matches!(goal, Goal::Restart) {
         // An unfinished run must be able to continue. Its checks repeat these reads.
         let read = read(kubernetes, observed, Comparing::ToApply).await;
-        read.unwrap_or_else(|error| Pending::Failed(error.to_string()))
+        read.unwrap_or_else(|error| Pending::Failed(error.to_string()).into())
     } else if goal.may_begin()
         && !replaces_every_image(observed)
         && aim.choose(goal, &first.beginning()).is_ok_and(
@@ -106,7 +126,7 @@ pub(super) async fn read_for<C: Clock + 'static>(
         read_with_retries(kubernetes, observed, Comparing::ToApply).await?
     } else {
         // The goal is refused, or gives every pod another image.
-        Pending::NotRead
+        Pending::NotRead.into()
     })
 }
 

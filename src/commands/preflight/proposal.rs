@@ -157,9 +157,9 @@ impl Proposal {
         &mut self,
         kubernetes: &KubeSession<C>,
         observed: &Observation,
-    ) -> Result<Pending, Error> {
+    ) -> Result<pending::Comparison, Error> {
         let Some(objects) = &mut self.objects else {
-            return Ok(Pending::NotRead);
+            return Ok(Pending::NotRead.into());
         };
         let live = || {
             kubernetes
@@ -171,13 +171,14 @@ impl Proposal {
             Rc::make_mut(objects).merge(&live);
         }
         let read = pending::read_with_retries(kubernetes, observed, Comparing::Proposal(objects));
-        let pending = Box::pin(read).await?;
+        let compared = Box::pin(read).await?;
+        let pending = &compared.pending;
         self.is_revert = pending.is_revert(observed);
         let same = pending
             .pod_with_same_template()
             .and_then(|it| observed.pod(it));
         self.workload.update_revision = same.map(|it| it.revision.clone()).unwrap_or_default();
-        Ok(pending)
+        Ok(compared)
     }
 
     pub(super) fn objects(&self) -> Option<&RenderedObjects> {

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{first_observation::FirstObservation, pending};
+use super::{
+    first_observation::FirstObservation,
+    pending::{self, Comparison},
+};
 use crate::{
     bao::Transport,
     commands::connect::{
@@ -30,10 +33,11 @@ use crate::{
     model::{
         assessment::ProblemId,
         checked_input::ConfigVersion,
-        evidence::{Configuration, Evidence, VolumeVersion},
+        evidence::{Evidence, VolumeVersion},
         fact::Fact,
         observation::Observation,
         pending_change::{Pending, PendingChange},
+        server_config::Server,
     },
     ports::{Clock, Inspection, Leases as _, of_requests, within},
 };
@@ -42,20 +46,20 @@ pub(crate) struct Reading {
     pub(crate) first: FirstObservation,
     pub(crate) evidence: Evidence,
     /// The configuration with which the pods were compared, if they were.
-    pub(crate) config: Option<ConfigVersion>,
+    pub(crate) compared: Option<Vec<Server>>,
 
     released_at: Option<Timestamp>,
 }
 
 impl Reading {
-    pub(crate) fn new(first: FirstObservation, pending: Pending) -> Self {
+    pub(crate) fn new(first: FirstObservation, comparison: Comparison) -> Self {
         Self {
             first,
             evidence: Evidence {
-                pending,
+                pending: comparison.pending,
                 ..Evidence::unread()
             },
-            config: None,
+            compared: comparison.servers,
 
             released_at: None,
         }
@@ -66,9 +70,9 @@ impl Reading {
         session: &Session<T, C>,
         first: FirstObservation,
         aim: Aim<'_>,
-        proposed: Option<Pending>,
+        proposed: Option<Comparison>,
     ) -> Result<Self, Error> {
-        let mut reading = Self::new(first, Pending::NotRead);
+        let mut reading = Self::new(first, Pending::NotRead.into());
         Box::pin(reading.settle(session, aim)).await?;
         if aim.policy.is_unattended()
             && unattended::work_of_a_person(aim.policy, reading.facts()).is_some()
@@ -78,17 +82,21 @@ impl Reading {
         if aim.heeds_halt() {
             Box::pin(reading.read_release_and_lease(&session.kubernetes)).await?;
         }
-        let has_cure = Box::pin(reading.examine(session, aim, proposed.as_ref())).await;
-        if let Some(pending) = proposed {
-            reading.evidence.pending = pending;
-        } else if !has_cure {
-            let read = pending::read_for(&session.kubernetes, &reading.first, aim);
-            reading.evidence.pending = Box::pin(read).await?;
-        }
-        if matches!(reading.evidence.pending, Pending::Compared(_)) {
-            reading.config = Some(ConfigVersion::of(&session.kubernetes.kube.server_details()));
-        }
+        let proposed_change = proposed.as_ref().map(|it| &it.pending);
+        let has_cure = Box::pin(reading.examine(session, aim, proposed_change)).await;
+        let comparison = match proposed {
+            Some(comparison) => comparison,
+            None if has_cure => return Ok(reading),
+            None => Box::pin(pending::read_for(&session.kubernetes, &reading.first, aim)).await?,
+        };
+        reading.evidence.pending = comparison.pending;
+        reading.compared = comparison.servers;
         Ok(reading)
+    }
+
+    /// The servers whose configuration has been read.
+    pub(crate) fn servers(&self) -> &[Server] {
+        self.compared.as_deref().unwrap_or(self.evidence.servers())
     }
 
     pub(crate) fn next_work(&self, aim: Aim<'_>) -> Result<Work, Refused> {
@@ -143,8 +151,7 @@ impl Reading {
         if let Some((cluster, set)) = observed.user_managed().zip(observed.voters.known()) {
             let read = || kube.read_servers_with(cluster, set, Inspection::Objects, None);
             let servers = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
-            let details = kube.server_details();
-            self.evidence.configuration = Fact::Known(Configuration { servers, details });
+            self.evidence.configuration = Fact::Known(servers);
         }
         if observed.recorded_run().is_some() {
             let lease = kubernetes.with_deadlines().lease().await?;
@@ -177,6 +184,9 @@ impl Reading {
             evidence.pending = pending.clone();
         }
         let has_cure = !assess(observed, &evidence).to_cure.is_empty();
+        if matches!(evidence.pending, Pending::Compared(_)) {
+            self.compared = evidence.configuration.known().cloned();
+        }
         if evidence.configuration.known().is_none() {
             evidence.configuration = self.evidence.configuration.clone();
         }

@@ -22,11 +22,11 @@ pub(super) async fn plugin_mounts<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     survey: &Survey,
 ) -> Option<Fact<Backends>> {
-    let details = session.kubernetes.kube.server_details();
-    let mut configs = details
+    let mut configs = survey
+        .servers()
         .iter()
         .flat_map(|it| it.running.iter().chain([&it.next]));
-    configs.find(|it| it.plugins.directory.is_some())?;
+    configs.find(|it| it.plugin_settings.directory.is_some())?;
     let leader = leader_with_token(survey)?;
     Some(session.ports().nodes.backends(leader).await.into())
 }
@@ -73,10 +73,12 @@ pub(super) async fn audit_devices_if_needed<T: Transport, C: Clock + 'static>(
     survey: &Survey,
 ) -> Option<Vec<AuditDevice>> {
     let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
-    let details = session.kubernetes.kube.server_details();
-    let details = details.iter().find(|it| it.pod == leader.pod.name)?;
-    let running = &details.running.as_ref()?.audit;
-    details.next.audit.iter().find(|it| !running.contains(it))?;
+    let server = survey
+        .servers()
+        .iter()
+        .find(|it| it.pod == leader.pod.name)?;
+    let running = &server.running.as_ref()?.audit;
+    server.next.audit.iter().find(|it| !running.contains(it))?;
     if let Some(table) = audit_devices(session, survey).await {
         return Some(table);
     }

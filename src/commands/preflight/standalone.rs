@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{Caller, refusal::refusal, report};
+use super::{Caller, reading::Reading, refusal::refusal, report};
 use crate::{
     bao::Transport,
     cli::trial::TrialArgs,
@@ -54,13 +54,13 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
 pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     request: &Request,
-    observed: &Observation,
+    reading: &Reading,
     warning: Option<NextStep>,
 ) -> Result<Option<Error>, Error> {
     let mut findings = check(session, request, false).await?;
     // A trial creates a pod, which needs consent.
     if restart_offer(&findings).is_some() && request.change.run.yes && !request.dry_run {
-        findings = Box::pin(try_unless_recent(session, request, observed)).await?;
+        findings = Box::pin(try_unless_recent(session, request, reading)).await?;
     }
     findings.sort_by_key(|it| it.id == check_id::WORKLOAD_STORAGE);
     let suggestions = Suggestions::default().within(session);
@@ -93,11 +93,13 @@ impl LastTrial {
 async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     request: &Request,
-    observed: &Observation,
+    reading: &Reading,
 ) -> Result<Vec<Finding>, Error> {
     let (kube, clock) = (&session.kubernetes.kube, &session.kubernetes.clock);
     let is_repeated = request.policy().is_unattended() && !request.change.trial.is_waived;
-    let Some(commit) = Commit::of(observed, &kube.server_details()).filter(|_| is_repeated) else {
+    let Some(commit) =
+        Commit::of(&reading.first.observed, reading.servers()).filter(|_| is_repeated)
+    else {
         return check(session, request, true).await;
     };
     let limit = session.kubernetes.request_timeout;

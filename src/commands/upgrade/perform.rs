@@ -179,7 +179,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             .session
             .kubernetes
             .kube
-            .pending_spec()
+            .pending_spec(&[])
             .fields
             .is_empty()
             || voters.is_some_and(|it| it.replicas != first.cluster.spec.replicas)

@@ -122,7 +122,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 match Box::pin(standalone::refuse(
                     self.session,
                     self.request,
-                    observed,
+                    reading,
                     warning,
                 ))
                 .await

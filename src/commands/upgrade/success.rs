@@ -8,7 +8,7 @@ use crate::{
     commands::{
         output::show::Show,
         preflight::{
-            evaluation::{Options, TrialUse, check},
+            evaluation::{Evaluation, Options, TrialUse, check},
             first_observation::FirstObservation,
             idle, idle_trial, pending,
             reading::Reading,
@@ -20,6 +20,7 @@ use crate::{
         facts::{pending::changed_key, storage_type},
         preflight::{idle::changed_again, missing_flags, without_change},
         run_choice::{Goal, choose_on_any_storage, later_commit, unattended, work::Work},
+        trial,
     },
     engine::examine::Occasion,
     error::Error,
@@ -78,7 +79,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let verified = async {
             let first = Box::pin(FirstObservation::take(self.session, &self.nonce)).await?;
             let read = pending::read_with_retries(kubernetes, &first.observed, Comparing::ToApply);
-            let pending = Box::pin(read).await?;
+            let comparison = Box::pin(read).await?;
+            let reading = Reading::new(first, comparison);
             let tests = match &done {
                 // With `--restart`, the next run would restart every server again.
                 Done::Applied(run)
@@ -86,8 +88,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                         && later_commit::follows_run(
                             &self.policy,
                             run,
-                            &first.observed,
-                            &kubernetes.kube.server_details(),
+                            &reading.first.observed,
+                            reading.servers(),
                         ) =>
                 {
                     return Ok(Next::Choose);
@@ -95,7 +97,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 Done::Applied(_) => Tests::OnlyApplied,
                 Done::PauseEnded | Done::Relabeled => Tests::All,
             };
-            Box::pin(self.verify(&Reading::new(first, pending), tests, show)).await?;
+            Box::pin(self.verify(&reading, tests, show)).await?;
             Ok(Next::Finish)
         };
         let verified = Box::pin(verified).await;
@@ -123,17 +125,21 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let (observed, pending) = (&reading.first.observed, &reading.evidence.pending);
         let waivers = request.change.waivers.waivers();
         let mut proof = Proof::None;
+        let mut secret = trial::idle::secret(observed, reading.servers());
         let mut evidence = None;
         // A problem of a server explains better why it could not be compared.
         if tests == Tests::All && self.policy.is_unattended() && !keeps_older_pods(observed) {
-            proof = Box::pin(self.check_next_change(reading)).await?;
+            if let Some(evaluation) = Box::pin(self.check_next_change(reading)).await? {
+                secret = trial::idle::secret(observed, evaluation.survey.servers());
+                proof = evaluation.trial.map_or(Proof::None, |it| it.proof);
+            }
         } else if tests == Tests::All {
             let read = session.examiner().examine(observed, Occasion::Report).await;
             require(&without_change(&assess(observed, &read), &waivers))?;
             evidence = Some(read);
         }
         let servers = evidence.as_ref().unwrap_or(&reading.evidence).servers();
-        let unapplied = idle::check_applied(session, reading, servers, &waivers);
+        let unapplied = idle::check_applied(reading, servers, &waivers);
         let changed = changed_again(observed, pending);
         require(unapplied.or(changed).as_slice())?;
         Box::pin(self.check_certificates(reading, show)).await?;
@@ -149,6 +155,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 session,
                 &reading.first,
                 proof,
+                secret,
             ))
             .await;
         }
@@ -174,8 +181,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 
     /// Runs the checks of a restart, so that a wrong login or Role shows before a change needs it. Returns
-    /// what the trial of that restart must show.
-    async fn check_next_change(&self, reading: &Reading) -> Result<Proof, Error> {
+    /// `None` if no restart could be chosen.
+    async fn check_next_change(&self, reading: &Reading) -> Result<Option<Evaluation>, Error> {
         let observed = &reading.first.observed;
         let restart = choose_on_any_storage(
             &Goal::Restart,
@@ -187,7 +194,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             Err(refusal) if changed_again(observed, &reading.evidence.pending).is_none() => {
                 return Err(refusal.into());
             }
-            _ => return Ok(Proof::None),
+            _ => return Ok(None),
         };
         let options = Options {
             trial: TrialUse::Never,
@@ -212,8 +219,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         unattended::sort_by_cause(&mut findings, observed);
         let mut last = Vec::from_iter(unattended::scaling(observed));
         last.push(NextStep::note(idle_trial::NOT_DUE));
-        let proof = evaluation.trial.map_or(Proof::None, |it| it.proof);
-        refusal_with(&findings, last).map_or(Ok(proof), Err)
+        refusal_with(&findings, last).map_or(Ok(Some(evaluation)), Err)
     }
 }
 

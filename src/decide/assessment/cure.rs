@@ -15,7 +15,7 @@ use crate::{
         next_step::NextStep,
         pending_change::{Doubt, Pending, PendingChange},
         server_config::{SHAMIR, Server},
-        server_details::SealSecret,
+        setting::SealSecret,
         workload::{Pod, Workload},
     },
 };
@@ -57,8 +57,8 @@ impl Context<'_> {
             ProblemId::CannotLead => self.newer_leader().is_none(),
             // The new server could initialize a cluster of its own.
             ProblemId::Empty => {
-                let mut details = self.evidence.details().iter();
-                details.any(|it| it.pod == *name && !it.next.initializes_itself)
+                let mut servers = self.evidence.servers().iter();
+                servers.any(|it| it.pod == *name && !it.next.initializes_itself)
             }
             ProblemId::StartFailing | ProblemId::VolumeUnavailable => {
                 // A server that was Ready after its last start is only starting again, unless it keeps being stopped.
@@ -135,11 +135,11 @@ impl Context<'_> {
 
     /// Whether a server that cannot unseal may get a restored key. Only a new pod reads a hidden key again.
     fn may_get_other_key(self, problem: &Problem) -> bool {
-        let mut details = self.evidence.details().iter();
+        let mut servers = self.evidence.servers().iter();
         matches!(
             problem.id,
             ProblemId::SealKeyMissing | ProblemId::UnsealFailing
-        ) && details.any(|it| it.next.seal_secret() == SealSecret::HiddenKey)
+        ) && servers.any(|it| it.next.seal_secret() == SealSecret::HiddenKey)
     }
 
     fn would_differ(self, pod: &Pod, problem: &Problem, set: &Workload) -> bool {

@@ -109,7 +109,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             .and_then(|it| rollout::problem(own, it, other_storage.is_none())),
     );
     // An upgrade is no remedy for a template that cannot start, or that starts without the data.
-    let fault = template::problem(own, evidence.servers(), evidence.details());
+    let fault = template::problem(own, evidence.servers());
     problems.extend(fault.or_else(|| template::irreversible(own).filter(|_| keeps_storage)));
     problems.extend(template::downgrade(own, evidence));
     problems.extend(context.expiring_certificate());

@@ -229,8 +229,8 @@ impl<'a> Routes<'a> {
             .get(&leader.name)
             .filter(|it| !it.has_sidecar && service.endpoints.contains(leader))?;
         let targets = evidence.target_ports.get(&service.name)?;
-        let server = evidence.details().iter().find(|it| it.pod == leader.name)?;
-        let listeners = &server.running.as_ref()?.listeners;
+        let server = evidence.servers().iter().find(|it| it.pod == leader.name)?;
+        let listeners = &server.running.as_ref()?.api_listeners;
         let is_reached = listeners.iter().any(|it| targets.contains(&it.port));
         listeners.first().filter(|_| !is_reached).map(|it| it.port)
     }

@@ -415,7 +415,7 @@ impl<'a> Context<'a> {
             LogCause::BrokenVolume
                 if !self
                     .evidence
-                    .details()
+                    .servers()
                     .iter()
                     .any(|it| it.next.has_read_only_data) =>
             {

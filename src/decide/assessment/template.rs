@@ -14,16 +14,11 @@ use crate::{
         next_step::NextStep,
         observation::Observation,
         server_config::Server,
-        server_details::ServerDetails,
     },
 };
 
-/// The problem of a template whose pods would not start. `servers` and `details` have the same order.
-pub(super) fn problem(
-    observed: &Observation,
-    servers: &[Server],
-    details: &[ServerDetails],
-) -> Option<Problem> {
+/// The problem of a template whose pods would not start.
+pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Problem> {
     let (cluster, image) = (
         observed.user_managed()?,
         observed.voters.known()?.image.as_deref()?,
@@ -31,11 +26,11 @@ pub(super) fn problem(
     let version = image_version::by_server(image, observed)
         .cloned()
         .or_else(|| image_version::by_tag(image, observed))?;
-    servers.iter().zip(details).find_map(|(server, details)| {
-        let (why, plugin) = startup::template_fault(server, details, &version, observed)?;
+    servers.iter().find_map(|server| {
+        let (why, plugin) = startup::template_fault(server, &version, observed)?;
         let stanza = plugin
             .iter()
-            .flat_map(|it| plugin_advice::declare(it, &details.next.plugins, true));
+            .flat_map(|it| plugin_advice::declare(it, &server.next.plugin_settings, true));
         // After a migration, older values can still name the file storage.
         let needs_migration = server.next.storage.as_deref() == Some("file")
             && storage_type::in_use(observed, servers).is_some();

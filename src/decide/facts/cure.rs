@@ -15,7 +15,8 @@ use crate::model::{
     names::PodName,
     node::Health,
     observation::Observation,
-    server_details::{SealSecret, ServerDetails},
+    server_config::Server,
+    setting::SealSecret,
     template_revision::TemplateRevision,
     workload::{ContainerState, Pod, Workload},
 };
@@ -90,10 +91,7 @@ pub(crate) fn suspects(observed: &Observation) -> impl Iterator<Item = &Pod> {
 
 /// The new pods of an unfinished run that have never unsealed themselves. If the seal's Secret has been
 /// restored since, only another pod gets it.
-pub(crate) fn lacking_secret<'a>(
-    observed: &'a Observation,
-    servers: &[ServerDetails],
-) -> Vec<&'a Pod> {
+pub(crate) fn lacking_secret<'a>(observed: &'a Observation, servers: &[Server]) -> Vec<&'a Pod> {
     let has_secret = servers
         .iter()
         .any(|it| it.next.seal_secret() != SealSecret::Declared);

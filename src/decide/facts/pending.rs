@@ -11,7 +11,7 @@ use crate::model::{
     observation::Observation,
     pending_change::{Difference, Doubt, LabelChanges, Pending, PendingChange, TemplateDifference},
     record::RunRecord,
-    server_details::ChartCopy,
+    setting::ChartCopy,
     workload::Workload,
 };
 

@@ -5,7 +5,6 @@ use crate::model::{
     observation::Observation,
     plugin_settings::{Binary, Checksum, Contents, PluginSettings, Stanza},
     server_config::{Plugin, Server, ServerConfig},
-    server_details::ServerDetails,
     version::Version,
     version_data::{Feature, VersionData},
 };
@@ -29,23 +28,16 @@ pub(crate) fn missing_seal<'a>(server: &'a Server, removed: &[&str]) -> Option<&
 /// is dropped if the server is known to run with the same fault, for example with a cached download.
 pub(crate) fn next_fault(
     server: &Server,
-    details: &ServerDetails,
     version: &Version,
     observed: &Observation,
 ) -> Option<PluginFault> {
-    let fault = plugin_fault(&server.next, &details.next.plugins, version)?;
+    let fault = plugin_fault(&server.next, version)?;
     let running = || {
-        let settings = &details
-            .running
-            .as_ref()
-            .filter(|it| !it.is_assumed)?
-            .plugins;
-        let fault = plugin_fault(
-            server.running.as_ref()?,
-            settings,
-            observed.node(&server.pod)?.version()?,
-        );
-        fault.filter(|_| *settings == details.next.plugins)
+        let running = server.running.as_ref()?;
+        if running.is_assumed || running.plugin_settings != server.next.plugin_settings {
+            return None;
+        }
+        plugin_fault(running, observed.node(&server.pod)?.version()?)
     };
     (running().as_ref() != Some(&fault)).then_some(fault)
 }
@@ -55,17 +47,16 @@ pub(crate) const READ_ONLY_DATA: &str = "the pod template mounts the data volume
 /// Why a pod from the template would not start with `version`.
 pub(crate) fn template_fault(
     server: &Server,
-    details: &ServerDetails,
     version: &Version,
     observed: &Observation,
 ) -> Option<(String, Option<Plugin>)> {
-    if let Some(why) = details.next.invalid_setting {
+    if let Some(why) = server.next.invalid_setting {
         return Some((why.to_owned(), None));
     }
     if server.next.gap.is_some() {
-        return Some((details.next.syntax_error.clone()?, None));
+        return Some((server.next.syntax_error.clone()?, None));
     }
-    if details.next.has_read_only_data {
+    if server.next.has_read_only_data {
         return Some((READ_ONLY_DATA.to_owned(), None));
     }
     let removed = |kind| VersionData::built_in().removed(kind, &Version::new(0, 0, 0), version);
@@ -75,8 +66,10 @@ pub(crate) fn template_fault(
         .and_then(NodeView::version)
         .map(Version::line)
         == Some(version.line())
-        && server.running.as_ref() == Some(&server.next)
-        && details.running.as_ref().is_none_or(|it| !it.is_assumed);
+        && server
+            .running
+            .as_ref()
+            .is_some_and(|it| !it.is_assumed && it.has_same_settings(&server.next));
     if let Some(seal) = missing_seal(server, &removed(Feature::Seal)).filter(|_| !is_proven) {
         let plugin = Plugin::new("kms", seal);
         return Some((
@@ -95,15 +88,12 @@ pub(crate) fn template_fault(
             None,
         ));
     }
-    next_fault(server, details, version, observed).map(|it| (it.why, Some(it.plugin)))
+    next_fault(server, version, observed).map(|it| (it.why, Some(it.plugin)))
 }
 
 /// Returns `None` if part of the configuration is unknown, because that part can complete the rest.
-pub(crate) fn plugin_fault(
-    config: &ServerConfig,
-    settings: &PluginSettings,
-    version: &Version,
-) -> Option<PluginFault> {
+pub(crate) fn plugin_fault(config: &ServerConfig, version: &Version) -> Option<PluginFault> {
+    let settings = &config.plugin_settings;
     let mut stanzas = settings.stanzas.iter().filter(|_| config.gap.is_none());
     stanzas.find_map(|stanza| {
         let Plugin { kind, name } = &stanza.plugin;

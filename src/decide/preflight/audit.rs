@@ -24,8 +24,9 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no audit format");
     }
-    let mut configured = supplement
-        .servers
+    let mut configured = preflight
+        .survey
+        .servers()
         .iter()
         .flat_map(|it| &it.next.audit_formats);
     if let Some(format) = configured.find(|it| removed.contains(&it.as_str())) {
@@ -66,21 +67,20 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
         .known()?
         .iter()
         .find(|it| it.pod == leader)?;
-    let details = supplement.servers.iter().find(|it| it.pod == leader)?;
     let gap = server
         .running
         .as_ref()?
         .gap
         .as_ref()
         .filter(|_| !server.changed_since_start.is_empty());
-    let declared = details
+    let declared = server
         .running
         .as_ref()
         .filter(|_| gap.is_none())
         .map(|it| &it.audit);
     let table = supplement.audit_table.as_ref();
     let mut comparison = Comparison::default();
-    for device in &details.next.audit {
+    for device in &server.next.audit {
         let path = &device.path;
         let find =
             |all: Option<&Vec<AuditDevice>>| all?.iter().find(|it| it.path == *path).cloned();

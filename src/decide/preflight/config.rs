@@ -15,7 +15,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
         server_config::{Gap, Server, changes},
-        server_details::ChartCopy,
+        setting::ChartCopy,
         waiver::Waiver,
     },
 };
@@ -105,7 +105,7 @@ pub(super) fn for_gap(
     gap: &Gap,
     usual: Finding,
 ) -> Finding {
-    if syntax_error(preflight, supplement).is_some() {
+    if syntax_error(preflight).is_some() {
         return match (gap, usual.verdict) {
             (Gap::Unreadable(_), Verdict::Unknown) => Finding {
                 blocked_by: Some(check_id::CONFIG_CHANGES.to_owned()),
@@ -116,8 +116,9 @@ pub(super) fn for_gap(
     }
     if matches!(gap, Gap::Inaccessible(_))
         && usual.verdict.stops()
-        && supplement
-            .servers
+        && preflight
+            .survey
+            .servers()
             .iter()
             .any(|it| it.next.has_denied_source)
     {
@@ -134,14 +135,13 @@ pub(super) fn for_gap(
     }
     let mut running = servers(preflight)
         .iter()
-        .zip(&supplement.servers)
-        .filter_map(|(it, details)| it.running.as_ref().zip(details.running.as_ref()));
-    let (Gap::Inaccessible(_), Some((_, details))) =
-        (gap, running.find(|(it, _)| it.gap.as_ref() == Some(gap)))
+        .filter_map(|it| it.running.as_ref());
+    let (Gap::Inaccessible(_), Some(config)) =
+        (gap, running.find(|it| it.gap.as_ref() == Some(gap)))
     else {
         return usual;
     };
-    let is_denied = details.copy == ChartCopy::Denied;
+    let is_denied = config.copy == ChartCopy::Denied;
     match (supplement.subject.has_manifests(), is_denied) {
         // The upgrade's Role can read a server's copy, but no more than that.
         (true, true) => Finding {
@@ -160,10 +160,7 @@ pub(super) fn for_gap(
 }
 
 /// Why OpenBao would reject a file of the new pods, if that stops the run.
-pub(super) fn syntax_error<'a>(
-    preflight: &Preflight<'_>,
-    supplement: &'a Supplement,
-) -> Option<&'a String> {
+pub(super) fn syntax_error<'a>(preflight: &Preflight<'a>) -> Option<&'a String> {
     // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
     let is_waived = preflight
         .intent
@@ -171,8 +168,9 @@ pub(super) fn syntax_error<'a>(
     if is_waived || preflight.run.abandoned.is_some() && !downtime::is_unavoidable(preflight.run) {
         return None;
     }
-    supplement
-        .servers
+    preflight
+        .survey
+        .servers()
         .iter()
         .find_map(|it| it.next.syntax_error.as_ref())
 }
@@ -182,20 +180,24 @@ pub(super) fn syntax_error<'a>(
 pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
     evaluate_pending(preflight, ID, |servers| {
-        if let Some(error) = syntax_error(preflight, supplement) {
+        if let Some(error) = syntax_error(preflight) {
             return Finding::fail(ID, format!("a recreated pod would not start: {error}"))
                 .remedy("Correct or revert the configuration before any pod restarts");
         }
         if let Some(finding) = lock_out::check(preflight, supplement) {
             return finding;
         }
-        let partial = idle::partial_release(self::servers(preflight), &supplement.servers);
+        let partial = idle::partial_release(self::servers(preflight));
         if let Some(warning) = partial.filter(|_| !supplement.subject.is_proposed()) {
             return doubt::raise(preflight, supplement, warning);
         }
         let changes = changes(servers.iter().copied());
         let mut changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
-        let live = supplement.servers.first().map(|it| &it.next.not_proposed);
+        let live = preflight
+            .survey
+            .servers()
+            .first()
+            .map(|it| &it.next.not_proposed);
         if let Some(live) = live.filter(|it| !it.is_empty()) {
             changes.push(format!(
                 "the input lacks {}, so baoctl checked the one in the cluster",

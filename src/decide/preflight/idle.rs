@@ -12,15 +12,14 @@ use crate::{
         pending_change::{Doubt, Pending},
         sanitize::sanitized,
         server_config::Server,
-        server_details::ServerDetails,
         waiver::Waiver,
     },
 };
 
 /// The warning for a ConfigMap and a pod template from different versions of the chart.
-pub(crate) fn partial_release(servers: &[Server], details: &[ServerDetails]) -> Option<Finding> {
+pub(crate) fn partial_release(servers: &[Server]) -> Option<Finding> {
     let template = servers.first()?.next_labels.get(CHART_LABEL)?;
-    let config = details.first()?.next.chart.as_ref()?;
+    let config = servers.first()?.next.chart.as_ref()?;
     if config == template {
         return None;
     }
@@ -39,13 +38,13 @@ pub(crate) fn partial_release(servers: &[Server], details: &[ServerDetails]) -> 
 pub(crate) fn uncompared(
     cluster: &ClusterRef,
     pending: &Pending,
-    details: &[ServerDetails],
+    servers: &[Server],
 ) -> Option<Finding> {
     let doubt = pending.doubt()?;
     let warning = Finding::warn(ID, doubt.to_string());
     match doubt {
         // Only the pod template determines a file that no object has.
-        Doubt::Hidden(_) if !details.iter().any(|it| it.next.has_denied_source) => None,
+        Doubt::Hidden(_) if !servers.iter().any(|it| it.next.has_denied_source) => None,
         Doubt::Hidden(_) => Some(warning.steps([print_role(cluster)])),
         Doubt::Denied(_) => Some(warning.steps([print_role(cluster), restart_anyway(cluster)])),
         Doubt::Overwritten(_) => Some(warning.steps([restart_anyway(cluster)])),

@@ -2,16 +2,13 @@
 
 use super::{Preflight, Supplement, doubt};
 use crate::model::{
-    check_id::CONFIG_CHANGES as ID,
-    endpoint::Caller,
-    finding::Finding,
-    server_details::{Demand, ServerDetails},
-    version::Version,
+    check_id::CONFIG_CHANGES as ID, endpoint::Caller, finding::Finding, server_config::Server,
+    setting::Demand, version::Version,
 };
 
 /// The run would halt at the first new pod, and the same command could not even apply the revert.
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Option<Finding> {
-    let mut servers = supplement.servers.iter();
+    let mut servers = preflight.survey.servers().iter();
     let (why, remedy) =
         servers.find_map(|it| obstacle(it, supplement.caller, &preflight.run.target.version))?;
     let message = format!("baoctl could not reach the new pods, because {why}");
@@ -20,19 +17,19 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Optio
 }
 
 fn obstacle(
-    server: &ServerDetails,
+    server: &Server,
     caller: Caller,
     version: &Version,
 ) -> Option<(&'static str, &'static str)> {
-    if server.next.is_partial {
+    if server.next.is_partial() {
         return None;
     }
     let present = caller
         .route
-        .choose(&server.running.as_ref()?.listeners, None)?;
+        .choose(&server.running.as_ref()?.api_listeners, None)?;
     let Some(next) = caller
         .route
-        .choose(&server.next.listeners, Some(present.port))
+        .choose(&server.next.api_listeners, Some(present.port))
     else {
         return Some((
             "none of their listeners has an address that it connects to",

@@ -82,7 +82,7 @@ use crate::model::{
     remark,
     replacement::Replacement,
     reviewer_token::ReviewerToken,
-    server_details::ServerDetails,
+    server_config::Server,
     survey::Survey,
     trial::{Proof, TrialMode},
     upgrade_line::{Opening, UpgradeLine},
@@ -131,7 +131,6 @@ pub(crate) struct Supplement {
     /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
     pub(crate) lacks_plain_http_consent: bool,
 
-    pub(crate) servers: Vec<ServerDetails>,
     pub(crate) backends: BackendDetails,
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
     /// may not read them.
@@ -232,7 +231,7 @@ fn check_assessed(
         &evidence.namespaces,
     ));
     findings.push(reviewer_token::check(preflight, supplement));
-    raft::check(preflight, &problems, &supplement.servers, &mut findings);
+    raft::check(preflight, &problems, &mut findings);
     findings.push(node_id::check(preflight, supplement));
     autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, supplement, &mut findings);

@@ -15,7 +15,6 @@ use crate::{
         next_step::NextStep,
         plugin_settings::{Binary, Contents, PluginSettings},
         server_config::{Plugin, Server},
-        server_details::ServerDetails,
     },
 };
 
@@ -24,33 +23,25 @@ const ID: &str = check_id::CONFIG_PLUGINS;
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let to = &run.target.version;
-    if supplement
-        .servers
+    if preflight
+        .survey
+        .servers()
         .iter()
-        .all(|it| it.next.plugins.stanzas.is_empty())
+        .all(|it| it.next.plugin_settings.stanzas.is_empty())
     {
         return Finding::skipped(ID, "no plugin stanza was found");
     }
     evaluate_pending(preflight, ID, |servers| {
-        let pairs = || {
-            servers.iter().filter_map(|server| {
-                Some((
-                    *server,
-                    supplement.servers.iter().find(|it| it.pod == server.pod)?,
-                ))
-            })
-        };
-        if let Some(fault) =
-            pairs().find_map(|(server, details)| startup::next_fault(server, details, to, observed))
+        if let Some(fault) = servers
+            .iter()
+            .find_map(|server| startup::next_fault(server, to, observed))
         {
-            return Finding::fail(ID, format!("{to} cannot start: {}", fault.why)).steps(declare(
-                preflight,
-                supplement,
-                &fault.plugin,
-            ));
+            return Finding::fail(ID, format!("{to} cannot start: {}", fault.why))
+                .steps(declare(preflight, &fault.plugin));
         }
-        pairs()
-            .find_map(|(server, details)| warning(preflight, supplement, server, details))
+        servers
+            .iter()
+            .find_map(|server| warning(preflight, supplement, server))
             .unwrap_or_else(|| {
                 Finding::pass(
                     ID,
@@ -60,40 +51,30 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
     })
 }
 
-fn warning(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    server: &Server,
-    details: &ServerDetails,
-) -> Option<Finding> {
+fn warning(preflight: &Preflight<'_>, supplement: &Supplement, server: &Server) -> Option<Finding> {
     let (run, observed, next) = (
         preflight.run,
         &preflight.survey.observed,
-        &details.next.plugins,
+        &server.next.plugin_settings,
     );
     if let Some(gap) = &server.next.gap {
         let usual = Finding::warn(ID, format!("cannot verify the plugin settings: {gap}"));
         return Some(for_gap(preflight, supplement, gap, usual));
     }
     let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
-    if let Some(fault) =
-        startup::next_fault(server, details, &run.from, observed).filter(|_| can_roll_back)
+    if let Some(fault) = startup::next_fault(server, &run.from, observed).filter(|_| can_roll_back)
     {
         let message = format!(
             "{} cannot start with the new configuration: {}. An old pod stays down if its \
              container restarts, and a rollback must also revert the configuration",
             run.from, fault.why
         );
-        return Some(Finding::warn(ID, message).steps(declare(
-            preflight,
-            supplement,
-            &fault.plugin,
-        )));
+        return Some(Finding::warn(ID, message).steps(declare(preflight, &fault.plugin)));
     }
-    let is_new = details
+    let is_new = server
         .running
         .as_ref()
-        .is_none_or(|it| it.plugins != *next);
+        .is_none_or(|it| it.plugin_settings != *next);
     let downloads = next.downloads
         && next
             .stanzas
@@ -115,22 +96,19 @@ fn warning(
     )
 }
 
-pub(super) fn next_settings(supplement: &Supplement) -> PluginSettings {
-    supplement
-        .servers
+pub(super) fn next_settings(preflight: &Preflight<'_>) -> PluginSettings {
+    preflight
+        .survey
+        .servers()
         .first()
-        .map(|it| it.next.plugins.clone())
+        .map(|it| it.next.plugin_settings.clone())
         .unwrap_or_default()
 }
 
-pub(super) fn declare(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    plugin: &Plugin,
-) -> Vec<NextStep> {
+pub(super) fn declare(preflight: &Preflight<'_>, plugin: &Plugin) -> Vec<NextStep> {
     plugin_advice::declare(
         plugin,
-        &next_settings(supplement),
+        &next_settings(preflight),
         preflight.run.kind().is_on_chart(),
     )
 }

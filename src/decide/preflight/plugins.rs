@@ -52,7 +52,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
                 .steps([print_policy()]);
         }
     };
-    let affected = on_dropped(supplement, backends, &dropped)
+    let affected = on_dropped(preflight, supplement, backends, &dropped)
         .or_else(|| on_built_in(preflight, supplement, backends));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
@@ -130,7 +130,7 @@ fn is_same_version(a: &str, b: &str) -> bool {
 /// The declared plugin versions that the new configuration omits. A new leader removes them from
 /// the catalog.
 fn dropped<'a>(
-    preflight: &Preflight<'_>,
+    preflight: &Preflight<'a>,
     supplement: &'a Supplement,
 ) -> BTreeSet<(&'a Plugin, &'a str)> {
     let is_known = preflight
@@ -138,18 +138,19 @@ fn dropped<'a>(
         .servers
         .known()
         .is_some_and(|all| all.iter().all(|it| it.next.gap.is_none()));
-    let running = supplement
-        .servers
+    let running = preflight
+        .survey
+        .servers()
         .iter()
         .filter_map(|it| it.running.as_ref())
-        .flat_map(|it| &it.plugins.stanzas);
+        .flat_map(|it| &it.plugin_settings.stanzas);
     let running = running.map(|it| (&it.plugin, it.version.as_deref().unwrap_or_default()));
     let registered = supplement
         .backends
         .declared
         .iter()
         .map(|(plugin, version)| (plugin, version.as_str()));
-    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    let next = plugin_stanzas::next_settings(preflight).stanzas;
     let is_kept = |plugin: &Plugin, version: &str| {
         next.iter().any(|it| {
             it.plugin == *plugin
@@ -193,12 +194,13 @@ fn failure(is_avoidable: bool, what: &str, mounts: &[&Backend]) -> Finding {
 
 /// The finding for the mounts that use a plugin version that is no longer declared.
 fn on_dropped(
+    preflight: &Preflight<'_>,
     supplement: &Supplement,
     backends: &Backends,
     dropped: &BTreeSet<(&Plugin, &str)>,
 ) -> Option<Finding> {
     let (mut mounts, mut steps, mut later) = (Vec::new(), Vec::new(), Vec::new());
-    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    let next = plugin_stanzas::next_settings(preflight).stanzas;
     for mount in &backends.mounted {
         let used = pinned_version(mount, supplement).or(mount.external.then_some(""));
         let is_used = |(plugin, version): &&(&Plugin, &str)| {
@@ -268,8 +270,8 @@ fn on_built_in(
         .map(|it| &it.plugin)
         .filter(|it| plugin_advice::registered(it, backends).is_none())
         .collect();
-    let mut steps = install(preflight, supplement, &missing);
-    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    let mut steps = install(preflight, &missing);
+    let next = plugin_stanzas::next_settings(preflight).stanzas;
     for mount in &mounts {
         let declared = || {
             next.iter()
@@ -297,11 +299,7 @@ fn on_built_in(
 }
 
 /// The steps that add plugins to the catalog. Only a leader that has the stanza does that.
-fn install(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    plugins: &BTreeSet<&Plugin>,
-) -> Vec<NextStep> {
+fn install(preflight: &Preflight<'_>, plugins: &BTreeSet<&Plugin>) -> Vec<NextStep> {
     if plugins.is_empty() {
         return Vec::new();
     }
@@ -314,10 +312,14 @@ fn install(
     steps.extend(
         plugins
             .iter()
-            .flat_map(|it| plugin_stanzas::declare(preflight, supplement, it)),
+            .flat_map(|it| plugin_stanzas::declare(preflight, it)),
     );
-    let running = supplement.servers.iter().find_map(|it| it.running.as_ref());
-    let keeps_template = running.is_some_and(|it| !plugin_advice::adds_volume(&it.plugins));
+    let running = preflight
+        .survey
+        .servers()
+        .iter()
+        .find_map(|it| it.running.as_ref());
+    let keeps_template = running.is_some_and(|it| !plugin_advice::adds_volume(&it.plugin_settings));
     steps.push(if preflight.run.kind().is_on_chart() {
         let command = Command::baoctl("upgrade rolling", &preflight.intent.cluster)
             .args(keeps_template.then_some("--restart"));

@@ -16,7 +16,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         raft::{Membership, quorum as majority},
-        server_details::ServerDetails,
+        server_config::Server,
         workload::{Pod, Workload},
     },
 };
@@ -25,14 +25,9 @@ use crate::{
 /// a second apart, so this tolerates 1,000 writes per second.
 const LAG: u64 = 1000;
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    problems: &Problems,
-    details: &[ServerDetails],
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
     findings.push(one_leader(preflight, problems));
-    findings.push(addresses(preflight, problems, details));
+    findings.push(addresses(preflight, problems));
     findings.push(voters_are_pods(preflight, problems));
     findings.push(no_orphaned_voters(preflight, problems));
     findings.push(quorum_margin(preflight));
@@ -72,7 +67,7 @@ fn no_response(observed: &Observation) -> String {
     format!("baoctl cannot reach {errors}")
 }
 
-fn addresses(preflight: &Preflight<'_>, problems: &Problems, details: &[ServerDetails]) -> Finding {
+fn addresses(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = check_id::RAFT_ADDRESSES;
     let observed = &preflight.survey.observed;
     evaluate_fact(ID, "the StatefulSet", &observed.voters, |workload| {
@@ -120,7 +115,7 @@ fn addresses(preflight: &Preflight<'_>, problems: &Problems, details: &[ServerDe
             })
             .collect();
         if loopback.is_empty() {
-            short_lived(preflight, problems, workload, details)
+            short_lived(preflight, problems, workload)
                 .or_else(|| problems.stop_new_run(ID))
                 .unwrap_or_else(|| Finding::pass(ID, "each address matches its pod"))
         } else {
@@ -144,7 +139,6 @@ fn short_lived(
     preflight: &Preflight<'_>,
     problems: &Problems,
     workload: &Workload,
-    details: &[ServerDetails],
 ) -> Option<Finding> {
     const ID: &str = check_id::RAFT_ADDRESSES;
     let (run, observed) = (preflight.run, &preflight.survey.observed);
@@ -170,7 +164,12 @@ fn short_lived(
         "Raft reaches these servers by their pod IP: {}",
         found.join(", ")
     );
-    if details.iter().any(|it| it.uses_host_network) {
+    if preflight
+        .survey
+        .servers()
+        .iter()
+        .any(|it| it.uses_host_network)
+    {
         let message = format!("{message}; a pod that moves to another node is cut off");
         return problems
             .stop_new_run(ID)

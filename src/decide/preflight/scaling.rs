@@ -23,7 +23,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         raft::{Membership, Peer},
-        server_details::ConfigDetails,
+        server_config::ServerConfig,
         workload::Workload,
     },
 };
@@ -62,7 +62,6 @@ pub(super) struct Scaling<'a> {
     replicas: u32,
     /// Its server has the proposed configuration.
     release: Release<'a>,
-    details: &'a ConfigDetails,
     inventory: &'a Inventory,
     assessment: &'a Assessment,
     changes_version: bool,
@@ -91,7 +90,6 @@ impl<'a> Scaling<'a> {
                 cluster: observed.cluster.known()?,
                 server: evidence.servers().first()?,
             },
-            details: &evidence.details().first()?.next,
             inventory: &evidence.inventory,
             assessment,
             changes_version: run.from != run.target.version,
@@ -232,7 +230,7 @@ impl<'a> Scaling<'a> {
             ));
         }
         let has_new_volume = !self.pods().all(|it| has_data(&it));
-        if has_new_volume && self.details.initializes_itself {
+        if has_new_volume && next.initializes_itself {
             return Err(Box::new(
                 Finding::fail(
                     ID,
@@ -426,6 +424,7 @@ mod tests {
             },
             next_labels: [].into(),
             changed_since_start: [].into(),
+            uses_host_network: false,
         };
         let scaling = Scaling {
             assessment: &assess(&example.observed, &Evidence::unread()),
@@ -436,7 +435,6 @@ mod tests {
                 cluster: example.observed.cluster.known().expect("a cluster"),
                 server,
             },
-            details: &ConfigDetails::default(),
             inventory: &Inventory::default(),
             changes_version: false,
             may_create_directory: false,

@@ -44,7 +44,7 @@ pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Fin
             (Some(lost), gap) => {
                 let plugin = Plugin::new("kms", lost);
                 let message = format!("{to} does not include the {lost} seal");
-                let steps = plugin_stanzas::declare(preflight, supplement, &plugin);
+                let steps = plugin_stanzas::declare(preflight, &plugin);
                 let Some(gap) = gap else {
                     return Finding::fail(ID, format!("{message}, and no {plugin} is declared"))
                         .steps(steps);
@@ -110,7 +110,7 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, supplement: &Supplement) -> F
                 let findings =
                     unsealed.filter_map(|server| key_change(preflight, supplement, server));
                 let worst = findings.min_by_key(|finding| !finding.verdict.stops());
-                match (worst, syntax_error(preflight, supplement)) {
+                match (worst, syntax_error(preflight)) {
                     (Some(worst), Some(error)) if !worst.verdict.stops() => {
                         Finding::skipped(ID, error)
                     }
@@ -192,10 +192,9 @@ fn key_change(
     supplement: &Supplement,
     server: &Server,
 ) -> Option<Finding> {
-    let details = supplement.servers.iter().find(|it| it.pod == server.pod)?;
-    let (running, gap) = (details.running.as_ref()?, &server.running.as_ref()?.gap);
-    match gap {
-        Some(gap) if running.seal.is_empty() => {
+    let running = server.running.as_ref()?;
+    match &running.gap {
+        Some(gap) if running.seal_settings.is_empty() => {
             let may_differ =
                 !server.changed_since_start.is_empty() && server.next_seal() != Some(SHAMIR);
             may_differ.then(|| {
@@ -209,7 +208,7 @@ fn key_change(
                 for_gap(preflight, supplement, gap, usual)
             })
         }
-        _ => seal_key::compare(running, &details.next),
+        _ => seal_key::compare(running, &server.next),
     }
 }
 

@@ -1,15 +1,11 @@
 //! Whether the new pods have the key that encrypts the cluster's root key.
 
-use crate::model::{
-    check_id,
-    finding::Finding,
-    server_details::{ConfigDetails, SealSetting},
-};
+use crate::model::{check_id, finding::Finding, server_config::ServerConfig, setting::SealSetting};
 
 const ID: &str = check_id::CONFIG_SEAL;
 
 /// The finding for two configurations of the same seal type, if its key changes.
-pub(super) fn compare(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding> {
+pub(super) fn compare(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> {
     if name(running, "current_key_id").is_some() {
         static_keys(running, next)
     } else {
@@ -17,24 +13,24 @@ pub(super) fn compare(running: &ConfigDetails, next: &ConfigDetails) -> Option<F
     }
 }
 
-fn name<'a>(config: &'a ConfigDetails, setting: &str) -> Option<&'a str> {
-    match config.seal.get(setting)? {
+fn name<'a>(config: &'a ServerConfig, setting: &str) -> Option<&'a str> {
+    match config.seal_settings.get(setting)? {
         SealSetting::Name(name) => Some(name),
         SealSetting::Location(_) | SealSetting::Material(_) => None,
     }
 }
 
 /// The ID and the value of each key of a static seal, the current one first.
-fn keys(config: &ConfigDetails) -> Vec<(&str, Option<&SealSetting>)> {
+fn keys(config: &ServerConfig) -> Vec<(&str, Option<&SealSetting>)> {
     let slots = [
         ("current_key_id", "current_key"),
         ("previous_key_id", "previous_key"),
     ];
-    let key = |(id, value)| Some((name(config, id)?, config.seal.get(value)));
+    let key = |(id, value)| Some((name(config, id)?, config.seal_settings.get(value)));
     slots.into_iter().filter_map(key).collect()
 }
 
-fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding> {
+fn static_keys(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> {
     let (before, after) = (keys(running), keys(next));
     let ids = |keys: &[(&str, _)]| keys.iter().map(|it| it.0).collect::<Vec<_>>().join(", ");
     if after.is_empty() {
@@ -102,16 +98,16 @@ fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding>
     warning
 }
 
-fn external_key(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding> {
+fn external_key(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> {
     let mut settings: Vec<&str> = running
-        .seal
+        .seal_settings
         .keys()
-        .chain(next.seal.keys())
+        .chain(next.seal_settings.keys())
         .copied()
         .collect();
     settings.sort_unstable();
     settings.dedup();
-    settings.retain(|it| running.seal.get(it) != next.seal.get(it));
+    settings.retain(|it| running.seal_settings.get(it) != next.seal_settings.get(it));
     let renamed = |it: &&str| {
         Some(format!(
             "{it} changes from {} to {}",
@@ -146,10 +142,10 @@ mod tests {
     use super::*;
     use crate::model::{
         finding::Verdict::{self, Fail, Warn},
-        server_details::Digest,
+        setting::Digest,
     };
 
-    fn seal(settings: &[(&'static str, &str)]) -> ConfigDetails {
+    fn seal(settings: &[(&'static str, &str)]) -> ServerConfig {
         let setting = |&(name, value): &(&'static str, &str)| {
             let digest = Digest([value.as_bytes()[0]; 32]);
             (
@@ -161,13 +157,13 @@ mod tests {
                 },
             )
         };
-        ConfigDetails {
-            seal: settings.iter().map(setting).collect(),
-            ..ConfigDetails::default()
+        ServerConfig {
+            seal_settings: settings.iter().map(setting).collect(),
+            ..ServerConfig::default()
         }
     }
 
-    fn verdict(running: &ConfigDetails, next: &ConfigDetails) -> Option<Verdict> {
+    fn verdict(running: &ServerConfig, next: &ServerConfig) -> Option<Verdict> {
         compare(running, next).map(|it| it.verdict)
     }
 

@@ -8,7 +8,7 @@ use crate::{
         finding::{Finding, Verdict},
         next_step::NextStep,
         record::RunRecord,
-        server_details::ServerDetails,
+        server_config::Server,
         survey::Survey,
     },
 };
@@ -17,7 +17,6 @@ use crate::{
 pub(crate) fn add_steps(
     findings: &mut [Finding],
     (run, survey): (&RunRecord, &Survey),
-    details: &[ServerDetails],
     is_proposal: bool,
 ) {
     let Some(at) = findings
@@ -26,18 +25,14 @@ pub(crate) fn add_steps(
     else {
         return;
     };
-    let steps = match obstacle(findings, (run, survey), details) {
+    let steps = match obstacle(findings, (run, survey)) {
         Some(first) => Some(vec![NextStep::note(format!("To migrate, first {first}"))]),
         None => steps(survey, is_proposal),
     };
     findings[at] = findings[at].clone().steps(steps.unwrap_or_default());
 }
 
-fn obstacle(
-    findings: &[Finding],
-    (run, survey): (&RunRecord, &Survey),
-    details: &[ServerDetails],
-) -> Option<String> {
+fn obstacle(findings: &[Finding], (run, survey): (&RunRecord, &Survey)) -> Option<String> {
     let is_tried = findings
         .iter()
         .any(|it| it.id == check_id::TRIAL_SERVER && it.verdict == Verdict::Pass);
@@ -55,7 +50,8 @@ fn obstacle(
         format!("keep the image at {}", run.from)
     } else if survey.observed.voters.known()?.partition().is_some() {
         "set server.updateStrategyType to OnDelete".to_owned()
-    } else if details
+    } else if survey
+        .servers()
         .iter()
         .flat_map(|it| it.running.iter().chain([&it.next]))
         .any(|it| it.liveness_limit.is_some())

@@ -17,8 +17,8 @@ use crate::{
         names::PodName,
         node::NodeView,
         replacement::Replacement,
-        server_config::SHAMIR,
-        server_details::{SealSecret, ServerDetails, config_written_at},
+        server_config::{SHAMIR, Server, config_written_at},
+        setting::SealSecret,
         trial::{Assignment, Proof, Reason, TrialMode},
         waiver::Waiver,
     },
@@ -34,8 +34,8 @@ pub(crate) fn assignment(
     let devices = audit::compare(preflight, supplement).unwrap_or_default();
     let (observed, versions) = (&preflight.survey.observed, &supplement.versions);
     let may_recover = doubt::may_recover(preflight, supplement);
-    let retries_seal =
-        supplement.is_unattended && !cure::lacking_secret(observed, &supplement.servers).is_empty();
+    let retries_seal = supplement.is_unattended
+        && !cure::lacking_secret(observed, preflight.survey.servers()).is_empty();
     let mode = match supplement.trial {
         TrialMode::IfNeeded if may_recover && !run.waivers.contains(&trial::waiver()) => {
             TrialMode::Forced
@@ -105,11 +105,11 @@ pub(crate) fn proof(
     }
     if doubt::stops_needed_server(preflight, supplement) {
         // A container that restarts reads its variables again, so a crashing one holds no key in them.
-        let may_hold_key = |it: &ServerDetails| {
+        let may_hold_key = |it: &Server| {
             it.next.has_key_only_in_pod()
                 || supplement.cures.is_empty() && it.next.seal_secret() == SealSecret::HiddenKey
         };
-        if supplement.has_changed_key || supplement.servers.iter().any(may_hold_key) {
+        if supplement.has_changed_key || preflight.survey.servers().iter().any(may_hold_key) {
             return Proof::Key;
         }
         return Proof::Start;
@@ -147,7 +147,7 @@ fn changes_setting(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
     let stored = preflight.survey.observed.recorded_run();
     let was_checked = stored.filter(|_| preflight.resuming).is_some_and(|it| {
         it.target.revision == preflight.run.target.revision
-            && it.target.config_written_at == config_written_at(&supplement.servers)
+            && it.target.config_written_at == config_written_at(preflight.survey.servers())
     });
     let mut changes = replacements(supplement).flat_map(|it| &it.changes);
     supplement.trial == TrialMode::IfNeeded

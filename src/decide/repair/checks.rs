@@ -164,7 +164,7 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
         return Err(Refusal::new(why).hint("Undo that change to the pod template or configuration"));
     }
     if view
-        .details(pod)
+        .server(pod)
         .is_some_and(|it| it.next.has_read_only_data)
     {
         let refusal = Refusal::new(crate::decide::facts::startup::READ_ONLY_DATA);
@@ -201,13 +201,13 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
 pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Result<(), Refusal> {
     let model = &view.configured_like(pod);
     if view
-        .details(model)
+        .server(model)
         .is_some_and(|it| it.next.initializes_itself)
     {
         return Err(initializes_itself(pod));
     }
     let mut scripts = view
-        .details(model)
+        .server(model)
         .into_iter()
         .flat_map(|it| &it.next.scripts);
     if let Some(script) = scripts.find(|it| it.initializes && !request.options.allows_init_script) {
@@ -238,10 +238,7 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
 
 /// The warning about automation that could initialize this server once it is empty.
 pub(super) fn init_warning(pod: &PodName, view: &View) -> String {
-    let scripts = view
-        .details(pod)
-        .into_iter()
-        .flat_map(|it| &it.next.scripts);
+    let scripts = view.server(pod).into_iter().flat_map(|it| &it.next.scripts);
     let places: Vec<&str> = scripts.map(|it| it.place.as_str()).collect();
     let warning = "If a job initializes empty servers, suspend it and copy the keys that it \
                    stored, because it could overwrite them";
@@ -464,11 +461,13 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
         .running
         .as_ref()
         .is_some_and(|it| it.gap.is_none());
-    match view.details(pod).map(|it| (&it.running, &it.next)) {
-        Some((Some(running), next)) if is_read && running.seal != next.seal => Err(Refusal::new(
-            format!("{pod} would restart with other settings of its seal"),
-        )
-        .hint("Undo that change, and restart no pod")),
+    match view.server(pod).map(|it| (&it.running, &it.next)) {
+        Some((Some(running), next)) if is_read && running.seal_settings != next.seal_settings => {
+            Err(Refusal::new(format!(
+                "{pod} would restart with other settings of its seal"
+            ))
+            .hint("Undo that change, and restart no pod"))
+        }
         _ => Ok(()),
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     model::{
         command::Command,
         repair::{FoundStore, Goal, Method, Request, Scan, Usage, Volume},
-        server_details::ConfigDetails,
+        server_config::ServerConfig,
     },
 };
 
@@ -86,9 +86,9 @@ pub(super) fn check_space_to_migrate(source: &FoundStore, scan: &Scan) -> Result
 }
 
 /// The configurations with which the servers receive the snapshot.
-fn receivers<'a>(request: &Request, view: &'a View) -> impl Iterator<Item = &'a ConfigDetails> {
+fn receivers<'a>(request: &Request, view: &'a View) -> impl Iterator<Item = &'a ServerConfig> {
     let is_running = uses_running_servers(request);
-    view.details.iter().map(move |it| {
+    view.servers.known().into_iter().flatten().map(move |it| {
         it.running
             .as_ref()
             .filter(|_| is_running)
@@ -135,7 +135,7 @@ pub(crate) fn check_upload(
     let limit = receivers(request, view)
         .filter_map(|it| it.read_timeout)
         .min();
-    let limit = limit.unwrap_or(ConfigDetails::DEFAULT_READ_TIMEOUT);
+    let limit = limit.unwrap_or(ServerConfig::DEFAULT_READ_TIMEOUT);
     if needed <= limit {
         return Ok(None);
     }

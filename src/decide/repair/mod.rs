@@ -65,8 +65,7 @@ use crate::model::{
     observation::Observation,
     raft::{Membership, Peer},
     repair::{Claim, CurrentMounts, Mounts, Scan, Volume},
-    server_config::Server,
-    server_details::ServerDetails,
+    server_config::{self, Server},
     template_revision::TemplateRevision,
     workload::{Pod, Workload},
 };
@@ -84,7 +83,6 @@ pub(crate) struct View {
     /// The assessment that `status` shows, which includes the foreign servers.
     pub(crate) whole: Assessment,
     pub(crate) servers: Fact<Vec<Server>>,
-    pub(crate) details: Vec<ServerDetails>,
     /// The history of the voters' pod template. Read only for the plan of `repair start`.
     pub(crate) revisions: Fact<Vec<TemplateRevision>>,
     /// Whether the operator adds `initialize` stanzas to the configuration of pod 0, with which an
@@ -281,11 +279,11 @@ impl View {
     }
 
     fn joins_itself(&self, pod: &PodName) -> bool {
-        self.details(pod).is_some_and(|it| it.next.joins_itself)
+        self.server(pod).is_some_and(|it| it.next.joins_itself)
     }
 
-    fn details(&self, pod: &PodName) -> Option<&ServerDetails> {
-        self.details.iter().find(|it| it.pod == *pod)
+    fn server(&self, pod: &PodName) -> Option<&Server> {
+        server_config::find(self.servers.known()?, pod)
     }
 
     fn list(&self) -> Option<&Membership> {

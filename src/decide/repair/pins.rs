@@ -25,11 +25,7 @@ const UNDO: &str = "Undo that change, and restart no pod. Then repeat this comma
 /// The current values. `id` is the ID of the repair.
 pub(super) fn current(id: &str, set: &Workload, view: &View) -> Pins {
     let server = view.servers.known().and_then(|it| it.first());
-    let seal = server.and_then(|server| {
-        let kind = server.next.seal.as_deref().unwrap_or_default();
-        let details = &view.details(&server.pod)?.next;
-        Some(details.seal_fingerprint(&format!("{id} {kind}")))
-    });
+    let seal = server.map(|it| it.next.seal_fingerprint(id));
     Pins {
         statefulset_uid: set.uid.clone(),
         revision: set.update_revision.clone(),
@@ -86,13 +82,7 @@ pub(super) fn working_seal(id: &str, view: &View) -> Option<String> {
         .filter(|it| view.is_unsealed(&it.pod));
     unsealed.find_map(|server| {
         let config = server.running.as_ref().filter(|it| it.gap.is_none())?;
-        let kind = config.seal.as_deref().unwrap_or_default();
-        Some(
-            view.details(&server.pod)?
-                .running
-                .as_ref()?
-                .seal_fingerprint(&format!("{id} {kind}")),
-        )
+        Some(config.seal_fingerprint(id))
     })
 }
 

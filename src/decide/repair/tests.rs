@@ -28,7 +28,7 @@ use crate::{
             Snapshot, SnapshotMember, Step, Usage,
         },
         server_config::{Gap, ServerConfig},
-        server_details::{ConfigDetails, SealSetting},
+        setting::SealSetting,
         storage::{Backing, Mount},
         survey::Login,
         workload::{ContainerState, UpdateStrategy},
@@ -38,7 +38,6 @@ use crate::{
 struct Case {
     world: Example,
     servers: Vec<Server>,
-    details: Vec<ServerDetails>,
     revisions: Fact<Vec<TemplateRevision>>,
     has_self_init: bool,
     inventory: Inventory,
@@ -123,11 +122,6 @@ impl Case {
             next: config(ordinal),
             next_labels: BTreeMap::new(),
             changed_since_start: std::collections::BTreeSet::new(),
-        };
-        let details = |ordinal| ServerDetails {
-            pod: pod(ordinal),
-            running: Some(ConfigDetails::default()),
-            next: ConfigDetails::default(),
             uses_host_network: false,
         };
         let record = SnapshotRecord {
@@ -152,7 +146,6 @@ impl Case {
             current_mounts: CurrentMounts::Listed(mount_ids("own", 4)),
             world: Example::three("2.6.2"),
             servers: (0..3).map(server).collect(),
-            details: (0..3).map(details).collect(),
             revisions: Fact::Unknown("forbidden".to_owned()),
             has_self_init: false,
             scan: None,
@@ -238,7 +231,6 @@ impl Case {
             foreign,
             whole,
             servers: Fact::Known(self.servers.clone()),
-            details: self.details.clone(),
             revisions: self.revisions.clone(),
             has_self_init: Fact::Known(self.has_self_init),
             other_list: None,
@@ -388,7 +380,7 @@ fn a_member_is_replaced_only_if_the_others_have_its_data() {
                 it.upgrading();
             }),
             ("has initialize stanzas", |it| {
-                it.details[2].next.initializes_itself = true;
+                it.servers[2].next.initializes_itself = true;
             }),
             ("cannot rule out", |it| {
                 it.servers[2].next.gap = Some(Gap::Inaccessible(String::new()));
@@ -449,9 +441,9 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
             }),
             ("settings of its seal", |it| {
                 drop(
-                    it.details[1]
+                    it.servers[1]
                         .next
-                        .seal
+                        .seal_settings
                         .insert("key_id", SealSetting::Name(String::new())),
                 );
             }),
@@ -461,7 +453,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
         reinitialize,
         &[
             ("has initialize stanzas", |it| {
-                it.details[1].next.initializes_itself = true;
+                it.servers[1].next.initializes_itself = true;
             }),
             ("partition", |it| {
                 it.world.voters_mut().strategy = UpdateStrategy::RollingUpdate {

@@ -5,7 +5,7 @@ use crate::model::{
     halt::{Halt, HaltReason},
     observation::Observation,
     record::RunRecord,
-    server_details::{ServerDetails, config_written_at},
+    server_config::{Server, config_written_at},
 };
 
 /// Whether the cluster has been neither recreated nor scaled since the run started.
@@ -44,7 +44,7 @@ pub(crate) fn follows_run(
     policy: &Policy,
     run: &RunRecord,
     observed: &Observation,
-    servers: &[ServerDetails],
+    servers: &[Server],
 ) -> bool {
     is_covered(policy, run, observed)
         && (has_new_template(run, observed)

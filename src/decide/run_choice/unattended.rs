@@ -27,7 +27,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         record::RunRecord,
-        server_details::{ServerDetails, config_written_at},
+        server_config::{Server, config_written_at},
         workload::{ContainerState, Pod},
     },
 };
@@ -83,7 +83,7 @@ pub(super) fn admit(
 /// successors can unseal.
 pub(crate) fn to_retry(policy: &Policy, facts: Facts<'_>) -> Vec<String> {
     let is_due = policy.is_unattended() && facts.beginning.observed.recorded_cure().is_none();
-    let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.details());
+    let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.servers());
     pods.iter()
         .filter(|_| is_due)
         .map(|it| it.pod.uid.clone())
@@ -184,7 +184,7 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
     let Beginning {
         cluster, observed, ..
     } = facts.beginning;
-    let servers = facts.evidence.details();
+    let servers = facts.evidence.servers();
     let run = observed.recorded_run()?;
     let released_at = facts.released_at?;
     let halt = run.last_halt.as_ref();
@@ -283,7 +283,7 @@ pub(crate) struct Commit {
 }
 
 impl Commit {
-    pub(crate) fn of(observed: &Observation, servers: &[ServerDetails]) -> Option<Self> {
+    pub(crate) fn of(observed: &Observation, servers: &[Server]) -> Option<Self> {
         let set = observed.user_managed().and(observed.voters.known())?;
         Some(Self {
             revision: set.update_revision.clone(),

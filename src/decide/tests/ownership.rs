@@ -50,11 +50,10 @@ fn halts(world: &mut Example) -> HaltReason {
 
 /// The next decision with `--take-over`, which allows taking the operator's lock.
 fn taking_over(world: &Example) -> Decision {
-    strategy::decide(
-        &World {
-            driver_change: DriverChange::FromOperator,
-            ..world.world()
-        })
+    strategy::decide(&World {
+        driver_change: DriverChange::FromOperator,
+        ..world.world()
+    })
 }
 
 /// An unfinished run that this process has just started to resume.

@@ -6,7 +6,8 @@ use crate::{
     decide::facts::storage_type,
     model::{
         observation::Observation,
-        server_details::{SealSecret, ServerDetails},
+        server_config::Server,
+        setting::SealSecret,
         trial::{Proof, Reason},
     },
 };
@@ -16,7 +17,7 @@ const HOUR: Duration = Duration::from_secs(3600);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// The secret that a trial can check. That needs a snapshot.
-pub(crate) fn secret(observed: &Observation, servers: &[ServerDetails]) -> SealSecret {
+pub(crate) fn secret(observed: &Observation, servers: &[Server]) -> SealSecret {
     match servers.first().map(|it| it.next.seal_secret()) {
         _ if storage_type::other_than_raft(observed).is_some() => SealSecret::Declared,
         // The operator keeps its key in an immutable Secret.

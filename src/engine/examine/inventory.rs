@@ -13,6 +13,7 @@ use crate::{
         node::NodeView,
         observation::Observation,
         repair::{ClaimState, Repair},
+        server_config::Server,
     },
     ports::{Clock, PortError, repair::RepairKube, within},
 };
@@ -61,10 +62,14 @@ impl<K: RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
 
     /// The key file or Secret of a chart cluster's static seal, if no unsealed server has started with its current
     /// contents. This reads the Secret, so call it only before the last unsealed server could restart.
-    pub(crate) async fn replaced_key(&self, observed: &Observation) -> Option<String> {
+    pub(crate) async fn replaced_key(
+        &self,
+        observed: &Observation,
+        servers: &[Server],
+    ) -> Option<String> {
         let set = observed.user_managed().and(observed.voters.known())?;
         let is_unsealed = |it: &PodName| observed.node(it).is_some_and(NodeView::is_unsealed);
-        let unsealed: Vec<PodName> = set.pod_names().filter(is_unsealed).collect();
+        let unsealed: Vec<&Server> = servers.iter().filter(|it| is_unsealed(&it.pod)).collect();
         let read = async { Ok::<_, PortError>(self.kube.replaced_key(set, &unsealed).await) };
         within(self.ports.clock, TIMEOUT, read).await.ok()?
     }

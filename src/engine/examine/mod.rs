@@ -137,7 +137,7 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
         evidence.migration_logs = Box::pin(self.migration_logs(observed, &evidence)).await;
         evidence.markers = Box::pin(self.markers(observed, evidence.repair.as_ref())).await;
         if evidence.inventory.deleting().next().is_some() {
-            evidence.replaced_key = Box::pin(self.replaced_key(observed)).await;
+            evidence.replaced_key = Box::pin(self.replaced_key(observed, evidence.servers())).await;
         }
         let context = Context {
             observed,

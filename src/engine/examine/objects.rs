@@ -9,15 +9,9 @@ use crate::{
     decide::facts::pending,
     engine::{Kube, Ports},
     model::{
-        claim::MountedClaim,
-        evidence::{Configuration, unread},
-        fact::Fact,
-        names::PodName,
-        observation::Observation,
-        pending_change::Pending,
-        placement::Nodes,
-        repair::Repair,
-        service::Service,
+        claim::MountedClaim, evidence::unread, fact::Fact, names::PodName,
+        observation::Observation, pending_change::Pending, placement::Nodes, repair::Repair,
+        server_config::Server, service::Service,
     },
     ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
 };
@@ -42,13 +36,9 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         &self,
         observed: &Observation,
         occasion: Occasion<'_>,
-    ) -> Fact<Configuration> {
-        let with_details = |servers| Configuration {
-            servers,
-            details: self.kube.details(),
-        };
+    ) -> Fact<Vec<Server>> {
         let inspection = match occasion {
-            Occasion::Preflight(survey, _) => return survey.servers.clone().map(with_details),
+            Occasion::Preflight(survey, _) => return survey.servers.clone(),
             Occasion::Repair(_, inspection) => inspection,
             // The operator applies a configuration at once, so no change is pending.
             _ if observed.user_managed().is_none() => return unread(),
@@ -66,13 +56,13 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         let Some((cluster, set)) = observed.cluster.known().zip(observed.voters.known()) else {
             return unread();
         };
-        Fact::from(self.ports.kube.servers(cluster, set, inspection).await).map(with_details)
+        Fact::from(self.ports.kube.servers(cluster, set, inspection).await)
     }
 
     pub(super) async fn pending(
         &self,
         observed: &Observation,
-        configuration: &Fact<Configuration>,
+        configuration: &Fact<Vec<Server>>,
         occasion: Occasion<'_>,
     ) -> Pending {
         if let Occasion::Preflight(_, pending) = occasion {

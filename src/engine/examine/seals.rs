@@ -70,7 +70,7 @@ impl<K, B: Probes, C: Clock> Examiner<'_, K, B, C> {
                 .seal_migrations
                 .insert(name.clone(), report.is_migrating);
             if let Fact::Known(configuration) = &mut evidence.configuration
-                && let Some(server) = configuration.servers.iter_mut().find(|it| it.pod == *name)
+                && let Some(server) = configuration.iter_mut().find(|it| it.pod == *name)
             {
                 server.reported = Some(report.status);
             }

@@ -113,7 +113,9 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 // `repair quorum` without a survivor has the goal `Cancel`.
                 Goal::Quorum { .. } | Goal::Restore { .. } | Goal::Cancel
             ) {
-                view.replaced_key = Box::pin(self.examiner().replaced_key(&view.observed)).await;
+                let servers = view.servers.known().map_or(&[][..], Vec::as_slice);
+                view.replaced_key =
+                    Box::pin(self.examiner().replaced_key(&view.observed, servers)).await;
             }
             if let Some(snapshot) = &self.settings.request.snapshot {
                 view.current_mounts =

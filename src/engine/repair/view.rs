@@ -118,7 +118,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             ..it.clone()
         };
         let servers =
-            (evidence.configuration.as_ref()).map(|it| it.servers.iter().map(configured).collect());
+            (evidence.configuration.as_ref()).map(|it| it.iter().map(configured).collect());
         let mut markers = evidence.markers.clone();
         markers.retain(|pod, _| !foreign.contains(pod));
         let volumes = repair.iter().flat_map(|it| &it.volumes);
@@ -153,7 +153,6 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             has_tls_mismatch: Box::pin(self.has_tls_mismatch(repair, &observed)).await,
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
-            details: evidence.details().to_vec(),
             inventory: evidence.inventory,
             temporary: evidence.temporary,
             nodes_off: self.settings.request.options.nodes_off.clone(),

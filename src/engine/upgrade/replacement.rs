@@ -52,7 +52,11 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             let read = within(
                 clock,
                 TIMEOUT,
-                Box::pin(self.ports.kube.without_deadline().replacements(set, &pods)),
+                Box::pin(self.ports.kube.without_deadline().replacements(
+                    set,
+                    &self.checked.servers,
+                    &pods,
+                )),
             );
             let found = match unless(read, self.stop.news()).await {
                 Some(Ok(found)) => found,

@@ -18,7 +18,8 @@ use crate::{
         halt::{Halt, HaltReason},
         halt_cause::HaltCause,
         observation::Observation,
-        probe::ProbeKind,
+        probe::{Probe, ProbeKind},
+        server_config::{self, Server},
         workload::{Pod, Workload},
     },
     ports::{BaoNodes as _, Clock, PortError, Probes, Replacements, within},
@@ -43,6 +44,7 @@ impl Stability {
         kube: &impl Kube,
         servers: &impl Probes,
         world: &World<'_>,
+        checked: &[Server],
         is_needed: bool,
     ) -> Result<Option<Decision>, PortError> {
         let (pods, mut found) = (stability::to_watch(world), Vec::new());
@@ -65,7 +67,10 @@ impl Stability {
         }
         for (set, pod) in pods {
             if !self.passed_probes.contains(&pod.pod.uid) {
-                found.extend(Box::pin(self.probe(kube, servers, set, pod, world.now)).await?);
+                let probes = kube
+                    .probes(set, server_config::find(checked, &pod.pod.name))
+                    .await?;
+                found.extend(Box::pin(self.probe(servers, pod, probes, world.now)).await?);
             }
         }
         Ok(found
@@ -78,6 +83,7 @@ impl Stability {
         &self,
         kube: &impl Replacements,
         world: &World<'_>,
+        checked: &[Server],
     ) -> Result<Option<Decision>, PortError> {
         let pods = stability::to_watch(world);
         let Some((set, _)) = pods.iter().find(|(set, _)| set.outdated().next().is_some()) else {
@@ -86,20 +92,18 @@ impl Stability {
         let seen = pods
             .iter()
             .filter_map(|(_, it)| Some((&it.pod.name, self.first_seen.get(&it.pod.uid)?)));
-        let window = kube.liveness_window(set).await?;
+        let window = kube.liveness_window(set, checked).await?;
         Ok(window.and_then(|it| stability::outlive_probe(seen, it, world.now)))
     }
 
     async fn probe(
         &mut self,
-        kube: &impl Replacements,
         servers: &impl Probes,
-        set: &Workload,
         pod: &Pod,
+        mut probes: Vec<Probe>,
         now: Duration,
     ) -> Result<Option<Decision>, PortError> {
         let (name, uid) = (&pod.pod.name, pod.pod.uid.clone());
-        let mut probes = kube.probes(set, name).await?;
         probes.retain(|it| it.kind == ProbeKind::Liveness || !pod.ready);
         let since = self.failing_since.remove(&uid).unwrap_or(now);
         let Some(failure) = servers.failed_probe(pod, &probes).await? else {
@@ -145,9 +149,13 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let servers = self.ports.nodes.without_deadline();
         let mut liveness_wait = None;
         let read = async {
-            let found = state.objection(kube, servers, &world, is_needed).await?;
+            let found = state
+                .objection(kube, servers, &world, &self.checked.servers, is_needed)
+                .await?;
             if is_needed && found.is_none() {
-                liveness_wait = state.liveness_wait(kube, &world).await?;
+                liveness_wait = state
+                    .liveness_wait(kube, &world, &self.checked.servers)
+                    .await?;
             }
             Ok(found)
         };

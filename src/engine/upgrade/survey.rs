@@ -6,7 +6,40 @@ use std::{collections::BTreeSet, path::Path};
 use futures::future::join_all;
 
 use super::{execute::Act, last_snapshot};
-use crate::{decide::{facts::{cluster_ids, downtime}, planning::{permissions::{Access, permissions, to_hold_rollout}, planned_writes}}, engine::{Kube, Ports, blue_green, emit::Events, observe::observe, stop::Stop, WithDeadlines}, model::{action::Hold, backends::Backends, certificate::ServerCertificate, cluster::Cluster, fact::Fact, intent::StepDownVia, names::PodName, node::NodeView, observation::Observation, raft::Autopilot, record::RunRecord, rights::{PATHS, PathNeed, Purpose}, room::Room, run_kind::RunKind, server_config::Server, survey::{DryRun, Login, Survey}, version_data::VersionData, workload::Pod}, ports::{BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Leases, PortError, Workloads, WriteMode, dry_run_of}};
+use crate::{
+    decide::{
+        facts::{cluster_ids, downtime},
+        planning::{
+            permissions::{Access, permissions, to_hold_rollout},
+            planned_writes,
+        },
+    },
+    engine::{Kube, Ports, WithDeadlines, blue_green, emit::Events, observe::observe, stop::Stop},
+    model::{
+        action::Hold,
+        backends::Backends,
+        certificate::ServerCertificate,
+        cluster::Cluster,
+        fact::Fact,
+        intent::StepDownVia,
+        names::PodName,
+        node::NodeView,
+        observation::Observation,
+        raft::Autopilot,
+        record::RunRecord,
+        rights::{PATHS, PathNeed, Purpose},
+        room::Room,
+        run_kind::RunKind,
+        server_config::Server,
+        survey::{DryRun, Login, Survey},
+        version_data::VersionData,
+        workload::Pod,
+    },
+    ports::{
+        BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Leases, PortError, Workloads,
+        WriteMode, dry_run_of,
+    },
+};
 
 /// Gathers the data that the preflight checks evaluate.
 pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(

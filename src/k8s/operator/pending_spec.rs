@@ -10,7 +10,8 @@ use crate::{
     model::{
         audit_device::AuditDevice,
         pending_spec::PendingSpec,
-        server_details::{ConfigDetails, Digest, SealSetting},
+        server_config::{Server, ServerConfig},
+        setting::{Digest, SealSetting},
     },
     ports::Clock,
 };
@@ -50,13 +51,12 @@ pub(super) fn on_pause(object: &DynamicObject) -> Option<String> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Compares the OpenBaoCluster and the servers' configuration as they were last read.
-    pub(crate) fn pending_spec(&self) -> PendingSpec {
-        let details = self.server_details.borrow();
-        let config = details
+    /// Compares the OpenBaoCluster, as it was last read, with the configuration of these servers.
+    pub(crate) fn pending_spec(&self, servers: &[Server]) -> PendingSpec {
+        let config = servers
             .first()
             .map(|it| &it.next)
-            .filter(|it| !it.is_partial);
+            .filter(|it| !it.is_partial());
         self.last_object()
             .map(|it| of(&it, config))
             .unwrap_or_default()
@@ -72,7 +72,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-fn of(object: &DynamicObject, config: Option<&ConfigDetails>) -> PendingSpec {
+fn of(object: &DynamicObject, config: Option<&ServerConfig>) -> PendingSpec {
     let mut pending = PendingSpec::default();
     let stored = object
         .annotations()
@@ -118,7 +118,7 @@ fn is_rendered_as(field: &str, setting: &str) -> bool {
         .eq_ignore_ascii_case(&setting.trim_start_matches("option ").replace('_', ""))
 }
 
-fn compare_audit(devices: &Value, config: &ConfigDetails, pending: &mut PendingSpec) {
+fn compare_audit(devices: &Value, config: &ServerConfig, pending: &mut PendingSpec) {
     for wanted in devices.as_array().into_iter().flatten() {
         let path = AuditDevice::named(&clean(wanted["path"].as_str().unwrap_or_default()), "").path;
         let has_typed_options = members(wanted).any(|it| it.0.ends_with("Options"));
@@ -146,8 +146,8 @@ fn compare_audit(devices: &Value, config: &ConfigDetails, pending: &mut PendingS
     }
 }
 
-fn changes_seal(unseal: &Value, config: &ConfigDetails) -> bool {
-    let Some((wanted, kind)) = unseal["type"].as_str().zip(config.seal_type.as_deref()) else {
+fn changes_seal(unseal: &Value, config: &ServerConfig) -> bool {
+    let Some((wanted, kind)) = unseal["type"].as_str().zip(config.seal.as_deref()) else {
         return false;
     };
     let is_own = |block: &str| {
@@ -159,13 +159,13 @@ fn changes_seal(unseal: &Value, config: &ConfigDetails) -> bool {
     // A plugin's seal is named after the plugin.
     wanted != kind
         && config
-            .plugins
+            .plugin_settings
             .stanzas
             .iter()
             .all(|it| it.plugin.name != kind)
         || fields.any(|(field, value)| {
             let value = value.as_str().unwrap_or_default().trim_matches('/');
-            config.seal.iter().any(|(setting, it)| {
+            config.seal_settings.iter().any(|(setting, it)| {
                 is_rendered_as(field, setting)
                     && !value.is_empty()
                     && matches!(it, SealSetting::Name(name) if *name != clean(value))
@@ -186,7 +186,7 @@ mod tests {
         let before = cluster(&json!({ "version": "2.6.2", "telemetry": {}, "tls": {} }));
         let mut after =
             cluster(&json!({ "version": "2.7.2", "paused": true, "plugins": [], "tls": {} }));
-        assert!(of(&after, None).is_partial && on_pause(&after).is_none());
+        assert!(of(&after, None).is_partial() && on_pause(&after).is_none());
         after
             .annotations_mut()
             .extend(on_pause(&before).map(|it| (APPLIED_SPEC.to_owned(), it)));
@@ -199,11 +199,11 @@ mod tests {
     #[test]
     fn audit_devices_and_the_seal_are_compared_with_the_configuration() {
         let options = [("file_path".to_owned(), "stdout".to_owned())].into();
-        let config = ConfigDetails {
+        let config = ServerConfig {
             audit: vec![AuditDevice::named("log", "file").with_settings("", false, &options)],
-            seal_type: Some("transit".to_owned()),
-            seal: [("key_name", SealSetting::Name("one".to_owned()))].into(),
-            ..ConfigDetails::default()
+            seal: Some("transit".to_owned()),
+            seal_settings: [("key_name", SealSetting::Name("one".to_owned()))].into(),
+            ..ServerConfig::default()
         };
         let pending = |path, file, key| {
             let audit =

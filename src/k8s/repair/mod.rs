@@ -34,7 +34,7 @@ use crate::{
         inventory::{Inventory, PersistentVolume, Supply},
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, MountIds, Repair, Volume},
-        server_details::ServerDetails,
+        server_config::Server,
         template_revision::TemplateRevision,
         workload::Workload,
     },
@@ -163,10 +163,6 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         write: RecordWrite<'_>,
     ) -> Result<(), PortError> {
         self.write_recorded(previous, write).await
-    }
-
-    fn details(&self) -> Vec<ServerDetails> {
-        self.server_details()
     }
 
     async fn has_self_init(&self) -> Result<bool, PortError> {
@@ -340,20 +336,17 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         }
     }
 
-    async fn replaced_key(&self, set: &Workload, servers: &[PodName]) -> Option<String> {
-        let started = |it: &&PodName| server_config::started(set, it);
-        let newest = servers.iter().max_by_key(started)?;
-        let details = self
-            .server_details()
-            .into_iter()
-            .find(|it| it.pod == *newest)?;
+    async fn replaced_key(&self, set: &Workload, servers: &[&Server]) -> Option<String> {
+        let newest = servers
+            .iter()
+            .max_by_key(|it| server_config::started(set, &it.pod))?;
         // The printed Role may not read the Secret, but it can see the mounted file.
-        if let Some(file) = Box::pin(self.changed_key(set, &details)).await {
+        if let Some(file) = Box::pin(self.changed_key(set, newest)).await {
             return Some(format!("the file {file}"));
         }
         let object = self.voters_object(&set.name).await.ok()?;
-        let volumes = server_config::volumes_of(&object, newest);
-        self.read_replaced_key(set, &details, (statefulsets::server(&object)?, &volumes))
+        let volumes = server_config::volumes_of(&object, &newest.pod);
+        self.read_replaced_key(set, newest, statefulsets::server(&object)?, &volumes)
             .await
     }
 

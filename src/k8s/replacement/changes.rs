@@ -15,7 +15,7 @@ use crate::{
         change::{Aspect, Change, Shown},
         pending_change::DERIVED_LABELS,
         probe::Probe,
-        server_details::{ConfigDetails, ServerDetails},
+        server_config::{Server, ServerConfig},
     },
 };
 
@@ -269,16 +269,16 @@ fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspe
 }
 
 /// The blocks and keys that differ, if both configurations are known.
-pub(super) fn of_config(details: &ServerDetails) -> Vec<Change> {
-    let next = &details.next;
-    let running = details
+pub(super) fn of_config(server: &Server) -> Vec<Change> {
+    let next = &server.next;
+    let running = server
         .running
         .as_ref()
-        .filter(|it| !it.is_partial && !next.is_partial);
+        .filter(|it| !it.is_partial() && !next.is_partial());
     running.map(|it| of_settings(it, next)).unwrap_or_default()
 }
 
-pub(super) fn of_settings(running: &ConfigDetails, next: &ConfigDetails) -> Vec<Change> {
+pub(super) fn of_settings(running: &ServerConfig, next: &ServerConfig) -> Vec<Change> {
     let (none, mut changes) = (BTreeMap::new(), Vec::new());
     let mut add = |name: &str, exists: [bool; 2]| {
         let [from, to] = exists.map(|it| if it { Shown::Hidden } else { Shown::Absent });

@@ -39,12 +39,12 @@ use crate::{
     model::{
         change::Change,
         checked_input::{Source, SourceVersion},
-        evidence::Configuration,
         evidence::PodDetails,
         names::{PodName, Pool},
         pending_change::Difference,
         probe::Probe,
         replacement::Replacement,
+        server_config::{self, Server},
         workload::Workload,
     },
     ports::{
@@ -59,6 +59,20 @@ pub(crate) struct Rollout<'a> {
     /// Replaces the image of the template.
     pub(crate) image: Option<&'a str>,
     pub(crate) proposed: Option<&'a RenderedObjects>,
+    /// The configuration of the servers, read with the same proposal.
+    pub(crate) servers: &'a [Server],
+}
+
+impl<'a> Rollout<'a> {
+    /// The replacements come from the template that the cluster has.
+    pub(crate) const fn live(workload: &'a Workload, servers: &'a [Server]) -> Self {
+        Self {
+            workload,
+            image: None,
+            proposed: None,
+            servers,
+        }
+    }
 }
 
 /// A running pod, and the StatefulSet with its template and with the next one.
@@ -188,7 +202,6 @@ impl Comparison {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Uses the details of the last `read_servers`, which must have had the same proposal.
     pub(crate) async fn read_replacements(
         &self,
         rollout: Rollout<'_>,
@@ -255,15 +268,10 @@ impl<C: Clock + 'static> Kube<C> {
             server.image = rollout.image.map(str::to_owned).or(server.image.take());
         }
         let name = PodName(running.name_any());
-        let probes = self.probes_of(&name, spec);
+        let server = server_config::find(rollout.servers, &name);
+        let probes = self.probes_of(server, spec);
         let mut changes = changes::of_template((&old, baseline), &template(&after), &probes);
-        let details = self.server_details.borrow();
-        changes.extend(
-            details
-                .iter()
-                .filter(|it| it.pod == name)
-                .flat_map(changes::of_config),
-        );
+        changes.extend(server.into_iter().flat_map(changes::of_config));
         before.spec.get_or_insert_default().template = old;
         Ok(Box::new(Comparison {
             running: Rc::clone(running),
@@ -308,27 +316,27 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
     async fn differences(
         &self,
         workload: &Workload,
-        configuration: &Configuration,
+        servers: &[Server],
         inspection: Inspection,
     ) -> Result<Vec<Difference>, PortError> {
-        Box::pin(self.differences_from(workload, configuration, Comparing::ToReport(inspection)))
-            .await
+        Box::pin(self.differences_from(workload, servers, Comparing::ToReport(inspection))).await
     }
 
     async fn replacements(
         &self,
         workload: &Workload,
+        servers: &[Server],
         pods: &[PodName],
     ) -> Result<Vec<Replacement>, PortError> {
-        let rollout = Rollout {
-            workload,
-            image: None,
-            proposed: None,
-        };
+        let rollout = Rollout::live(workload, servers);
         Box::pin(self.read_replacements(rollout, pods)).await
     }
 
-    async fn probes(&self, workload: &Workload, pod: &PodName) -> Result<Vec<Probe>, PortError> {
+    async fn probes(
+        &self,
+        workload: &Workload,
+        server: Option<&Server>,
+    ) -> Result<Vec<Probe>, PortError> {
         // A service mesh rewrites the pod's own probes, and forwards them to these.
         let set = self
             .statefulset(&workload.name, Pool::Voters, Freshness::Watched)
@@ -336,11 +344,17 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
         let spec = set
             .as_ref()
             .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
-        Ok(spec.map(|it| self.probes_of(pod, it)).unwrap_or_default())
+        Ok(spec
+            .map(|it| self.probes_of(server, it))
+            .unwrap_or_default())
     }
 
-    async fn liveness_window(&self, workload: &Workload) -> Result<Option<Duration>, PortError> {
-        Box::pin(self.read_liveness_window(workload)).await
+    async fn liveness_window(
+        &self,
+        workload: &Workload,
+        servers: &[Server],
+    ) -> Result<Option<Duration>, PortError> {
+        Box::pin(self.read_liveness_window(workload, servers)).await
     }
 
     async fn source_version(&self, source: &Source) -> Result<Option<SourceVersion>, PortError> {

@@ -26,12 +26,11 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        evidence::Configuration,
         names::{PodRef, Pool},
         pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
         sanitize::sanitized,
         server_config::{Gap, Server},
-        server_details::{ChartCopy, ServerDetails},
+        setting::ChartCopy,
         workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError, WriteMode},
@@ -65,20 +64,18 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         set: &Workload,
         comparing: Comparing<'_>,
-    ) -> Result<Vec<Difference>, PortError> {
+    ) -> Result<(Vec<Server>, Vec<Difference>), PortError> {
         let read =
             self.read_servers_with(cluster, set, Inspection::Containers, comparing.proposed());
-        let configuration = Configuration {
-            servers: Box::pin(read).await?,
-            details: self.server_details(),
-        };
-        self.differences_from(set, &configuration, comparing).await
+        let servers = Box::pin(read).await?;
+        let differences = self.differences_from(set, &servers, comparing).await?;
+        Ok((servers, differences))
     }
 
     pub(super) async fn differences_from(
         &self,
         set: &Workload,
-        configuration: &Configuration,
+        servers: &[Server],
         comparing: Comparing<'_>,
     ) -> Result<Vec<Difference>, PortError> {
         let (live, pods) = futures::try_join!(
@@ -91,7 +88,7 @@ impl<C: Clock + 'static> Kube<C> {
             what: format!("statefulset {}", set.name),
         })?;
         let (mut differences, mut selectors) = (Vec::new(), None);
-        for (server, details) in configuration.servers.iter().zip(&configuration.details) {
+        for server in servers {
             let Some(running) = pods.iter().find(|it| it.name_any() == server.pod.as_str()) else {
                 continue;
             };
@@ -124,17 +121,17 @@ impl<C: Clock + 'static> Kube<C> {
             differences.push(Difference {
                 changed_key: match comparing {
                     Comparing::ToReport(Inspection::Objects) => None,
-                    _ => Box::pin(self.changed_key(set, details)).await,
+                    _ => Box::pin(self.changed_key(set, server)).await,
                 },
                 pod,
                 template,
-                config: of_config(server, details),
-                copy: details
+                config: of_config(server),
+                copy: server
                     .running
                     .as_ref()
                     .map(|it| it.copy)
                     .unwrap_or_default(),
-                is_config_newer: details
+                is_config_newer: server
                     .running
                     .as_ref()
                     .is_some_and(|it| it.is_newer_than_pod),
@@ -147,20 +144,20 @@ impl<C: Clock + 'static> Kube<C> {
     pub(in crate::k8s) async fn changed_key(
         &self,
         set: &Workload,
-        details: &ServerDetails,
+        server: &Server,
     ) -> Option<String> {
         let pod = set
             .pods
             .iter()
-            .find(|it| it.pod.name == details.pod && !it.has_silent_kubelet())?;
+            .find(|it| it.pod.name == server.pod && !it.has_silent_kubelet())?;
         let ContainerState::Running { since: Some(since) } = pod.container else {
             return None;
         };
-        let references = details.running.as_ref()?.key_references.iter();
+        let references = server.running.as_ref()?.key_references.iter();
         for file in references.filter_map(|it| it.strip_prefix("file://")) {
             let words = ["stat", "-L", "-c", "%Y", "--", file];
             let time = self
-                .exec_within(STAT_TIMEOUT, details.pod.as_str(), &words)
+                .exec_within(STAT_TIMEOUT, server.pod.as_str(), &words)
                 .await
                 .ok()?;
             if time.trim().parse::<i64>().ok()? > since.as_second() {
@@ -308,17 +305,18 @@ fn used_label(labels: &LabelChanges, pod: &Pod, selectors: &[(&str, String)]) ->
     })
 }
 
-fn of_config(server: &Server, details: &ServerDetails) -> Result<Vec<String>, Doubt> {
-    let (next, whole) = (&details.next, || Ok(vec!["the configuration".to_owned()]));
-    let Some((config, running)) = server.running.as_ref().zip(details.running.as_ref()) else {
+fn of_config(server: &Server) -> Result<Vec<String>, Doubt> {
+    let next = &server.next;
+    let whole = || Ok(vec!["the configuration".to_owned()]);
+    let Some(running) = &server.running else {
         return Err(Doubt::Failed(format!("{} was not found", server.pod)));
     };
-    let mut gaps = config.gap.iter().chain(&server.next.gap);
+    let mut gaps = running.gap.iter().chain(&server.next.gap);
     if let Some(error) = gaps.clone().find_map(failed_read) {
         return Err(Doubt::Failed(error.to_string()));
     }
     // If both lack the same part, the rest can still be compared.
-    let changes = (config.gap == server.next.gap).then(|| changes::of_settings(running, next));
+    let changes = (running.gap == server.next.gap).then(|| changes::of_settings(running, next));
     let names: Vec<String> = changes.into_iter().flatten().map(|it| it.name).collect();
     let Some(gap) = gaps.next().filter(|_| names.is_empty()).map(Gap::to_string) else {
         return Ok(names);

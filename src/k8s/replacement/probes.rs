@@ -15,20 +15,19 @@ use crate::{
         endpoint::DEFAULT_PORT,
         names::{PodName, Pool},
         probe::{Probe, ProbeKind, Target},
-        server_details::ConfigDetails,
+        server_config::{self, Server, ServerConfig},
         workload::Workload,
     },
     ports::{Clock, Freshness, PortError},
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    pub(in crate::k8s) fn probes_of(&self, pod: &PodName, spec: &PodSpec) -> Vec<Probe> {
-        let details = self.server_details.borrow();
-        let config = details.iter().find(|it| it.pod == *pod).map(|it| &it.next);
+    pub(in crate::k8s) fn probes_of(&self, server: Option<&Server>, spec: &PodSpec) -> Vec<Probe> {
+        let config = server.map(|it| &it.next);
         let port = self.endpoints.get().map_or(DEFAULT_PORT, |it| it.next.port);
         of(
             spec,
-            config.filter(|it| !it.is_partial && !it.ports.is_empty()),
+            config.filter(|it| !it.is_partial() && !it.ports.is_empty()),
             port,
         )
     }
@@ -36,6 +35,7 @@ impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn read_liveness_window(
         &self,
         workload: &Workload,
+        servers: &[Server],
     ) -> Result<Option<Duration>, PortError> {
         let (live, pods) = futures::try_join!(
             self.statefulset(&workload.name, Pool::Voters, Freshness::Watched),
@@ -51,7 +51,8 @@ impl<C: Clock + 'static> Kube<C> {
                     .unwrap_or_else(|| as_template(pod))
                     .spec
                     .unwrap_or_default();
-                longest = longest.max(liveness_window(&old, &new, &self.probes_of(name, &new)));
+                let requested = self.probes_of(server_config::find(servers, name), &new);
+                longest = longest.max(liveness_window(&old, &new, &requested));
             }
         }
         Ok(longest)
@@ -59,7 +60,7 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 /// `reached` is the port that baoctl connects to.
-pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -> Vec<Probe> {
+pub(super) fn of(spec: &PodSpec, config: Option<&ServerConfig>, reached: u16) -> Vec<Probe> {
     let Some(server) = spec.containers.iter().find(|it| it.name == CONTAINER) else {
         return Vec::new();
     };
@@ -95,7 +96,7 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
         let is_plain = get.scheme.as_deref() != Some("HTTPS");
         let mut listeners = config
             .iter()
-            .flat_map(|it| &it.listeners)
+            .flat_map(|it| &it.api_listeners)
             .filter(|it| it.port == port)
             .peekable();
         if listeners.peek().is_some() && listeners.all(|it| it.is_plain != is_plain) {
@@ -107,7 +108,7 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ConfigDetails>, reached: u16) -
         let path = get.path.as_deref().unwrap_or_default();
         let path = format!("/{}", path.strip_prefix('/').unwrap_or(path));
         let serves_api = port == reached
-            || config.is_some_and(|it| it.listeners.iter().any(|it| it.port == port));
+            || config.is_some_and(|it| it.api_listeners.iter().any(|it| it.port == port));
         (serves_api && get.http_headers.is_none() && path.parse::<http::Uri>().is_ok())
             .then_some(Target::Path(path))
     };

@@ -16,7 +16,8 @@ use crate::model::{
     change::{Aspect, Change, Shown},
     probe::Target,
     replacement::Rejection,
-    server_details::{ApiListener, ConfigDetails, Interface},
+    server_config::ServerConfig,
+    setting::{ApiListener, Interface},
 };
 
 fn typed<T: DeserializeOwned>(value: Value) -> T {
@@ -254,17 +255,17 @@ fn only_a_required_anti_affinity_that_selects_the_servers_excludes_their_nodes()
 
 #[test]
 fn a_probe_needs_a_listener_with_its_port_and_scheme() {
-    let config = ConfigDetails {
+    let config = ServerConfig {
         ports: [8200, 8443].into(),
         mutual_tls_ports: [8443].into(),
-        listeners: vec![ApiListener {
+        api_listeners: vec![ApiListener {
             demands: Vec::new(),
             interface: Interface::All,
             port: 8200,
             is_plain: true,
             certificate_file: None,
         }],
-        ..ConfigDetails::default()
+        ..ServerConfig::default()
     };
     let target = |get: Value| {
         let server = json!({ "ports": [{ "name": "api", "containerPort": 8200 }], "livenessProbe": { "httpGet": get } });

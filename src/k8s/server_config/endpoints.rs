@@ -20,8 +20,8 @@ use crate::{
         cluster::Cluster,
         endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
         names::Pool,
-        server_config::Gap,
-        server_details::{ApiListener, ConfigDetails},
+        server_config::{Gap, ServerConfig},
+        setting::ApiListener,
         workload::{ContainerState, Pod},
     },
     ports::{Clock, Freshness, Inspection, PortError},
@@ -49,8 +49,7 @@ impl<C: Clock + 'static> Kube<C> {
         let servers = self
             .read_servers(cluster, &workload, Inspection::Objects)
             .await?;
-        let details = self.server_details();
-        let (server, config) = servers.first().zip(details.first()).ok_or_else(missing)?;
+        let server = servers.first().ok_or_else(missing)?;
         let gap = server.next.gap.as_ref();
         if let Some(failure) = gap.and_then(sources::failed_read) {
             return Err(failure);
@@ -60,7 +59,7 @@ impl<C: Clock + 'static> Kube<C> {
             let why = format!("another container serves port {DEFAULT_PORT}");
             return Err(PortError::Invalid(why));
         }
-        let Some(next) = choose(route, &config.next, gap, template) else {
+        let Some(next) = choose(route, &server.next, gap, template) else {
             return Err(PortError::Invalid(
                 gap.map_or_else(|| unreachable(route), ToString::to_string),
             ));
@@ -72,11 +71,11 @@ impl<C: Clock + 'static> Kube<C> {
             certificate_files: [].into(),
             route,
             has_tls_server: false,
-            authorities: config.next.authorities.clone(),
+            authorities: server.next.authorities.clone(),
         };
         let mut guesses = Vec::new();
-        for (server, details) in servers.iter().zip(&details) {
-            let file = choose(route, &details.next, gap, template).and_then(certificate);
+        for server in &servers {
+            let file = choose(route, &server.next, gap, template).and_then(certificate);
             endpoints
                 .certificate_files
                 .extend(file.map(|it| (server.pod.to_string(), it)));
@@ -90,10 +89,10 @@ impl<C: Clock + 'static> Kube<C> {
             let (Some(uid), Some(container)) = (pod.and_then(|pod| pod.uid()), container) else {
                 continue;
             };
-            let running = server.running.as_ref().zip(details.running.as_ref());
-            let known = running.and_then(|(config, details)| {
-                choose(route, details, config.gap.as_ref(), container)
-            });
+            let known = server
+                .running
+                .as_ref()
+                .and_then(|config| choose(route, config, config.gap.as_ref(), container));
             if let Some(known) = known {
                 endpoints
                     .certificate_files
@@ -126,12 +125,12 @@ impl<C: Clock + 'static> Kube<C> {
 /// the readiness probe's port.
 fn choose<'a>(
     route: Route,
-    config: &'a ConfigDetails,
+    config: &'a ServerConfig,
     gap: Option<&Gap>,
     container: &Container,
 ) -> Option<&'a ApiListener> {
     let probed = probed_port(container);
-    let chosen = route.choose(&config.listeners, probed);
+    let chosen = route.choose(&config.api_listeners, probed);
     chosen.filter(|it| gap.is_none() || it.port == DEFAULT_PORT || Some(it.port) == probed)
 }
 
@@ -232,7 +231,7 @@ mod tests {
     use serde_json::{from_value, json};
 
     use super::*;
-    use crate::model::server_details::Interface;
+    use crate::model::setting::Interface;
 
     #[test]
     fn an_unusual_listener_is_not_chosen_from_an_incomplete_list() {
@@ -243,9 +242,9 @@ mod tests {
             is_plain: false,
             certificate_file: None,
         };
-        let config = ConfigDetails {
-            listeners: vec![front],
-            ..ConfigDetails::default()
+        let config = ServerConfig {
+            api_listeners: vec![front],
+            ..ServerConfig::default()
         };
         let chosen =
             |gap| choose(Route::Direct, &config, gap, &Container::default()).map(|it| it.port);

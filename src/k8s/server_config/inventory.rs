@@ -10,11 +10,12 @@ use crate::{
         destination::{Address, Destination, Purpose},
         endpoint::DEFAULT_PORT,
         image,
-        server_details::{ConfigDetails, Digest},
+        server_config::ServerConfig,
+        setting::Digest,
     },
 };
 
-pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
+pub(super) fn merge(file: &Body, config: &mut ServerConfig) {
     for (key, value) in file {
         let labels = match key.as_str() {
             "audit" | "plugin" => 2,
@@ -24,46 +25,41 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
             _ => 1,
         };
         if bodies(value).next().is_some() {
-            add_block(key, value, labels, details);
+            add_block(key, value, labels, config);
         } else {
-            add_setting(("", 0), key, value, details);
+            add_setting(("", 0), key, value, config);
         }
     }
     for (_, body) in labelled(file, "listener") {
         let port = |key| text_of(body, key)?.rsplit_once(':')?.1.parse::<u16>().ok();
         let api = port("address").unwrap_or(DEFAULT_PORT);
         let cluster = port("cluster_address").unwrap_or(api.saturating_add(1));
-        details.ports.extend([api, cluster]);
+        config.ports.extend([api, cluster]);
         if is_true(body, "tls_require_and_verify_client_cert") && !is_true(body, "tls_disable") {
-            details.mutual_tls_ports.insert(api);
+            config.mutual_tls_ports.insert(api);
         }
     }
-    details.destinations.extend(destinations(file));
+    config.destinations.extend(destinations(file));
 }
 
-fn add_block(name: &str, block: &Value, labels: u8, details: &mut ConfigDetails) {
+fn add_block(name: &str, block: &Value, labels: u8, config: &mut ServerConfig) {
     if labels == 0 {
-        details.settings.entry(clean(name)).or_default();
+        config.settings.entry(clean(name)).or_default();
     }
     for (index, body) in bodies(block).enumerate() {
         for (key, value) in body {
             if labels > 0 && bodies(value).next().is_some() {
-                add_block(&format!("{name} {key}"), value, labels - 1, details);
+                add_block(&format!("{name} {key}"), value, labels - 1, config);
             } else {
-                add_setting((name, index), key, value, details);
+                add_setting((name, index), key, value, config);
             }
         }
     }
 }
 
 /// The index tells repeated blocks apart, so that moving a setting to another listener is a change.
-fn add_setting(
-    (block, index): (&str, usize),
-    key: &str,
-    value: &Value,
-    details: &mut ConfigDetails,
-) {
-    let block = details.settings.entry(clean(block)).or_default();
+fn add_setting((block, index): (&str, usize), key: &str, value: &Value, config: &mut ServerConfig) {
+    let block = config.settings.entry(clean(block)).or_default();
     block
         .entry(clean(key))
         .or_default()
@@ -141,9 +137,9 @@ mod tests {
             audit "http" "siem" { options { uri = "https://siem/hunter22" } }
             audit "socket" "udp" { options { address = "logs:514", socket_type = "udp" } }
         "#;
-        let mut details = ConfigDetails::default();
-        merge(&parse(text).expect("a configuration"), &mut details);
-        let destinations: Vec<_> = details
+        let mut config = ServerConfig::default();
+        merge(&parse(text).expect("a configuration"), &mut config);
+        let destinations: Vec<_> = config
             .destinations
             .iter()
             .map(ToString::to_string)
@@ -156,7 +152,7 @@ mod tests {
                 "siem:443 (audit device siem/)"
             ]
         );
-        assert!(details.settings["seal transit"].contains_key("token"));
-        assert!(!format!("{details:?}").contains("hunter22"));
+        assert!(config.settings["seal transit"].contains_key("token"));
+        assert!(!format!("{config:?}").contains("hunter22"));
     }
 }

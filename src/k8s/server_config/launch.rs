@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Container, Pod, Volume};
 
 use super::{
-    details::{self, Origins, SealValues},
     environment::Environment,
+    settings::{self, Origins, SealValues},
     sources::{Contents, Source, Sources},
     syntax,
     volumes::{self, Projection},
@@ -16,7 +16,7 @@ use crate::{
     k8s::{client::errors::clean, workload::config_files::CONFIG},
     model::{
         server_config::{Gap, Listener, Plugin, ServerConfig},
-        server_details::{ChartCopy, ConfigDetails},
+        setting::ChartCopy,
     },
 };
 
@@ -83,7 +83,6 @@ pub(super) struct Launch<'a> {
 #[derive(Default)]
 pub(super) struct Description {
     pub(super) config: ServerConfig,
-    pub(super) details: ConfigDetails,
     seal: SealValues,
     /// The ConfigMaps and Secrets that have not been fetched yet. The caller must fetch them and
     /// call `describe` again.
@@ -106,10 +105,10 @@ impl Description {
 
     fn parse(&mut self, what: &str, text: &str) {
         match syntax::merge(text, &mut self.config).and_then(|()| syntax::parse(text)) {
-            Ok(file) => details::merge(&file, &mut self.details, &mut self.seal),
+            Ok(file) => settings::merge(&file, &mut self.config, &mut self.seal),
             Err(why) => {
                 let error = format!("cannot parse {what}: {why}");
-                self.details.syntax_error = Some(error.clone());
+                self.config.syntax_error = Some(error.clone());
                 self.lacks(Gap::Unreadable(error));
             }
         }
@@ -149,8 +148,8 @@ impl Launch<'_> {
                 found.lacks(Gap::Inaccessible(self.replaced(source)));
             }
         }
-        if found.details.has_unknown_log_level && !may_override_log_level(self.container) {
-            found.details.invalid_setting =
+        if found.config.has_unknown_log_level && !may_override_log_level(self.container) {
+            found.config.invalid_setting =
                 Some("log_level is not one of trace, debug, info, warn and error");
         }
         let config = &mut found.config;
@@ -161,9 +160,9 @@ impl Launch<'_> {
             container: self.container,
             volumes: self.volumes,
         };
-        found.details.seal = origins.seal(seal, &found.seal);
-        let key = found.details.key_references.first();
-        found.details.has_updated_key_file = key
+        config.seal_settings = origins.seal(seal, &found.seal);
+        let key = config.key_references.first();
+        config.has_updated_key_file = key
             .and_then(|it| it.strip_prefix("file://"))
             .is_some_and(|it| volumes::is_updated(it, self.container, self.volumes));
         let directory = self.container.working_dir.as_deref().unwrap_or_default();
@@ -182,8 +181,6 @@ impl Launch<'_> {
             }
         }
         sanitize(config);
-        found.details.is_partial = config.gap.is_some();
-        found.details.seal_type.clone_from(&config.seal);
         found
     }
 
@@ -206,12 +203,12 @@ impl Launch<'_> {
     ) -> Option<&'s BTreeMap<String, String>> {
         if let Some(Ok(contents)) = sources.get(source) {
             let version = contents.as_ref().map(Contents::version);
-            found.details.version.0.insert(source.clone(), version);
+            found.config.version.0.insert(source.clone(), version);
         }
         match sources.get(source) {
             None => drop(found.unread.insert(source.clone())),
             Some(Err(gap)) => {
-                found.details.has_denied_source |= matches!(gap, Gap::Inaccessible(_));
+                found.config.has_denied_source |= matches!(gap, Gap::Inaccessible(_));
                 found.lacks(gap.clone());
             }
             Some(Ok(None)) if optional => {}
@@ -220,11 +217,11 @@ impl Launch<'_> {
             Some(Ok(Some(contents))) => {
                 let is_chart = matches!(source, Source::ConfigMap(name) if name == self.config_map);
                 if is_chart {
-                    found.details.chart.clone_from(&contents.chart);
+                    found.config.chart.clone_from(&contents.chart);
                 }
                 let compared = if is_chart { self.compared } else { None };
                 if self.started.is_none() || contents.changed <= self.started.max(compared) {
-                    found.details.is_assumed |= self.started.is_some() && !contents.is_dated;
+                    found.config.is_assumed |= self.started.is_some() && !contents.is_dated;
                     return Some(&contents.data);
                 }
                 found.changed.insert(source.clone());
@@ -300,9 +297,9 @@ impl Launch<'_> {
                 ..*self
             }
             .merge(&projections, &within, sources, &mut stored, render);
-            if copied.details.settings != stored.details.settings {
+            if copied.config.settings != stored.config.settings {
                 found.needs_copy = true;
-                found.details.copy = ChartCopy::Outdated;
+                found.config.copy = ChartCopy::Outdated;
                 found
                     .changed
                     .extend(projections.first().map(|it| it.source.clone()));

@@ -2,7 +2,6 @@
 //! would get from the pod template.
 
 mod decode;
-mod details;
 mod endpoints;
 mod environment;
 mod foreign_fields;
@@ -15,6 +14,7 @@ mod manifests;
 mod plugins;
 mod running;
 mod scripts;
+mod settings;
 mod sources;
 mod syntax;
 mod trial;
@@ -54,8 +54,8 @@ use crate::{
         cluster::Cluster,
         names::{PodName, Pool, is_name},
         plugin_settings::Contents as FolderContents,
-        server_config::Server,
-        server_details::{ConfigDetails, ConfigSources, ServerDetails},
+        server_config::{Server, ServerConfig},
+        setting::ConfigSources,
         workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError},
@@ -139,39 +139,30 @@ impl<C: Clock + 'static> Kube<C> {
             // Leave deleted sources out of the changed ones: a restart could not load them.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
-            let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
-            let (pod, mut described) = (PodName(next.name.to_owned()), next.describe(next_sources));
+            let mut config = next.describe(next_sources).config;
             if let Some(proposed) = proposed {
                 let used = next.describe(&Sources::new()).unread.into_iter();
                 let live = used.filter(|it| {
                     matches!(it, Source::ConfigMap(_)) && !proposed.sources.contains_key(it)
                 });
-                described.details.not_proposed = live.map(|it| it.to_string()).collect();
+                config.not_proposed = live.map(|it| it.to_string()).collect();
             }
-            described.details.has_read_only_data = (described.config.path.as_ref().zip(next_spec))
+            config.has_read_only_data = (config.path.as_ref().zip(next_spec))
                 .is_some_and(|(path, spec)| is_mounted_read_only(path, template, spec));
             let spec = next.pod.and_then(|pod| pod.spec.as_ref());
-            let details = ServerDetails {
-                pod: pod.clone(),
-                running: running_details
-                    .zip(now.as_ref())
-                    .map(|(it, now)| with_pod(it, now.container, spec)),
-                next: with_pod(described.details, template, next_spec),
-                uses_host_network: spec.is_some_and(|it| it.host_network == Some(true)),
-            };
-            let server = Server {
-                pod,
+            Server {
+                pod: PodName(next.name.to_owned()),
                 reported: None,
                 changed_since_start,
-                running,
-                next: described.config,
+                running: found
+                    .zip(now.as_ref())
+                    .map(|(it, now)| with_pod(it.config, now.container, spec)),
+                next: with_pod(config, template, next_spec),
                 next_labels: labels.clone(),
-            };
-            (server, details)
+                uses_host_network: spec.is_some_and(|it| it.host_network == Some(true)),
+            }
         });
-        let (servers, details) = join_all(servers).await.into_iter().unzip();
-        self.server_details.replace(details);
-        Ok(servers)
+        Ok(join_all(servers).await)
     }
 
     /// The ConfigMaps and Secrets that configure a chart's servers, other than the chart's own ConfigMap.
@@ -214,25 +205,21 @@ impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn read_replaced_key(
         &self,
         workload: &Workload,
-        details: &ServerDetails,
-        (server, volumes): (&Container, &[Volume]),
+        server: &Server,
+        container: &Container,
+        volumes: &[Volume],
     ) -> Option<String> {
         // Such a key outlasts a container that has crashed.
-        let pod = workload.pods.iter().find(|it| it.pod.name == details.pod)?;
-        let mounted = pod.created.filter(|_| details.next.has_key_only_in_pod());
-        let started = mounted.or(started(workload, &details.pod))?;
-        for source in details::key_sources(&details.next, server, volumes) {
+        let pod = workload.pods.iter().find(|it| it.pod.name == server.pod)?;
+        let mounted = pod.created.filter(|_| server.next.has_key_only_in_pod());
+        let started = mounted.or(started(workload, &server.pod))?;
+        for source in settings::key_sources(&server.next, container, volumes) {
             let contents = self.read_source(&source).await;
             if contents.is_ok_and(|it| it.is_none_or(|it| it.changed > Some(started))) {
                 return Some(source.to_string());
             }
         }
         None
-    }
-
-    /// Returns the details that the last successful call to `read_servers` stored.
-    pub(crate) fn server_details(&self) -> Vec<ServerDetails> {
-        self.server_details.borrow().clone()
     }
 }
 
@@ -256,20 +243,14 @@ fn with_proposed(mut sources: Sources, proposed: Option<&RenderedObjects>) -> So
     sources
 }
 
-/// Adds the details that come from the pod's spec instead of the configuration files.
-fn with_pod(
-    mut details: ConfigDetails,
-    server: &Container,
-    spec: Option<&PodSpec>,
-) -> ConfigDetails {
-    if let (Some(directory), Some(spec)) = (&details.plugins.directory, spec) {
-        details.plugins.folder = plugins::folder(directory, server, spec);
+/// Adds the settings that come from the pod's spec instead of the configuration files.
+fn with_pod(mut config: ServerConfig, server: &Container, spec: Option<&PodSpec>) -> ServerConfig {
+    if let (Some(directory), Some(spec)) = (&config.plugin_settings.directory, spec) {
+        config.plugin_settings.folder = plugins::folder(directory, server, spec);
     }
-    ConfigDetails {
-        liveness_limit: liveness::silence_limit(server),
-        scripts: spec.map(scripts::of).unwrap_or_default(),
-        ..details
-    }
+    config.liveness_limit = liveness::silence_limit(server);
+    config.scripts = spec.map(scripts::of).unwrap_or_default();
+    config
 }
 
 /// Returns the launch settings of the existing pod, or `None` if there is no pod. `next` holds the

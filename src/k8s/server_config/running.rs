@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     k8s::{adapter::Kube, client::wire::MANAGER},
-    model::server_details::ChartCopy,
+    model::setting::ChartCopy,
     ports::{Clock, Inspection, PortError},
 };
 
@@ -58,7 +58,7 @@ impl<C: Clock + 'static> Kube<C> {
                 ..*server
             }
             .describe(sources);
-            found.details.is_assumed |= started.is_none();
+            found.config.is_assumed |= started.is_none();
             found
         };
         // The kubelet can take minutes to update a volume, so a later container can have the old file.
@@ -88,22 +88,22 @@ impl<C: Clock + 'static> Kube<C> {
             if found.needs_copy && is_denied {
                 let live = has_proposal.then(|| describe(None, None));
                 found = live
-                    .filter(|it| it.details.syntax_error.is_none())
+                    .filter(|it| it.config.syntax_error.is_none())
                     .unwrap_or(found);
-                found.details.copy = ChartCopy::Denied;
-            } else if has_exited && (has_failed || found.details.syntax_error.is_some()) {
+                found.config.copy = ChartCopy::Denied;
+            } else if has_exited && (has_failed || found.config.syntax_error.is_some()) {
                 // The container is about to exit again, so its file says nothing about the data.
                 found = describe(None, None);
             } else if found.needs_copy && has_failed {
-                found.details.copy = ChartCopy::Failed;
+                found.config.copy = ChartCopy::Failed;
             } else if !found.needs_copy && describe(server.started, None).needs_copy {
-                found.details.copy = ChartCopy::Current;
+                found.config.copy = ChartCopy::Current;
             }
             found
         } else {
             describe(server.started, None)
         };
-        found.details.is_newer_than_pod = !since_creation.changed.is_empty();
+        found.config.is_newer_than_pod = !since_creation.changed.is_empty();
         found
     }
 

@@ -16,8 +16,7 @@ use crate::{
         names::{core_path, is_name},
     },
     model::{
-        chart::CHART_LABEL, checked_input::SourceVersion, server_config::Gap,
-        server_details::Digest,
+        chart::CHART_LABEL, checked_input::SourceVersion, server_config::Gap, setting::Digest,
     },
     ports::{Clock, PortError},
 };

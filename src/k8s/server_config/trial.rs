@@ -11,10 +11,10 @@ use serde_json::Value;
 use super::{
     Generated, RenderedObjects,
     decode::{decode, for_each_block},
-    details,
     environment::Environment,
     hcl::{self, Items, Node},
     launch::{self, CHART_COPY},
+    settings,
     sources::Source,
     syntax::is_true,
     volumes,
@@ -136,7 +136,7 @@ impl Block {
     }
 
     fn audit_device(&self) -> Option<AuditDevice> {
-        details::audit_devices(&decode(vec![self.whole()])).pop()
+        settings::audit_devices(&decode(vec![self.whole()])).pop()
     }
 
     /// The only telemetry setting with which a server can fail to start. Its port becomes the discard port.

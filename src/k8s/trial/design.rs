@@ -33,7 +33,8 @@ use crate::{
         cluster::Cluster,
         names::{PodName, Pool},
         probe::Probe,
-        server_details::{ConfigDetails, Digest, ServerDetails},
+        server_config::{Server, ServerConfig},
+        setting::Digest,
         trial::{self, Control, Design, Outcome, Unchanged},
     },
     ports::{Clock, Freshness, PortError},
@@ -89,7 +90,6 @@ impl<C> KubeTrial<'_, C> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Uses the details of the last `read_servers`, which must have had the same proposal.
     pub(crate) async fn design_trial(
         &self,
         candidate: Candidate<'_>,
@@ -101,24 +101,24 @@ impl<C: Clock + 'static> Kube<C> {
         let current = current.await?.ok_or_else(missing)?;
         let set: &StatefulSet = proposed.map_or(&current, |it| &it.set);
         let template = &set.spec.as_ref().ok_or_else(missing)?.template;
-        let server = statefulsets::server(set).ok_or_else(missing)?;
+        let container = statefulsets::server(set).ok_or_else(missing)?;
         // Compare with a server that has not been replaced yet, if there is one.
         let like = workload.outdated().next().or(workload.pods.first());
         let name = like.map_or_else(|| PodName::of(&workload.name, 0), |it| it.pod.name.clone());
         let pods = self.pods(Freshness::Watched).await?;
         let running = pods.iter().find(|it| it.name_any() == name.as_str());
-        let details = self.server_details().into_iter().find(|it| it.pod == name);
-        let details = details
+        let server = rollout.servers.iter().find(|it| it.pod == name);
+        let server = server
             .ok_or_else(|| PortError::Other(format!("cannot read the configuration of {name}")))?;
         let volumes = server_config::volumes_of(set, &name);
         let inputs = self
-            .config_inputs(cluster, &name, (server, &volumes), proposed)
+            .config_inputs(cluster, &name, (container, &volumes), proposed)
             .await?;
-        let files = needed_files(&details.next, &inputs);
+        let files = needed_files(&server.next, &inputs);
         let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
         let image = rollout
             .image
-            .or(server.image.as_deref())
+            .or(container.image.as_deref())
             .unwrap_or_default();
         let placement = Placement {
             name: &trial::pod_name(&cluster.reference),
@@ -131,48 +131,49 @@ impl<C: Clock + 'static> Kube<C> {
         let change = self.variant(&selection, &placement, inputs);
         let new_paths = candidate.new_devices;
         let is_new = |it: &&AuditDevice| new_paths.is_some_and(|new| new.contains(&it.path));
-        let new_devices: Vec<&AuditDevice> = details.next.audit.iter().filter(is_new).collect();
+        let new_devices: Vec<&AuditDevice> = server.next.audit.iter().filter(is_new).collect();
         let sinks = new_devices.iter().filter(|it| it.is_sink());
-        let is_unverified = cluster.spec.verifies_images && server.image.as_deref() != Some(image);
+        let is_unverified =
+            cluster.spec.verifies_images && container.image.as_deref() != Some(image);
         let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
         let mut design = Design {
             audit_sinks: sinks.map(|it| it.path.clone()).collect(),
             is_proposal: proposed.is_some(),
             replaced_key: self
-                .read_replaced_key(workload, &details, (server, &volumes))
+                .read_replaced_key(workload, server, container, &volumes)
                 .await,
             obstacle: unverified.or(self
                 .unapplied(&change.manifests[0], proposed, &change.inputs)
                 .await),
             ..selection.design(&placement)
         };
-        let api_devices = api_devices(&details, candidate.audit_table);
+        let api_devices = api_devices(server, candidate.audit_table);
         let mut control = None;
         if let Some(running) = running {
             let compared = Box::pin(self.compare(&current, rollout, running)).await?;
             let has_table = api_devices.is_some();
-            add_changes(&mut design, &compared, (image, &details), has_table);
-            let old = self.working_probes(&compared, &details);
+            add_changes(&mut design, &compared, (image, server), has_table);
+            let old = self.working_probes(&compared, server);
             let has_hook = selection.has_start_hook();
             probes::select(&mut design, (&old, &compared.probes), has_hook);
             if design.alters(&Aspect::Memory) && !candidate.has_spare {
-                let untested = Box::pin(memory::untested_limit(self, &name, server)).await;
+                let untested = Box::pin(memory::untested_limit(self, &name, container)).await;
                 design.untried_changes.extend(untested);
             }
-            control = Box::pin(self.control_of(cluster, &compared, &placement, &details)).await;
+            control = Box::pin(self.control_of(cluster, &compared, &placement, server)).await;
             let volumes = RealVolumes {
                 kube: self,
                 selection: &selection,
                 running,
             };
-            Box::pin(volumes.check(&mut design, &details.next, &new_devices)).await;
+            Box::pin(volumes.check(&mut design, &server.next, &new_devices)).await;
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
         let pods = (running.map(AsRef::as_ref), template);
         let labels = selection.labels(placement.cluster, placement.labels);
         let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
-        Box::pin(vantage.test_destinations(self, &details, &mut design)).await;
+        Box::pin(vantage.test_destinations(self, server, &mut design)).await;
         Ok(KubeTrial {
             kube: self,
             new_devices: tried_devices(&candidate, &mut design),
@@ -194,10 +195,12 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// The probes that the running server passes. They say nothing about other listeners.
-    fn working_probes(&self, compared: &Comparison, details: &ServerDetails) -> Vec<Probe> {
-        match &details.running {
-            Some(it) if !it.is_partial && it.listeners != details.next.listeners => Vec::new(),
-            _ => self.probes_of(&details.pod, &compared.old_spec()),
+    fn working_probes(&self, compared: &Comparison, server: &Server) -> Vec<Probe> {
+        match &server.running {
+            Some(it) if !it.is_partial() && it.api_listeners != server.next.api_listeners => {
+                Vec::new()
+            }
+            _ => self.probes_of(Some(server), &compared.old_spec()),
         }
     }
 
@@ -223,15 +226,15 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         compared: &Comparison,
         placement: &Placement<'_>,
-        details: &ServerDetails,
+        server: &Server,
     ) -> Option<(Control, Variant)> {
-        let (set, config) = (&compared.before, details.running.as_ref()?);
-        let (server, volumes) = (
+        let (set, config) = (&compared.before, server.running.as_ref()?);
+        let (container, volumes) = (
             statefulsets::server(set)?,
-            server_config::volumes_of(set, &details.pod),
+            server_config::volumes_of(set, &server.pod),
         );
         let mut inputs = self
-            .config_inputs(cluster, &details.pod, (server, &volumes), None)
+            .config_inputs(cluster, &server.pod, (container, &volumes), None)
             .await
             .ok()?;
         let copies = self.config_copies.borrow();
@@ -241,10 +244,10 @@ impl<C: Clock + 'static> Kube<C> {
         for input in inputs.iter_mut().filter(|it| it.has_placeholders) {
             input.files = copy.map(|it| vec![(Generated::Chart.key().to_owned(), it.1.clone())]);
         }
-        let image = server.image.as_deref()?;
+        let image = container.image.as_deref()?;
         let (kind, config) = match config {
-            it if it.is_partial || it.is_assumed || details.next.is_partial => {
-                (Control::SameConfig, &details.next)
+            it if it.is_partial() || it.is_assumed || server.next.is_partial => {
+                (Control::SameConfig, &server.next)
             }
             it if compared.is_unchanged() => (Control::Identical, it),
             it => (Control::Exact, it),
@@ -271,12 +274,12 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         cluster: &Cluster,
         name: &PodName,
-        (server, volumes): (&Container, &[Volume]),
+        (container, volumes): (&Container, &[Volume]),
         proposed: Option<&RenderedObjects>,
     ) -> Result<Vec<ConfigInput>, PortError> {
         let generated = self.layout().config;
         if let Generated::Chart = generated {
-            return Ok(server_config::chart_inputs(server, volumes, proposed));
+            return Ok(server_config::chart_inputs(container, volumes, proposed));
         }
         // The operator renders this file in an init container, which the trial does not need.
         let source = Source::ConfigMap(cluster.config_map());
@@ -356,23 +359,23 @@ fn tried_devices(candidate: &Candidate<'_>, design: &mut Design) -> Option<BTree
 fn add_changes(
     design: &mut Design,
     compared: &Comparison,
-    (image, details): (&str, &ServerDetails),
+    (image, server): (&str, &Server),
     has_api_devices: bool,
 ) {
     design.changes.clone_from(&compared.changes);
-    let running = details.running.as_ref();
+    let running = server.running.as_ref();
     design.unchanged = Unchanged {
         image: statefulsets::image(&compared.before).as_deref() == Some(image),
-        seal: running.is_some_and(|it| it.seal == details.next.seal)
+        seal: running.is_some_and(|it| it.seal_settings == server.next.seal_settings)
             && !design.alters(&Aspect::Routing),
     };
     // Such a listener requests its certificate through ACME, which a trial must not do.
-    let uses_acme = |it: &ConfigDetails| {
-        it.listeners
+    let uses_acme = |it: &ServerConfig| {
+        it.api_listeners
             .iter()
             .any(|it| !it.is_plain && it.certificate_file.is_none())
     };
-    if uses_acme(&details.next) && !running.is_some_and(uses_acme) {
+    if uses_acme(&server.next) && !running.is_some_and(uses_acme) {
         design
             .untried_changes
             .push("a listener with TLS but without a certificate".to_owned());
@@ -395,13 +398,13 @@ fn add_changes(
 }
 
 /// The file audit devices without a stanza. Every server opens their files, and a skeleton omits them.
-fn api_devices(details: &ServerDetails, table: Option<&[AuditDevice]>) -> Option<Vec<AuditDevice>> {
-    let running = details.running.as_ref().filter(|it| !it.is_partial)?;
+fn api_devices(server: &Server, table: Option<&[AuditDevice]>) -> Option<Vec<AuditDevice>> {
+    let running = server.running.as_ref().filter(|it| !it.is_partial())?;
     let is_declared = |path: &str| {
         running
             .audit
             .iter()
-            .chain(&details.next.audit)
+            .chain(&server.next.audit)
             .any(|it| it.path == path)
     };
     Some(
@@ -414,9 +417,9 @@ fn api_devices(details: &ServerDetails, table: Option<&[AuditDevice]>) -> Option
 }
 
 /// The files that the server reads from its pod.
-fn needed_files(config: &ConfigDetails, inputs: &[ConfigInput]) -> Vec<String> {
+fn needed_files(config: &ServerConfig, inputs: &[ConfigInput]) -> Vec<String> {
     let mut files = config.files.clone();
-    files.extend(config.plugins.directory.clone());
+    files.extend(config.plugin_settings.directory.clone());
     files.extend(
         inputs
             .iter()

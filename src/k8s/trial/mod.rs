@@ -50,7 +50,7 @@ use crate::{
         probe::{ProbeRun, Target},
         redact::{REDACTED, redacted, without_audit_entries},
         sanitize::without_escapes,
-        server_details::Digest,
+        setting::Digest,
         storage::innermost,
         trial::{self, Control, Design, Stage, Witness},
         version::Version,

@@ -21,7 +21,7 @@ use crate::{
         change::Aspect,
         destination::{Address, Destination, Purpose},
         plugin_settings::Contents,
-        server_details::ServerDetails,
+        server_config::Server,
         trial::{Design, Outcome, Reach, Route, Stage, Symptom, Witness},
     },
     ports::Clock,
@@ -96,16 +96,16 @@ impl Vantage {
     pub(super) async fn test_destinations<C: Clock + 'static>(
         &self,
         kube: &Kube<C>,
-        details: &ServerDetails,
+        server: &Server,
         design: &mut Design,
     ) {
-        let plugins = &details.next.plugins;
-        let running = details.running.as_ref().filter(|it| !it.is_partial);
+        let plugins = &server.next.plugin_settings;
+        let running = server.running.as_ref().filter(|it| !it.is_partial());
         let is_new = |it: &Destination| {
             matches!(it.purpose, Purpose::Audit(_))
                 || running.is_some_and(|old| !old.destinations.contains(it))
         };
-        let needed = details
+        let needed = server
             .next
             .destinations
             .iter()

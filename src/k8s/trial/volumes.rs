@@ -10,7 +10,7 @@ use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
     model::{
         audit_device::AuditDevice,
-        server_details::ConfigDetails,
+        server_config::ServerConfig,
         trial::{Design, Outcome, Stage, Symptom},
     },
     ports::Clock,
@@ -39,7 +39,7 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
     pub(super) async fn check(
         &self,
         design: &mut Design,
-        config: &ConfigDetails,
+        config: &ServerConfig,
         new_devices: &[&AuditDevice],
     ) {
         let logs = config
@@ -49,7 +49,7 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
         let files = config
             .files
             .iter()
-            .chain(&config.plugins.directory)
+            .chain(&config.plugin_settings.directory)
             .map(String::as_str);
         for path in files
             .chain(logs)

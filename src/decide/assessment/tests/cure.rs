@@ -7,7 +7,7 @@ use crate::model::{
     evidence::{LastExit, PodDetails},
     node::UnsealKeys,
     pending_change::{Difference, Pending, TemplateDifference},
-    server_details::ChartCopy,
+    setting::ChartCopy,
     workload::{ContainerState, Pod},
 };
 

@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::model::{
-    evidence::Configuration,
     kube_node::KubeNode,
     pending_change::{Difference, Pending, TemplateDifference},
     placement::NodeDetails,
     server_config::{self, SealStatus, ServerConfig},
-    server_details::ChartCopy,
+    setting::ChartCopy,
     workload::Pod,
 };
 
@@ -59,6 +58,7 @@ impl Case {
                 case.world.node(ordinal).health = Fact::Unknown("status 500".to_owned());
             }
             server_config::Server {
+                uses_host_network: false,
                 pod: pod(ordinal),
                 reported: (!fails).then(|| SealStatus {
                     seal: Some(seal.to_owned()),
@@ -86,10 +86,7 @@ impl Case {
         };
         let differences: Vec<_> = case.world.voters().pods.iter().map(difference).collect();
         case.evidence.pending = Pending::of(&differences, &case.world.observed);
-        case.evidence.configuration = Fact::Known(Configuration {
-            servers,
-            details: Vec::new(),
-        });
+        case.evidence.configuration = Fact::Known(servers);
         case
     }
 }
@@ -188,7 +185,7 @@ fn a_seal_migration_in_the_wrong_order_is_reverted_without_losing_a_pod() {
     let Fact::Known(configuration) = &mut case.evidence.configuration else {
         panic!("no configuration")
     };
-    for server in &mut configuration.servers {
+    for server in configuration {
         server.next.seal = None;
     }
     case.expect(

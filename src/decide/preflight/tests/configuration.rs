@@ -12,7 +12,6 @@ use crate::{
         plugin_settings::{Binary, Checksum, Stanza},
         raft::Membership,
         server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
-        server_details::{ConfigDetails, ServerDetails},
         service::{ACTIVE_LABEL, Service},
         storage::{Backing, Mount},
     },
@@ -47,6 +46,7 @@ pub(super) fn server(ordinal: u32) -> Server {
         next: config,
         next_labels: BTreeMap::new(),
         changed_since_start: BTreeSet::new(),
+        uses_host_network: false,
     }
 }
 
@@ -466,17 +466,7 @@ fn an_uninitialized_server_is_reported_as_not_initialized() {
 fn a_removed_audit_format_is_refused_if_a_stanza_shows_it() {
     fn from_2_4(fine: &mut Healthy, format: &str) {
         fine.run.from = "2.4.4".parse().expect("a version");
-        let next = ConfigDetails {
-            audit_formats: [format.to_owned()].into(),
-            ..ConfigDetails::default()
-        };
-        let pod = PodName::of("prod", 0);
-        fine.supplement.servers = vec![ServerDetails {
-            pod,
-            running: None,
-            next,
-            uses_host_network: false,
-        }];
+        fine.next(|it| it.audit_formats = [format.to_owned()].into());
     }
     each_is(
         "version.removed-audit",
@@ -530,20 +520,15 @@ fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
                 .mounts
                 .insert("team/corp/".to_owned(), mount);
             f.supplement.backends.declared.push(entry);
-            let mut next = ConfigDetails::default();
-            next.plugins
-                .stanzas
-                .extend(declared.iter().map(|it| Stanza {
-                    plugin: ldap(),
-                    version: Some((*it).to_owned()),
-                    binary: Binary::Command,
-                    checksum: Checksum::Valid,
-                }));
-            f.supplement.servers.push(ServerDetails {
-                pod: PodName::of("prod", 0),
-                running: None,
-                next,
-                uses_host_network: false,
+            f.next(|next| {
+                next.plugin_settings
+                    .stanzas
+                    .extend(declared.iter().map(|it| Stanza {
+                        plugin: ldap(),
+                        version: Some((*it).to_owned()),
+                        binary: Binary::Command,
+                        checksum: Checksum::Valid,
+                    }));
             });
         });
         assert_eq!(finding.verdict, tuned_to.map_or(Pass, |_| Fail));
@@ -559,22 +544,15 @@ fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
 fn a_plugin_fault_is_excused_only_by_a_configuration_that_is_known_to_run() {
     for (is_assumed, verdict) in [(false, Pass), (true, Fail)] {
         let finding = Healthy::new().finding("config.plugins", |f| {
-            let mut next = ConfigDetails::default();
-            next.plugins.stanzas.push(Stanza {
-                plugin: Plugin::new("auth", "ldap"),
-                version: Some("latest".to_owned()),
-                binary: Binary::Command,
-                checksum: Checksum::Valid,
+            f.both(|config| {
+                config.is_assumed = is_assumed;
+                config.plugin_settings.stanzas.push(Stanza {
+                    plugin: Plugin::new("auth", "ldap"),
+                    version: Some("latest".to_owned()),
+                    binary: Binary::Command,
+                    checksum: Checksum::Valid,
+                });
             });
-            f.supplement.servers.extend((0..3).map(|it| ServerDetails {
-                pod: PodName::of("prod", it),
-                running: Some(ConfigDetails {
-                    is_assumed,
-                    ..next.clone()
-                }),
-                next: next.clone(),
-                uses_host_network: false,
-            }));
         });
         assert_eq!(finding.verdict, verdict, "{finding:?}");
     }

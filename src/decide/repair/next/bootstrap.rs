@@ -96,7 +96,7 @@ impl Pass<'_> {
         let decision = self.restore_on(pod);
         let can_join = |other: &PodName| {
             repair.was_never_blocked(other)
-                && view.details(other).is_some_and(|it| it.next.joins_itself)
+                && view.server(other).is_some_and(|it| it.next.joins_itself)
         };
         let count = if self.set.ordered_ready {
             1

@@ -20,7 +20,7 @@ impl Pass<'_> {
             )));
         }
         if view
-            .details(&view.configured_like(name))
+            .server(&view.configured_like(name))
             .is_some_and(|it| it.next.initializes_itself)
         {
             return Some(Decision::Fail(checks::initializes_itself(name)));
@@ -100,7 +100,7 @@ impl Pass<'_> {
                 && matches!(&last.act, Act::Join { leader: asked, .. } if asked != leader)
         } else {
             // An earlier process or another client sent the request. Start again only once.
-            view.details(pod).is_some_and(|it| !it.next.joins_itself)
+            view.server(pod).is_some_and(|it| !it.next.joins_itself)
                 && self.repair.completed().last() != Some(&Step::replace(pod))
         };
         is_stale && view.list().is_some() && view.peer(pod).is_none()

@@ -60,7 +60,7 @@ impl<'a> Draft<'a> {
         if running == Running::On(StoreKind::Raft) {
             return Err(Refusal::new(format!("{pod} already uses Raft storage")));
         }
-        if let Some(setting) = view.details(pod).and_then(|it| it.next.raft_conflict) {
+        if let Some(setting) = view.server(pod).and_then(|it| it.next.raft_conflict) {
             return Err(Refusal::new(format!(
                 "the configuration of {pod} has {setting}, with which it cannot start on Raft"
             ))
@@ -434,12 +434,8 @@ impl<'a> Draft<'a> {
         let (view, pod) = (self.view, &server.pod);
         let mut on_raft = server.clone();
         on_raft.next.storage = Some("raft".to_owned());
-        let fault = view
-            .details(pod)
-            .zip(checks::next_version(self.set, view))
-            .and_then(|(details, version)| {
-                startup::template_fault(&on_raft, details, &version, &view.observed)
-            });
+        let fault = checks::next_version(self.set, view)
+            .and_then(|version| startup::template_fault(&on_raft, &version, &view.observed));
         let changes_seal = self.changes_seal(server, running);
         let is_stable = |it: &str| !it.contains("POD_IP") && !it.contains(['$', '<', '{']);
         let has_identity = server

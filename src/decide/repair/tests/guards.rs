@@ -1,14 +1,14 @@
 //! Tests of the checks before a repair's first write, and of the changes that halt a repair.
 
 use super::*;
-use crate::model::{repair::Claim, server_details::PodScript};
+use crate::model::{repair::Claim, setting::PodScript};
 
 #[test]
 fn a_restore_is_refused_if_the_liveness_probe_or_the_seal_type_would_fail_it() {
     let with_probe: Change = |it| {
         it.contents().bytes = 289 << 20;
-        it.details[0].next.liveness_limit = Some(Duration::from_secs(8));
-        it.details[0].running = Some(it.details[0].next.clone());
+        it.servers[0].next.liveness_limit = Some(Duration::from_secs(8));
+        it.servers[0].running = Some(it.servers[0].next.clone());
     };
     for case in [running, reinitialize] {
         let with_transit: Change = |it| it.contents().seal = Some("transit".to_owned());
@@ -35,8 +35,8 @@ fn a_restore_is_refused_if_the_liveness_probe_or_the_seal_type_would_fail_it() {
 #[test]
 fn an_upload_must_fit_the_timeout_of_the_server_that_receives_it() {
     for (mut case, fits) in [(running(), false), (reinitialize(), true)] {
-        for details in &mut case.details {
-            details.next.read_timeout = Some(Duration::from_secs(300));
+        for server in &mut case.servers {
+            server.next.read_timeout = Some(Duration::from_secs(300));
         }
         let check = |seconds| {
             check_upload(Duration::from_secs(seconds), &case.request, &case.view().0).is_ok()
@@ -49,8 +49,8 @@ fn an_upload_must_fit_the_timeout_of_the_server_that_receives_it() {
 fn a_script_that_initializes_servers_needs_a_waiver() {
     for case in [member, quorum, reinitialize] {
         let mut case = case();
-        for details in &mut case.details {
-            details.next.scripts.push(PodScript {
+        for server in &mut case.servers {
+            server.next.scripts.push(PodScript {
                 place: "container setup".to_owned(),
                 initializes: true,
             });
@@ -78,7 +78,7 @@ fn every_change_halts_a_repair_and_only_a_harmless_one_lets_it_continue() {
         (
             |it| {
                 let key = SealSetting::Name("new".to_owned());
-                it.details[0].next.seal.insert("key_id", key);
+                it.servers[0].next.seal_settings.insert("key_id", key);
             },
             false,
         ),
@@ -240,10 +240,10 @@ fn a_survivor_that_receives_entries_needs_new_consent() {
 }
 
 const OTHER_SEAL: Change = |it| {
-    for details in &mut it.details {
-        details
+    for server in &mut it.servers {
+        server
             .next
-            .seal
+            .seal_settings
             .insert("key_id", SealSetting::Name("new".to_owned()));
     }
 };
@@ -447,7 +447,7 @@ fn a_restore_is_suggested_only_if_no_volume_can_have_data() {
 fn a_refusal_names_every_obstacle_once() {
     let mut case = quorum();
     case.world.voters_mut().image = Some(image("2.7.2"));
-    case.details[1].next.initializes_itself = true;
+    case.servers[1].next.initializes_itself = true;
     let refusal = case.plan(None).expect_err("a refusal");
     assert!(refusal.message.contains("prod-0 would restart with"));
     for text in ["prod-1 has initialize stanzas", "Set the image"] {

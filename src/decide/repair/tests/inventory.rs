@@ -112,7 +112,7 @@ fn an_absent_voter_is_not_emptied_if_it_would_initialize_itself() {
     let decide = |case: &Case| format!("{:?}", case.next(&repair, &Memory::default()));
     assert!(decide(&case).contains("Unblock"), "{}", decide(&case));
     // No other check reads this from the survivor, which is the only server after a scale-down to one.
-    case.details[2].next.initializes_itself = true;
+    case.servers[2].next.initializes_itself = true;
     let (planned, decided) = (case.refusal(), decide(&case));
     case.world.voters_mut().update_revision = "next".to_owned();
     let resumed = format!("{:?}", case.plan(Some(&repair)));

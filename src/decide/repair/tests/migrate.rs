@@ -5,9 +5,9 @@ use crate::{
     decide::facts::storage_advice,
     model::{
         chart::{Chart, TemplateOwner},
-        evidence::Configuration,
         next_step::{self, NextStep},
         repair::{ClaimState, FileOperation, MountedStore, Stage},
+        server_config::Server,
         store::Store,
         workload::UpdateStrategy,
     },
@@ -110,10 +110,7 @@ impl Case {
         assess(
             &self.world.observed,
             &Evidence {
-                configuration: Fact::Known(Configuration {
-                    servers: self.servers.clone(),
-                    details: self.details.clone(),
-                }),
+                configuration: Fact::Known(self.servers.clone()),
                 inventory: self.inventory.clone(),
                 ..Evidence::unread()
             },

@@ -8,7 +8,11 @@ use winnow::{
     token::one_of,
 };
 
-use super::{Items, Keys, Node, deeper, literal::{Dialect, boolean, identifier, number, skip, skip_whitespace, string}, problem, Parsed};
+use super::{
+    Items, Keys, Node, Parsed, deeper,
+    literal::{Dialect, boolean, identifier, number, skip, skip_whitespace, string},
+    problem,
+};
 
 /// Parses a file. Text after the outermost object is ignored.
 pub(super) fn file(input: &mut &str) -> Parsed<Items> {

@@ -8,7 +8,7 @@ use winnow::{
     token::{any, one_of, take, take_till, take_while},
 };
 
-use super::{Error, problem, Parsed};
+use super::{Error, Parsed, problem};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Dialect {

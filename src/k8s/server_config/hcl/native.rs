@@ -5,7 +5,11 @@ use winnow::{
     token::{take_till, take_until},
 };
 
-use super::{Items, Keys, Node, deeper, literal::{Dialect, boolean, heredoc, identifier, number, skip, skip_whitespace, string}, problem, Parsed};
+use super::{
+    Items, Keys, Node, Parsed, deeper,
+    literal::{Dialect, boolean, heredoc, identifier, number, skip, skip_whitespace, string},
+    problem,
+};
 
 pub(super) fn file(input: &mut &str) -> Parsed<Items> {
     // HCL 1 reserves these two characters, even in comments.

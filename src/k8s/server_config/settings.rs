@@ -1,4 +1,4 @@
-//! Reads further details from a server's configuration: the API listeners, the Raft join settings,
+//! Reads from a server's configuration the API listeners, the Raft join settings,
 //! the audit devices, and the settings that identify the seal's key.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -16,7 +16,8 @@ use crate::{
     k8s::client::errors::clean,
     model::{
         audit_device::AuditDevice,
-        server_details::{ApiListener, ConfigDetails, Demand, Digest, Interface, SealSetting},
+        server_config::ServerConfig,
+        setting::{ApiListener, Demand, Digest, Interface, SealSetting},
     },
 };
 
@@ -80,8 +81,8 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
     ("tcloudpublic", "TCLOUDPUBLIC_KMS_KEY_ID", "key_id"),
 ];
 
-/// Adds one parsed file to `details` and `seal`, in the way that the server merges several files.
-pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
+/// Adds one parsed file to `config` and `seal`, in the way that the server merges several files.
+pub(super) fn merge(file: &Body, config: &mut ServerConfig, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
     let has_raft = labelled(file, "storage").any(|(kind, _)| kind == "raft");
     for (_, body) in listeners {
@@ -90,15 +91,15 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
                 .is_some_and(|it| it.starts_with("http://") || it.starts_with("https://"))
         };
         if is_url("address") {
-            details.invalid_setting = Some("a listener's address is a URL, but must be HOST:PORT");
+            config.invalid_setting = Some("a listener's address is a URL, but must be HOST:PORT");
         } else if has_raft && is_url("cluster_address") {
-            details.invalid_setting =
+            config.invalid_setting =
                 Some("a listener's cluster_address is a URL, but must be HOST:PORT");
         }
-        details.files.extend(files(body));
+        config.files.extend(files(body));
         if let Some(listener) = api_listener(body) {
-            details.listeners.push(listener);
-            details.read_timeout = details.read_timeout.max(Some(read_timeout(body)));
+            config.api_listeners.push(listener);
+            config.read_timeout = config.read_timeout.max(Some(read_timeout(body)));
         }
     }
     if let Some(level) = text_of(file, "log_level").filter(|it| !it.is_empty()) {
@@ -106,30 +107,30 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
             "trace", "debug", "notice", "info", "warn", "warning", "err", "error",
         ];
         // A start script can replace a placeholder.
-        details.has_unknown_log_level =
+        config.has_unknown_log_level =
             level.bytes().all(|it| it.is_ascii_lowercase()) && !known.contains(&level.as_str());
     }
     let joins = || labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
-    details.joins_itself |= joins().next().is_some();
+    config.joins_itself |= joins().next().is_some();
     let authorities = joins()
         .flat_map(bodies)
         .filter_map(|it| text_of(it, "leader_ca_cert_file"));
-    details.authorities.extend(authorities);
-    details
+    config.authorities.extend(authorities);
+    config
         .files
         .extend(joins().flat_map(bodies).flat_map(files));
-    details.audit.extend(audit_devices(file));
+    config.audit.extend(audit_devices(file));
     let seals = ["hsm", "seal", "kms"]
         .into_iter()
         .flat_map(|block| labelled(file, block));
     for (_, body) in seals.filter(|(_, body)| !is_true(body, "disabled")) {
         let value = |(name, _): &(&'static str, _)| Some((*name, text_of(body, name)?));
         seal.0 = SEAL_SETTINGS.iter().filter_map(value).collect();
-        details.files.extend(files(body));
+        config.files.extend(files(body));
         let keys = ["current_key", "previous_key"]
             .into_iter()
             .filter_map(|it| text_of(body, it));
-        details.key_references = keys
+        config.key_references = keys
             .filter(|it| it.starts_with("file:///") || it.starts_with("env://"))
             .collect();
     }
@@ -137,15 +138,15 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         .into_iter()
         .find(|it| labelled(file, it).next().is_some());
     let unclustered = Some("disable_clustering").filter(|it| is_true(file, it));
-    details.raft_conflict = details.raft_conflict.or(ha_storage).or(unclustered);
-    super::inventory::merge(file, details);
-    super::plugins::merge(file, &mut details.plugins);
-    details.initializes_itself |= labelled(file, "initialize").next().is_some();
+    config.raft_conflict = config.raft_conflict.or(ha_storage).or(unclustered);
+    super::inventory::merge(file, config);
+    super::plugins::merge(file, &mut config.plugin_settings);
+    config.initializes_itself |= labelled(file, "initialize").next().is_some();
     let devices = labelled(file, "audit")
         .flat_map(|(_, paths)| paths.values())
         .flat_map(bodies);
     let options = devices.filter_map(|it| it.get("options")).flat_map(bodies);
-    details
+    config
         .audit_formats
         .extend(options.filter_map(|it| Some(clean(&text_of(it, "format")?))));
 }
@@ -188,11 +189,11 @@ pub(super) fn audit_devices(file: &Body) -> Vec<AuditDevice> {
 
 /// The Secrets and ConfigMaps from which a container gets the keys of a static seal.
 pub(in crate::k8s) fn key_sources(
-    details: &ConfigDetails,
+    config: &ServerConfig,
     container: &Container,
     volumes: &[Volume],
 ) -> Vec<Source> {
-    let references = &details.key_references;
+    let references = &config.key_references;
     let files = references
         .iter()
         .filter_map(|it| volumes::projected(it.strip_prefix("file://")?, container, volumes));
@@ -317,7 +318,7 @@ fn read_timeout(body: &Body) -> Duration {
     let given = seconds.map(Duration::from_secs).or(duration);
     given
         .filter(|it| !it.is_zero())
-        .unwrap_or(ConfigDetails::DEFAULT_READ_TIMEOUT)
+        .unwrap_or(ServerConfig::DEFAULT_READ_TIMEOUT)
 }
 
 fn api_listener(body: &Body) -> Option<ApiListener> {
@@ -383,27 +384,27 @@ mod tests {
 
     use super::{super::syntax::parse, *};
 
-    fn read(text: &str) -> ConfigDetails {
+    fn read(text: &str) -> ServerConfig {
         read_in(text, &json!([]), "seal")
     }
 
     /// Reads a file in a container with these variables, which mounts a Secret at `/seal`.
-    fn read_in(text: &str, env: &Value, secret: &str) -> ConfigDetails {
+    fn read_in(text: &str, env: &Value, secret: &str) -> ServerConfig {
         let mounts = json!([{ "name": "seal", "mountPath": "/seal" }]);
         let container = json!({ "name": "openbao", "env": env, "volumeMounts": mounts });
         let container = &from_value(container).expect("a container");
         let volume = json!({ "name": "seal", "secret": { "secretName": secret } });
         let volumes = &[from_value(volume).expect("a volume")];
         let env = &Environment::of(container, ("bao-0", None), |_| None);
-        let (mut details, mut values) = (ConfigDetails::default(), SealValues::default());
-        merge(&parse(text).expect(text), &mut details, &mut values);
-        details.seal = Origins {
+        let (mut config, mut values) = (ServerConfig::default(), SealValues::default());
+        merge(&parse(text).expect(text), &mut config, &mut values);
+        config.seal_settings = Origins {
             env,
             container,
             volumes,
         }
         .seal("static", &values);
-        details
+        config
     }
 
     #[test]
@@ -431,13 +432,13 @@ mod tests {
 
     #[test]
     fn listeners_for_metrics_and_sockets_are_ignored() {
-        let details = read(
+        let config = read(
             "listener \"unix\" {\naddress = \"/run/bao:1\"\n}\nlistener \"tcp\" {\naddress = \
              \":9101\"\ntelemetry {\nmetrics_only = true\n}\n}\nlistener \"tcp\" {\naddress = \
              \"[::]:8443\"\ntls_cert_file = \"/tls/a\"\n}\nlistener \"tcp\" {\ntls_disable = \
              1\n}\n",
         );
-        let found = details.listeners.iter();
+        let found = config.api_listeners.iter();
         let found: Vec<_> = found
             .map(|it| (it.interface, it.port, it.is_plain))
             .collect();
@@ -452,19 +453,19 @@ mod tests {
 
     #[test]
     fn only_the_names_of_the_active_seal_are_kept_as_text() {
-        let details = read(
+        let config = read(
             "seal \"static\" {\ncurrent_key_id = \"one\"\ncurrent_key = \"s3cret\"\n}\nseal \
              \"transit\" {\ndisabled = true\nkey_name = \"old\"\ntoken = \"s3cret\"\n}\n",
         );
         assert_eq!(
-            format!("{:?}", details.seal),
+            format!("{:?}", config.seal_settings),
             r#"{"current_key": Material(Digest), "current_key_id": Name("one")}"#
         );
     }
 
     #[test]
     fn the_format_of_each_audit_device_is_read() {
-        let details = read("audit \"file\" \"disk\" {\noptions {\nformat = \"jsonx\"\n}\n}\n");
-        assert!(details.audit_formats.iter().eq(["jsonx"]));
+        let config = read("audit \"file\" \"disk\" {\noptions {\nformat = \"jsonx\"\n}\n}\n");
+        assert!(config.audit_formats.iter().eq(["jsonx"]));
     }
 }
