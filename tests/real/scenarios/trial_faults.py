@@ -236,9 +236,10 @@ def pod_changes(ctx: Context) -> Entry:
         expect(run.finish(REFUSED).result, "fail", "an audit device cannot be initialized")
         cluster.patch("configmaps", "prod-config", {"data": {CONFIG_KEY: cluster.values.config()}})
 
-    # This only causes a warning, because an autoscaler could add such a node.
+    # A user can accept this doubt, because an autoscaler could add such a node.
     set_template({"nodeSelector": {"pool": "absent"}})
-    run = user.start("upgrade rolling", "--yes", "--allow-downtime", "--no-trial")
+    waivers = ("--allow-downtime", "--no-trial", "--ignore-check", "workload.replacement")
+    run = user.start("upgrade rolling", "--yes", *waivers)
     until(lambda: "Unschedulable" in str(cluster.object("pods", "prod-0")), 90, "the new pod is unschedulable")
     run.kill()
     set_template({})
