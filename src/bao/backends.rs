@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     model::{
-        backends::{Backend, Backends, MountDetails, MountState, NamespaceSeal},
+        backends::{Backend, Backends, MountState, NamespaceSeal},
         repair::MountIds,
         server_config::Plugin,
         workload::Pod,
@@ -79,7 +79,6 @@ struct CatalogEntry {
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     pub(super) async fn read_backends(&self, leader: &Pod) -> Result<Backends, PortError> {
         let mut found = Backends::default();
-        self.backend_details.take();
         let mut namespaces = vec![String::new()];
         while let Some(namespace) = namespaces.pop() {
             match self.read_namespace(leader, &namespace, &mut found).await {
@@ -105,8 +104,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                     Plugin::new(&clean(&entry.kind), &clean(&entry.name)),
                     clean(&entry.version),
                 );
-                self.backend_details
-                    .borrow_mut()
+                found
                     .declared
                     .extend(entry.declarative.then(|| plugin.clone()));
                 found.registered.push(plugin);
@@ -148,21 +146,14 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                 .read_if_allowed(leader, (namespace, path), found)
                 .await?;
             for (within, mount) in mounts.into_iter().flatten() {
-                let path = clean(&format!("{namespace}{prefix}{within}"));
-                let details = MountDetails {
+                found.mounted.push(Backend {
+                    path: clean(&format!("{namespace}{prefix}{within}")),
                     namespace: clean(
                         &percent_encoding::percent_decode_str(namespace).decode_utf8_lossy(),
                     ),
-                    path: clean(&within),
+                    name: clean(&within),
                     version: Some(clean(&mount.plugin_version))
                         .filter(|it| !it.is_empty() && !it.contains("+builtin")),
-                };
-                self.backend_details
-                    .borrow_mut()
-                    .mounts
-                    .insert(path.clone(), details);
-                found.mounted.push(Backend {
-                    path,
                     plugin: Plugin::new(kind, &clean(&mount.kind)),
                     external: !mount.running_sha256.is_empty(),
                 });

@@ -24,7 +24,7 @@ use crate::{
         wire::{Errors, HealthBody, LeaderBody, SealBody, clean, parse},
     },
     model::{
-        backends::{BackendDetails, Backends},
+        backends::Backends,
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
         dead_servers::Cleanup,
@@ -58,7 +58,6 @@ pub struct BaoClient<T, J, C> {
     /// then not repeated, because each attempt could add a denial to the audit log.
     pub(super) is_denied_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
-    pub(super) backend_details: RefCell<BackendDetails>,
     /// The seal type that a server last reported.
     pub(super) seal_type: RefCell<Option<String>>,
     /// When a trial or a test last showed that the seal works.
@@ -81,7 +80,6 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             overwrites: Cell::new(false),
             is_denied_namespaces: Cell::new(false),
             cleanup: Cell::new(None),
-            backend_details: RefCell::default(),
             seal_type: RefCell::default(),
             seal_worked_at: Cell::new(None),
         }

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     model::{
-        backends::{BackendDetails, MountState, NamespaceSeal},
+        backends::{MountState, NamespaceSeal},
         evidence::SealReport,
         probe::{Probe, Target},
         repair::Marker,
@@ -51,10 +51,6 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
             return Ok(Some(format!("its {kind} probe: {why}")));
         }
         Ok(None)
-    }
-
-    fn backend_details(&self) -> BackendDetails {
-        self.backend_details.borrow().clone()
     }
 
     fn external_seal(&self) -> Option<String> {

@@ -1,19 +1,16 @@
 //! The auth methods and secrets engines that a cluster has mounted.
 
-use std::collections::BTreeMap;
-
-use serde::{Deserialize, Serialize};
-
 use super::server_config::Plugin;
 
 /// The mounts of all namespaces that the token can read.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Backends {
     /// The mounts.
     pub mounted: Vec<Backend>,
     /// The external plugins in the plugin catalog, each with its version (empty if it has none).
     pub registered: Vec<(Plugin, String)>,
+    /// Those of the entries that a leader registered from its stanzas.
+    pub declared: Vec<(Plugin, String)>,
     /// The policy paths that the token was denied, each with the missing capability.
     pub denied: Vec<(String, String)>,
     /// The namespaces that could not be read for another reason, each with the error.
@@ -28,8 +25,7 @@ impl Backends {
 }
 
 /// A mounted auth method or secrets engine.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Backend {
     /// Its API path, including the namespace.
     pub path: String,
@@ -37,26 +33,12 @@ pub struct Backend {
     pub plugin: Plugin,
     /// Whether it runs an external plugin rather than the built-in one.
     pub external: bool,
-}
-
-/// The properties of a mount that the public [`Backend`] has no fields for.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct MountDetails {
     /// Empty for the root namespace.
-    pub(crate) namespace: String,
+    pub namespace: String,
     /// The path within the namespace, without `auth/`.
-    pub(crate) path: String,
+    pub name: String,
     /// The plugin version that the mount was enabled or tuned with, if any.
-    pub(crate) version: Option<String>,
-}
-
-/// What was read together with [`Backends`].
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct BackendDetails {
-    /// By `Backend::path`.
-    pub(crate) mounts: BTreeMap<String, MountDetails>,
-    /// The catalog entries that a leader registered from its stanzas, each with its version.
-    pub(crate) declared: Vec<(Plugin, String)>,
+    pub version: Option<String>,
 }
 
 /// The state of a mount on one server, determined by requesting `<mount>/?help=1`

@@ -2,7 +2,7 @@
 
 use super::PortError;
 use crate::model::{
-    backends::{BackendDetails, MountState, NamespaceSeal},
+    backends::{MountState, NamespaceSeal},
     evidence::SealReport,
     probe::Probe,
     repair::Marker,
@@ -18,9 +18,6 @@ pub(crate) trait Probes {
 
     /// Describes the first of these probes that the server fails. It sends no token, like the kubelet.
     async fn failed_probe(&self, pod: &Pod, probes: &[Probe]) -> Result<Option<String>, PortError>;
-
-    /// What the last call to `BaoNodes::backends` read besides its result.
-    fn backend_details(&self) -> BackendDetails;
 
     /// The type of the seal, if a server has reported one that uses an external service.
     fn external_seal(&self) -> Option<String>;

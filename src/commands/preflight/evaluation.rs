@@ -338,7 +338,6 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             replacements,
             lacks_plain_http_consent: session.missing_flags == ["--allow-plain-http"],
             pending_spec: session.kubernetes.kube.pending_spec(survey.servers()),
-            backends: session.nodes.backend_details(),
             cleanup: Box::pin(settings::dead_server_cleanup(session, &survey.observed)).await,
             seal_log: Box::pin(settings::seal_log(session, &survey.observed)).await,
             audit_table: Box::pin(settings::audit_devices_if_needed(session, survey)).await,

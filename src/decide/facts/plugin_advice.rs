@@ -1,7 +1,7 @@
 //! How to install a plugin in the form that both 2.6 and 2.7 accept, and move a mount to it.
 
 use crate::model::{
-    backends::{Backend, BackendDetails, Backends},
+    backends::{Backend, Backends},
     command::Command,
     next_step::NextStep,
     plugin_settings::{Contents, PluginSettings},
@@ -86,12 +86,10 @@ pub(crate) fn declare(plugin: &Plugin, settings: &PluginSettings, is_chart: bool
 }
 
 /// The commands that move a mount to a version of its plugin that is in the catalog.
-pub(crate) fn switch(mount: &Backend, details: &BackendDetails, version: &str) -> [NextStep; 2] {
-    let found = details.mounts.get(&mount.path);
-    let path = found.map_or(&mount.path, |it| &it.path);
-    let namespace = found
-        .filter(|it| !it.namespace.is_empty())
-        .map(|it| format!("-namespace={}", it.namespace));
+pub(crate) fn switch(mount: &Backend, version: &str) -> [NextStep; 2] {
+    let path = &mount.name;
+    let namespace =
+        (!mount.namespace.is_empty()).then(|| format!("-namespace={}", mount.namespace));
     let bao = |words| Command::new("bao", words).args(&namespace);
     let tune = bao(if mount.plugin.kind == "auth" {
         "auth tune"

@@ -62,7 +62,6 @@ use super::{assessment::assess, safety::irreversible, steps::chart_partition};
 use crate::model::{
     assessment::Assessment,
     audit_device::AuditDevice,
-    backends::BackendDetails,
     chart_hold::ChartHold,
     check_id,
     cluster::{Cluster, ImageFailurePolicy},
@@ -131,7 +130,6 @@ pub(crate) struct Supplement {
     /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
     pub(crate) lacks_plain_http_consent: bool,
 
-    pub(crate) backends: BackendDetails,
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
     /// may not read them.
     pub(crate) cleanup: Option<Fact<Cleanup>>,

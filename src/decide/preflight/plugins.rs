@@ -22,7 +22,7 @@ const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
 
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let dropped = dropped(preflight, supplement);
+    let dropped = dropped(preflight);
     let mut removed = supplement.versions.removed_plugins(from, to);
     let subject = if dropped.is_empty() {
         format!("{to} no longer includes")
@@ -52,7 +52,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
                 .steps([print_policy()]);
         }
     };
-    let affected = on_dropped(preflight, supplement, backends, &dropped)
+    let affected = on_dropped(preflight, backends, &dropped)
         .or_else(|| on_built_in(preflight, supplement, backends));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
@@ -129,10 +129,7 @@ fn is_same_version(a: &str, b: &str) -> bool {
 
 /// The declared plugin versions that the new configuration omits. A new leader removes them from
 /// the catalog.
-fn dropped<'a>(
-    preflight: &Preflight<'a>,
-    supplement: &'a Supplement,
-) -> BTreeSet<(&'a Plugin, &'a str)> {
+fn dropped<'a>(preflight: &Preflight<'a>) -> BTreeSet<(&'a Plugin, &'a str)> {
     let is_known = preflight
         .survey
         .servers
@@ -145,10 +142,12 @@ fn dropped<'a>(
         .filter_map(|it| it.running.as_ref())
         .flat_map(|it| &it.plugin_settings.stanzas);
     let running = running.map(|it| (&it.plugin, it.version.as_deref().unwrap_or_default()));
-    let registered = supplement
+    let registered = preflight
+        .survey
         .backends
-        .declared
         .iter()
+        .filter_map(Fact::known)
+        .flat_map(|it| &it.declared)
         .map(|(plugin, version)| (plugin, version.as_str()));
     let next = plugin_stanzas::next_settings(preflight).stanzas;
     let is_kept = |plugin: &Plugin, version: &str| {
@@ -161,15 +160,6 @@ fn dropped<'a>(
         .chain(registered)
         .filter(|(plugin, version)| is_known && plugin.kind != "kms" && !is_kept(plugin, version))
         .collect()
-}
-
-fn pinned_version<'a>(mount: &Backend, supplement: &'a Supplement) -> Option<&'a str> {
-    supplement
-        .backends
-        .mounts
-        .get(&mount.path)?
-        .version
-        .as_deref()
 }
 
 fn failure(is_avoidable: bool, what: &str, mounts: &[&Backend]) -> Finding {
@@ -195,14 +185,13 @@ fn failure(is_avoidable: bool, what: &str, mounts: &[&Backend]) -> Finding {
 /// The finding for the mounts that use a plugin version that is no longer declared.
 fn on_dropped(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     backends: &Backends,
     dropped: &BTreeSet<(&Plugin, &str)>,
 ) -> Option<Finding> {
     let (mut mounts, mut steps, mut later) = (Vec::new(), Vec::new(), Vec::new());
     let next = plugin_stanzas::next_settings(preflight).stanzas;
     for mount in &backends.mounted {
-        let used = pinned_version(mount, supplement).or(mount.external.then_some(""));
+        let used = mount.version.as_deref().or(mount.external.then_some(""));
         let is_used = |(plugin, version): &&(&Plugin, &str)| {
             **plugin == mount.plugin && used.is_some_and(|it| is_same_version(it, version))
         };
@@ -225,7 +214,7 @@ fn on_dropped(
         later.extend(
             successor
                 .into_iter()
-                .flat_map(|it| plugin_advice::switch(mount, &supplement.backends, it)),
+                .flat_map(|it| plugin_advice::switch(mount, it)),
         );
     }
     steps.extend((!later.is_empty()).then(|| {
@@ -255,7 +244,7 @@ fn on_built_in(
     let removed = supplement.versions.removed_backends(from, to);
     let is_lost = |mount: &&Backend| {
         // A mount without a version loads the catalog entry without a version.
-        let version = pinned_version(mount, supplement).unwrap_or_default();
+        let version = mount.version.as_deref().unwrap_or_default();
         let is_registered = backends
             .registered
             .iter()
@@ -282,11 +271,7 @@ fn on_built_in(
         let version = plugin_advice::registered(&mount.plugin, backends)
             .or_else(declared)
             .filter(|it| plugin_advice::is_selectable(it));
-        steps.extend(plugin_advice::switch(
-            mount,
-            &supplement.backends,
-            version.unwrap_or("VERSION"),
-        ));
+        steps.extend(plugin_advice::switch(mount, version.unwrap_or("VERSION")));
     }
     (!mounts.is_empty()).then(|| {
         failure(

@@ -15,7 +15,7 @@ use crate::{
         world::World,
     },
     model::{
-        backends::{Backend, BackendDetails, Backends, MountState},
+        backends::{Backend, Backends, MountState},
         check_id,
         halt::{Halt, HaltReason, log_evidence},
         names::PodName,
@@ -50,12 +50,7 @@ pub(crate) fn final_leader<'a>(decision: &Decision, world: &World<'a>) -> Option
 }
 
 /// The halt for the mounts at `paths`, which the final leader cannot load.
-pub(crate) fn final_halt(
-    leader: &PodName,
-    paths: &[String],
-    backends: &Backends,
-    details: &BackendDetails,
-) -> Halt {
+pub(crate) fn final_halt(leader: &PodName, paths: &[String], backends: &Backends) -> Halt {
     let message = format!(
         "the leader {leader} cannot load these mounts since the upgrade: {}",
         paths.join(", ")
@@ -63,15 +58,12 @@ pub(crate) fn final_halt(
     let mut halt = Halt::new(HaltReason::CannotLead, message).about(leader);
     for path in paths {
         let mount = backends.mounted.iter().find(|it| it.path == *path);
-        let used = details
-            .mounts
-            .get(path)
-            .and_then(|it| it.version.as_deref());
+        let used = mount.and_then(|it| it.version.as_deref());
         let other = mount
             .and_then(|it| plugin_advice::registered(&it.plugin, backends))
             .filter(|it| Some(*it) != used);
         match mount.zip(other) {
-            Some((mount, version)) => halt.advise(plugin_advice::switch(mount, details, version)),
+            Some((mount, version)) => halt.advise(plugin_advice::switch(mount, version)),
             None => halt.advise([NextStep::note(format!(
                 "Install the plugin of {path} as docs/guides/upgrade-to-2.7.md describes, or \
                  disable the mount"

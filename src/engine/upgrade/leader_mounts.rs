@@ -96,7 +96,6 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                     &leader.pod.name,
                     &dead,
                     &found.backends,
-                    &probes.backend_details(),
                 ))),
                 Some(path) => Err(format!("it responds with an error for {path}")),
                 None => Ok(None),

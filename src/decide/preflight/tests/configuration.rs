@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     decide::example::Example,
     model::{
-        backends::{Backend, Backends, MountDetails},
+        backends::{Backend, Backends},
         fact::Fact,
         finding::Verdict::{Fail, Pass, Unknown, Warn},
         names::PodName,
@@ -117,6 +117,9 @@ impl Healthy {
             path: "team/corp/".to_owned(),
             plugin: Plugin::new(kind, name),
             external: false,
+            namespace: "team/".to_owned(),
+            name: "corp/".to_owned(),
+            version: None,
         });
         change(&mut backends);
         self.survey.backends = Some(Fact::Known(backends));
@@ -509,17 +512,11 @@ fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
     ] {
         let finding = Healthy::new().finding("version.removed-plugins", |f| {
             let entry = (ldap(), "v1.0.0".to_owned());
-            f.with_mount("auth", "ldap", |it| it.registered.push(entry.clone()));
-            let mount = MountDetails {
-                namespace: "team/".to_owned(),
-                path: "corp/".to_owned(),
-                version: pinned.map(str::to_owned),
-            };
-            f.supplement
-                .backends
-                .mounts
-                .insert("team/corp/".to_owned(), mount);
-            f.supplement.backends.declared.push(entry);
+            f.with_mount("auth", "ldap", |it| {
+                it.registered.push(entry.clone());
+                it.declared.push(entry.clone());
+                it.mounted[0].version = pinned.map(str::to_owned);
+            });
             f.next(|next| {
                 next.plugin_settings
                     .stanzas
