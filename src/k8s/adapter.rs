@@ -32,7 +32,6 @@ use crate::{
         chart_hold::ChartHold,
         cluster::{Cluster, ImageFailurePolicy},
         endpoint::Endpoints,
-        evidence::TargetPorts,
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
         server_config::Server,
@@ -96,8 +95,6 @@ pub struct Kube<C> {
     /// The annotations of baoctl's Lease, as last read or written.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
 
-    /// The part of the last read of the Services that the public `Service` has no field for.
-    pub(super) target_ports: RefCell<TargetPorts>,
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     /// The template of each revision that was read. A revision never changes.
@@ -145,7 +142,6 @@ impl<C: Clock + 'static> Kube<C> {
             profile: OnceCell::new(),
             notes: RefCell::default(),
 
-            target_ports: RefCell::default(),
             config_copies: RefCell::default(),
             revisions: RefCell::default(),
             send_by: SendBy::default(),

@@ -68,7 +68,6 @@ pub(crate) struct Evidence {
     pub(crate) hold: Fact<ChartHold>,
     /// The Services of the namespace.
     pub(crate) services: Fact<Vec<Service>>,
-    pub(crate) target_ports: TargetPorts,
     pub(crate) pods: BTreeMap<PodName, PodDetails>,
     pub(crate) nodes: Nodes,
     pub(crate) inventory: Inventory,
@@ -90,9 +89,6 @@ pub(crate) enum VolumeVersion {
     Unreadable,
     Known(Version),
 }
-
-/// For each Service by name, the ports of the pods that receive its connections.
-pub(crate) type TargetPorts = BTreeMap<String, BTreeSet<u16>>;
 
 /// The fact that a skipped read leaves.
 pub(crate) fn unread<T>() -> Fact<T> {
@@ -124,7 +120,6 @@ impl Evidence {
             volume_version: VolumeVersion::NotRead,
             hold: unread(),
             services: unread(),
-            target_ports: TargetPorts::new(),
             pods: BTreeMap::new(),
             nodes: Nodes::default(),
             inventory: Inventory::default(),

@@ -1,6 +1,6 @@
 //! The Services through which clients reach the servers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -11,8 +11,7 @@ use super::{names::PodRef, workload::Labels};
 pub(crate) const ACTIVE_LABEL: &str = "openbao-active";
 
 /// A Service with its endpoints.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Service {
     /// Its name.
     pub name: String,
@@ -24,6 +23,8 @@ pub struct Service {
     pub publishes_not_ready: bool,
     /// The pods that receive its connections.
     pub endpoints: Vec<PodRef>,
+    /// The ports of the pods that receive its connections.
+    pub target_ports: BTreeSet<u16>,
 }
 
 impl Service {

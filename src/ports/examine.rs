@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::PortError;
 use crate::model::{
     chart_hold::ChartHold,
-    evidence::{PodDetails, TargetPorts},
+    evidence::PodDetails,
     names::PodName,
     placement::{NodeDetails, Nodes},
     validity::Validity,
@@ -14,9 +14,6 @@ use crate::model::{
 pub(crate) trait ExamineKube {
     /// Who controlled the partition when the cluster was last read.
     fn rollout_hold(&self) -> ChartHold;
-
-    /// The target ports when the Services were last read.
-    fn target_ports(&self) -> TargetPorts;
 
     async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError>;
 

@@ -228,7 +228,7 @@ impl<'a> Routes<'a> {
             .pods
             .get(&leader.name)
             .filter(|it| !it.has_sidecar && service.endpoints.contains(leader))?;
-        let targets = evidence.target_ports.get(&service.name)?;
+        let targets = &service.target_ports;
         let server = evidence.servers().iter().find(|it| it.pod == leader.name)?;
         let listeners = &server.running.as_ref()?.api_listeners;
         let is_reached = listeners.iter().any(|it| targets.contains(&it.port));

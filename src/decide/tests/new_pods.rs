@@ -44,6 +44,7 @@ fn active_service(world: &Example, leader: usize) -> Service {
         selector: BTreeMap::from([(ACTIVE_LABEL.to_owned(), "true".to_owned())]),
         headless: false,
         publishes_not_ready: false,
+        target_ports: [8200].into(),
         endpoints: vec![world.voters().pods[leader].pod.clone()],
     }
 }

@@ -114,7 +114,6 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
         );
         let mut evidence = Evidence {
             hold: Fact::Known(self.kube.rollout_hold()),
-            target_ports: self.kube.target_ports(),
             pods: pods.unwrap_or_default(),
             pending: Box::pin(self.pending(observed, &configuration, occasion)).await,
             configuration,

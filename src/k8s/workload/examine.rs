@@ -14,7 +14,7 @@ use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
     model::{
         chart_hold::ChartHold,
-        evidence::{LastExit, PodDetails, TargetPorts},
+        evidence::{LastExit, PodDetails},
         names::PodName,
         placement::{NodeDetails, Nodes},
         validity::Validity,
@@ -25,10 +25,6 @@ use crate::{
 impl<C: Clock + 'static> ExamineKube for Kube<C> {
     fn rollout_hold(&self) -> ChartHold {
         self.chart_hold()
-    }
-
-    fn target_ports(&self) -> TargetPorts {
-        self.target_ports.borrow().clone()
     }
 
     async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError> {

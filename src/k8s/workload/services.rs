@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use super::endpoints::endpoints;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean},
-    model::{evidence::TargetPorts, service::Service},
+    model::service::Service,
     ports::{Clock, PortError},
 };
 
@@ -20,24 +20,8 @@ impl<C: Clock + 'static> Kube<C> {
             self.list::<Stored>("services", ""),
             self.list::<EndpointSlice>("endpointslices", ""),
         )?;
-        self.target_ports.replace(target_ports(&slices));
         Ok(services.iter().map(|it| parse(it, &slices)).collect())
     }
-}
-
-fn target_ports(slices: &[Rc<EndpointSlice>]) -> TargetPorts {
-    let mut found = TargetPorts::new();
-    for slice in slices {
-        if let Some(service) = slice.labels().get(SERVICE_LABEL) {
-            let ports = slice
-                .ports
-                .iter()
-                .flatten()
-                .filter_map(|it| u16::try_from(it.port?).ok());
-            found.entry(clean(service)).or_default().extend(ports);
-        }
-    }
-    found
 }
 
 fn parse(service: &Stored, slices: &[Rc<EndpointSlice>]) -> Service {
@@ -51,7 +35,11 @@ fn parse(service: &Stored, slices: &[Rc<EndpointSlice>]) -> Service {
     let ready = endpoints(&slices).into_iter().filter(|it| it.ready);
     let spec = service.spec.as_ref();
     let selector = spec.iter().flat_map(|spec| spec.selector.iter().flatten());
+    let ports = slices.iter().flat_map(|it| it.ports.iter().flatten());
     Service {
+        target_ports: ports
+            .filter_map(|it| u16::try_from(it.port?).ok())
+            .collect(),
         name: clean(&name),
         selector: selector
             .map(|(key, value)| (clean(key), clean(value)))

@@ -48,6 +48,7 @@ impl Case {
                 selector: labels(wanted),
                 headless: name == "prod",
                 publishes_not_ready: true,
+                target_ports: [8200].into(),
                 endpoints: selected.map(|it| it.0.pod.clone()).collect(),
             }
         });

@@ -136,6 +136,7 @@ impl Healthy {
                 .collect(),
             headless: false,
             publishes_not_ready: true,
+            target_ports: [8200].into(),
             endpoints: pods.iter().take(count).map(|pod| pod.pod.clone()).collect(),
         };
         self.survey.services = Fact::Known(vec![
