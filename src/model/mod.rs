@@ -58,7 +58,7 @@ pub mod other_container;
 pub mod pause;
 pub(crate) mod pending_change;
 pub(crate) mod pending_spec;
-pub(crate) mod placement;
+
 pub mod plan;
 pub mod platform;
 pub(crate) mod plugin_settings;

@@ -6,8 +6,8 @@ use super::PortError;
 use crate::model::{
     chart_hold::ChartHold,
     evidence::PodDetails,
+    kube_node::{KubeNode, Nodes},
     names::PodName,
-    placement::{NodeDetails, Nodes},
     validity::Validity,
 };
 
@@ -25,7 +25,7 @@ pub(crate) trait ExamineKube {
     ) -> Result<Option<Validity>, PortError>;
 
     /// A node that no longer exists is returned as not Ready.
-    async fn node(&self, name: &str) -> Result<NodeDetails, PortError>;
+    async fn node(&self, name: &str) -> Result<KubeNode, PortError>;
 
     /// Returns only the first nodes of a large Kubernetes cluster.
     async fn some_nodes(&self) -> Result<Nodes, PortError>;

@@ -23,7 +23,7 @@ pub(super) fn add_note(assessment: &mut Assessment, context: Context<'_>) {
             .nodes
             .by_name
             .get(*name)
-            .is_some_and(|it| it.state.cordoned && it.state.ready)
+            .is_some_and(|it| it.cordoned && it.ready)
     };
     let nodes: BTreeSet<&String> = assessment
         .servers

@@ -35,7 +35,7 @@ impl Context<'_> {
             .and_then(|it| self.evidence.nodes.by_name.get(it));
         !pod.ready
             && !self.responds(&pod.pod.name)
-            && node.map_or_else(|| shows_lost_node(pod), |it| !it.state.ready)
+            && node.map_or_else(|| shows_lost_node(pod), |it| !it.ready)
     }
 
     fn lost_node(self, pod: &Pod) -> Option<Problem> {

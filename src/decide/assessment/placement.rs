@@ -5,19 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{clusters::joined, servers::Context};
 use crate::model::{
     assessment::{NodeShortage, ProblemId, Role, Server},
+    kube_node::KubeNode,
     names::PodName,
-    placement::NodeDetails,
     raft::quorum,
 };
 
 /// The known nodes that may accept a server. A taint counts as tolerated if a server's node has it.
-fn usable<'a>(servers: &[Server], context: Context<'a>) -> Vec<&'a NodeDetails> {
+fn usable<'a>(servers: &[Server], context: Context<'a>) -> Vec<&'a KubeNode> {
     let nodes = &context.evidence.nodes.by_name;
     let own = servers.iter().filter_map(|it| nodes.get(it.node.as_ref()?));
     let tolerated: BTreeSet<String> = own.flat_map(|it| it.taints.clone()).collect();
     nodes
         .values()
-        .filter(|it| it.state.ready && !it.state.cordoned && it.taints.is_subset(&tolerated))
+        .filter(|it| it.ready && !it.cordoned && it.taints.is_subset(&tolerated))
         .collect()
 }
 
@@ -45,12 +45,7 @@ pub(super) fn majority(servers: &[Server], context: Context<'_>) -> Option<Strin
     };
     let nodes = voters.iter().filter_map(|it| it.node.as_ref()).collect();
     let zones = voters.iter().filter_map(|it| it.zone.as_ref()).collect();
-    note(
-        "node",
-        nodes,
-        others.iter().map(|it| &it.state.name).collect(),
-    )
-    .or_else(|| {
+    note("node", nodes, others.iter().map(|it| &it.name).collect()).or_else(|| {
         note(
             "zone",
             zones,
@@ -71,7 +66,7 @@ pub(super) fn shortage(servers: &[Server], context: Context<'_>) -> Option<NodeS
         !is_spread
             || servers
                 .iter()
-                .all(|it| it.node.as_ref() != Some(&node.state.name))
+                .all(|it| it.node.as_ref() != Some(&node.name))
     });
     let remedy = match (context.evidence.nodes.is_complete, is_spread) {
         _ if free.len() >= if is_spread { lost.len() } else { 1 } => return None,

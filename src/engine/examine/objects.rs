@@ -9,9 +9,9 @@ use crate::{
     decide::facts::pending,
     engine::{Kube, Ports},
     model::{
-        claim::MountedClaim, evidence::unread, fact::Fact, names::PodName,
-        observation::Observation, pending_change::Pending, placement::Nodes, repair::Repair,
-        server_config::Server, service::Service,
+        claim::MountedClaim, evidence::unread, fact::Fact, kube_node::Nodes, names::PodName,
+        observation::Observation, pending_change::Pending, repair::Repair, server_config::Server,
+        service::Service,
     },
     ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
 };
@@ -107,7 +107,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         let zones: BTreeSet<&String> = own.iter().filter_map(|it| it.zone.as_ref()).collect();
         let are_together = is_report && pods().count() > 1 && (own.len() == 1 || zones.len() == 1);
         let is_planned = matches!(occasion, Occasion::Repair(Some(_), _));
-        let mut nodes = if are_together || !is_planned && own.iter().any(|it| !it.state.ready) {
+        let mut nodes = if are_together || !is_planned && own.iter().any(|it| !it.ready) {
             self.read(self.kube.some_nodes()).await.unwrap_or_default()
         } else {
             Nodes::default()

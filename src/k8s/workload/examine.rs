@@ -15,8 +15,8 @@ use crate::{
     model::{
         chart_hold::ChartHold,
         evidence::{LastExit, PodDetails},
+        kube_node::{KubeNode, Nodes},
         names::PodName,
-        placement::{NodeDetails, Nodes},
         validity::Validity,
     },
     ports::{Clock, Freshness, PortError, examine::ExamineKube},
@@ -50,7 +50,7 @@ impl<C: Clock + 'static> ExamineKube for Kube<C> {
             .and_then(|it| Validity::of(&it)))
     }
 
-    async fn node(&self, name: &str) -> Result<NodeDetails, PortError> {
+    async fn node(&self, name: &str) -> Result<KubeNode, PortError> {
         self.read_node(name).await
     }
 

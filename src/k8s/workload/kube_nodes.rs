@@ -12,10 +12,7 @@ use crate::{
             wire,
         },
     },
-    model::{
-        kube_node::KubeNode,
-        placement::{NodeDetails, Nodes},
-    },
+    model::kube_node::{KubeNode, Nodes},
     ports::{Clock, PortError},
 };
 
@@ -30,9 +27,7 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         names: &[String],
     ) -> Result<Option<Vec<KubeNode>>, PortError> {
-        let read = names
-            .iter()
-            .map(async |name| Ok(self.read_node(name).await?.state));
+        let read = names.iter().map(|name| self.read_node(name));
         match try_join_all(read).await {
             Ok(nodes) => Ok(Some(nodes)),
             Err(PortError::Forbidden(_)) => Ok(None),
@@ -40,10 +35,10 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    pub(super) async fn read_node(&self, name: &str) -> Result<NodeDetails, PortError> {
+    pub(super) async fn read_node(&self, name: &str) -> Result<KubeNode, PortError> {
         let path = format!("/api/v1/nodes/{name}");
         let found = wire::get::<Node>(&self.own, &format!("node {name}"), &path).await?;
-        Ok(details(name, found.as_ref()))
+        Ok(parse(name, found.as_ref()))
     }
 
     pub(super) async fn list_nodes(&self) -> Result<Nodes, PortError> {
@@ -60,24 +55,9 @@ impl<C: Clock + 'static> Kube<C> {
         };
         nodes.extend(
             list.iter()
-                .map(|it| details(&clean(&it.name_any()), Some(it))),
+                .map(|it| parse(&clean(&it.name_any()), Some(it))),
         );
         Ok(nodes)
-    }
-}
-
-fn details(name: &str, found: Option<&Node>) -> NodeDetails {
-    let taints = found.and_then(|it| it.spec.as_ref()?.taints.as_ref());
-    let taints = taints
-        .into_iter()
-        .flatten()
-        .filter(|it| it.effect != "PreferNoSchedule");
-    NodeDetails {
-        state: parse(name, found),
-        zone: found
-            .and_then(|it| it.labels().get(ZONE))
-            .map(|it| clean(it)),
-        taints: taints.map(|it| it.key.clone()).collect(),
     }
 }
 
@@ -86,8 +66,14 @@ fn parse(name: &str, found: Option<&Node>) -> KubeNode {
     let conditions = status.and_then(|status| status.conditions.as_ref());
     let mut conditions = conditions.into_iter().flatten();
     let spec = found.and_then(|node| node.spec.as_ref());
+    let taints = spec.iter().flat_map(|it| it.taints.iter().flatten());
+    let taints = taints.filter(|it| it.effect != "PreferNoSchedule");
     KubeNode {
         name: name.to_owned(),
+        zone: found
+            .and_then(|it| it.labels().get(ZONE))
+            .map(|it| clean(it)),
+        taints: taints.map(|it| it.key.clone()).collect(),
         ready: conditions.any(|it| it.type_ == "Ready" && it.status == "True"),
         cordoned: spec.and_then(|spec| spec.unschedulable) == Some(true),
     }
@@ -110,6 +96,7 @@ mod tests {
             name,
             ready,
             cordoned,
+            ..KubeNode::default()
         }
     }
 

@@ -11,7 +11,6 @@ use crate::{
         evidence::{LastExit, PodDetails},
         http_status::HttpStatus,
         kube_node::KubeNode,
-        placement::NodeDetails,
         service::{ACTIVE_LABEL, Service},
         warning::Warning,
     },
@@ -59,12 +58,10 @@ impl Case {
     fn place(&mut self, zones: &[&str], hosts: [usize; 3]) {
         self.evidence
             .nodes
-            .extend(zones.iter().enumerate().map(|(index, zone)| NodeDetails {
-                state: KubeNode {
-                    name: format!("n{index}"),
-                    ready: true,
-                    cordoned: false,
-                },
+            .extend(zones.iter().enumerate().map(|(index, zone)| KubeNode {
+                name: format!("n{index}"),
+                ready: true,
+                cordoned: false,
                 zone: Some((*zone).to_owned()),
                 taints: BTreeSet::new(),
             }));
@@ -78,7 +75,7 @@ impl Case {
         self.world.silent(2);
         self.world.voters_mut().pods[2].ready = false;
         if let Some(node) = self.evidence.nodes.by_name.get_mut("n2") {
-            node.state.ready = false;
+            node.ready = false;
         }
     }
 }

@@ -90,7 +90,7 @@ fn no_server_that_may_be_needed_is_replaced() {
         }),
         ("is on a lost node", |it| {
             let node = it.evidence.nodes.by_name.get_mut("node-1");
-            node.expect("a node").state.ready = false;
+            node.expect("a node").ready = false;
         }),
         ("served before its last exit", |it| {
             let now = it.world.observed.at;

@@ -6,7 +6,6 @@ use super::*;
 use crate::model::{
     kube_node::KubeNode,
     pending_change::{Difference, Pending, TemplateDifference},
-    placement::NodeDetails,
     server_config::{self, SealStatus, ServerConfig},
     setting::ChartCopy,
     workload::Pod,
@@ -25,15 +24,11 @@ impl Case {
         for pod in &mut case.world.voters_mut().pods {
             let name = format!("node-{}", pod.ordinal);
             pod.node = Some(name.clone());
-            let state = KubeNode {
+            case.evidence.nodes.extend([KubeNode {
                 name,
                 ready: true,
                 cordoned: cordoned.contains(&pod.ordinal),
-            };
-            case.evidence.nodes.extend([NodeDetails {
-                state,
-                zone: None,
-                taints: BTreeSet::new(),
+                ..KubeNode::default()
             }]);
         }
         case

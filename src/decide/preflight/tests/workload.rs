@@ -250,6 +250,7 @@ fn host(f: &mut Healthy, ready: bool, cordoned: bool) {
         name: "worker-1".to_owned(),
         ready,
         cordoned,
+        ..KubeNode::default()
     }]));
 }
 
