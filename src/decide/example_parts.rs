@@ -80,6 +80,9 @@ pub(super) fn pod(ordinal: u32, version: &str) -> Pod {
         ip: Some(format!("10.244.0.{}", 10 + ordinal)),
         labels: Labels::default(),
         plain_http: false,
+        exits: Vec::new(),
+        needs_own_node: false,
+        has_sidecar: false,
     }
 }
 

@@ -68,7 +68,6 @@ pub(crate) struct Evidence {
     pub(crate) hold: Fact<ChartHold>,
     /// The Services of the namespace.
     pub(crate) services: Fact<Vec<Service>>,
-    pub(crate) pods: BTreeMap<PodName, PodDetails>,
     pub(crate) nodes: Nodes,
     pub(crate) inventory: Inventory,
     /// The claims that the voters' pods mount. Only a run reads them, because it can have a second
@@ -120,7 +119,6 @@ impl Evidence {
             volume_version: VolumeVersion::NotRead,
             hold: unread(),
             services: unread(),
-            pods: BTreeMap::new(),
             nodes: Nodes::default(),
             inventory: Inventory::default(),
             mounted: unread(),
@@ -175,37 +173,4 @@ pub(crate) struct SealReport {
     /// The number of unseal or recovery keys.
     pub(crate) shares: u32,
     pub(crate) is_migrating: bool,
-}
-
-/// The properties of a pod that the public `Pod` has no fields for.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct PodDetails {
-    pub(crate) exits: Vec<LastExit>,
-    /// Whether a required anti-affinity keeps the pod away from the other servers.
-    pub(crate) needs_own_node: bool,
-    pub(crate) has_sidecar: bool,
-}
-
-/// The latest finished run of a container that should keep running.
-#[derive(Debug, Clone)]
-pub(crate) struct LastExit {
-    pub(crate) container: String,
-    pub(crate) is_server: bool,
-    /// How often the container has exited in this pod.
-    pub(crate) count: u32,
-    pub(crate) code: i32,
-    pub(crate) is_out_of_memory: bool,
-    pub(crate) started: Timestamp,
-    pub(crate) ended: Timestamp,
-    /// When the container started again, unless it is still down.
-    pub(crate) running_since: Option<Timestamp>,
-    /// What its liveness probe does, if it has one.
-    pub(crate) probe: Option<String>,
-}
-
-impl LastExit {
-    /// The container runtime reports this code for the containers that it has lost in a reboot.
-    pub(crate) const fn is_by_reboot(&self) -> bool {
-        self.code == 255
-    }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 
 use super::{
     budget::DisruptionBudget,
@@ -20,8 +19,7 @@ use super::{
 };
 
 /// The Kubernetes objects and server responses that one poll read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Observation {
     /// The wall-clock time when the poll finished.
     pub at: Timestamp,
@@ -52,7 +50,6 @@ pub struct Observation {
     /// without a budget.
     pub disruptions_allowed: Fact<Option<i32>>,
     /// The budget that `disruptions_allowed` comes from, if one was read.
-    #[serde(default)]
     pub budget: Option<DisruptionBudget>,
     /// The names of the cluster's unfinished Jobs: the operator's backup, restore and upgrade Jobs,
     /// or the Helm chart's snapshot Jobs.

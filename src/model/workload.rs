@@ -14,8 +14,7 @@ use super::{
 };
 
 /// One StatefulSet of the cluster and the pods it owns.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(
     clippy::struct_excessive_bools,
     reason = "what was seen, each by itself"
@@ -38,7 +37,6 @@ pub struct Workload {
     /// Whether `spec.podManagementPolicy` is `OrderedReady`.
     pub ordered_ready: bool,
     /// `spec.persistentVolumeClaimRetentionPolicy`.
-    #[serde(default)]
     pub retention: ClaimRetention,
     /// Image of the container `openbao` in the template.
     pub image: Option<String>,
@@ -65,14 +63,11 @@ pub struct Workload {
     /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
     /// The operator's record of the template that it applied last. Older operators keep no record.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rendered: Option<Rendered>,
     /// Whether the operator has annotated the StatefulSet to show that it is still retrying an
     /// upgrade or repairing the template.
-    #[serde(default)]
     pub operator_hold: bool,
     /// How long the startup probe of the template allows a server to start; 0 without one.
-    #[serde(default)]
     pub startup_seconds: u32,
     /// The pods that it owns or is about to adopt, sorted by ordinal.
     pub pods: Vec<Pod>,
@@ -155,8 +150,7 @@ impl fmt::Display for UpdateStrategy {
 }
 
 /// One pod of a StatefulSet.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub struct Pod {
     /// Name and UID.
@@ -200,11 +194,15 @@ pub struct Pod {
     /// The pod's IP address.
     pub ip: Option<String>,
     /// The pod's labels. They are reference-counted, because every observation copies the pod.
-    #[serde(default)]
     pub labels: Labels,
     /// Whether the pod's spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
-    #[serde(default)]
     pub plain_http: bool,
+    /// The latest finished run of each container that should keep running.
+    pub(crate) exits: Vec<LastExit>,
+    /// Whether a required anti-affinity keeps the pod away from the other servers.
+    pub needs_own_node: bool,
+    /// Whether another container runs beside the server.
+    pub has_sidecar: bool,
 }
 
 impl Pod {
@@ -318,4 +316,28 @@ pub enum ContainerState {
         /// The kubelet's reason.
         reason: Option<String>,
     },
+}
+
+/// The latest finished run of a container that should keep running.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct LastExit {
+    pub(crate) container: String,
+    pub(crate) is_server: bool,
+    /// How often the container has exited in this pod.
+    pub(crate) count: u32,
+    pub(crate) code: i32,
+    pub(crate) is_out_of_memory: bool,
+    pub(crate) started: Timestamp,
+    pub(crate) ended: Timestamp,
+    /// When the container started again, unless it is still down.
+    pub(crate) running_since: Option<Timestamp>,
+    /// What its liveness probe does, if it has one.
+    pub(crate) probe: Option<String>,
+}
+
+impl LastExit {
+    /// The container runtime reports this code for the containers that it has lost in a reboot.
+    pub(crate) const fn is_by_reboot(&self) -> bool {
+        self.code == 255
+    }
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::PortError;
 use crate::model::{
     chart_hold::ChartHold,
-    evidence::PodDetails,
     kube_node::{KubeNode, Nodes},
     names::PodName,
     validity::Validity,
@@ -14,8 +13,6 @@ use crate::model::{
 pub(crate) trait ExamineKube {
     /// Who controlled the partition when the cluster was last read.
     fn rollout_hold(&self) -> ChartHold;
-
-    async fn pod_details(&self) -> Result<BTreeMap<PodName, PodDetails>, PortError>;
 
     /// The first certificate in a file of a server's container.
     async fn mounted_certificate(

@@ -5,7 +5,6 @@ use std::{collections::BTreeMap, time::Duration};
 use super::{Inspection, PortError, SendBy};
 use crate::model::{
     checked_input::{Source, SourceVersion},
-    evidence::PodDetails,
     names::PodName,
     pending_change::Difference,
     probe::Probe,

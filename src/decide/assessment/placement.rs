@@ -60,7 +60,7 @@ pub(super) fn shortage(servers: &[Server], context: Context<'_>) -> Option<NodeS
         .iter()
         .filter(|it| it.condition == Some(ProblemId::NodeLost));
     let lost: Vec<&PodName> = lost.map(|it| &it.pod).collect();
-    let is_spread = context.evidence.pods.get(*lost.first()?)?.needs_own_node;
+    let is_spread = context.observed.pod(lost.first()?)?.needs_own_node;
     let mut free = usable(servers, context);
     free.retain(|node| {
         !is_spread

@@ -1,6 +1,6 @@
 //! Finds containers that start, but keep being stopped. Between two stops, such a server looks healthy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::SignedDuration;
 
@@ -11,13 +11,12 @@ use crate::{
         assessment::{Problem, ProblemId, Severity},
         cluster_health::ClusterHealth,
         command::Command,
-        evidence::LastExit,
         fact::Fact,
         names::PodName,
         next_step::NextStep,
         node::NodeView,
         warning::Warning,
-        workload::Pod,
+        workload::{LastExit, Pod},
     },
 };
 
@@ -47,10 +46,7 @@ impl<'a> Context<'a> {
         name: &PodName,
     ) -> impl Iterator<Item = &'a LastExit> + use<'a> {
         let pod = self.observed.pod(name).filter(|it| !it.terminating);
-        let exits = pod
-            .and(self.evidence.pods.get(name))
-            .into_iter()
-            .flat_map(|it| &it.exits);
+        let exits = pod.into_iter().flat_map(|it| &it.exits);
         exits.filter(move |it| {
             let ran = it.ended.duration_since(it.started);
             (STARTED..STABLE).contains(&ran)
@@ -73,7 +69,7 @@ impl<'a> Context<'a> {
 
     /// Explains why a server waits for its keys again.
     pub(super) fn last_kill(self, name: &PodName) -> Option<String> {
-        let exits = &self.evidence.pods.get(name)?.exits;
+        let exits = &self.observed.pod(name)?.exits;
         if let Some(exit) = exits.iter().find(|it| it.is_server && it.is_out_of_memory) {
             return Some(format!(
                 "it ran out of memory (OOMKilled) at {}, so check its memory limit",
@@ -181,7 +177,9 @@ pub(super) fn add_problems(
             || matches!(it.id, ProblemId::StartFailing | ProblemId::Sealed)
     });
     let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for name in context.evidence.pods.keys() {
+    let pods = context.observed.workloads().flat_map(|it| &it.pods);
+    let names: BTreeSet<&PodName> = pods.map(|it| &it.pod.name).collect();
+    for name in names {
         for exit in context.recent_exits(name) {
             if let Some(killer) = context.killer(name, exit) {
                 groups

@@ -224,10 +224,9 @@ impl<'a> Routes<'a> {
     /// The leader's port, if the Service targets none of its listeners. A sidecar may forward any port.
     fn missed_listener(&self, service: &Service) -> Option<u16> {
         let (evidence, leader) = (self.context.evidence, &self.leader.pod);
-        evidence
-            .pods
-            .get(&leader.name)
-            .filter(|it| !it.has_sidecar && service.endpoints.contains(leader))?;
+        if self.leader.has_sidecar || !service.endpoints.contains(leader) {
+            return None;
+        }
         let targets = &service.target_ports;
         let server = evidence.servers().iter().find(|it| it.pod == leader.name)?;
         let listeners = &server.running.as_ref()?.api_listeners;

@@ -8,11 +8,10 @@ use super::{gates, replacement, verification};
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        evidence::LastExit,
         halt::{Halt, HaltReason},
         names::PodName,
         node::NodeView,
-        workload::{Pod, Workload},
+        workload::{LastExit, Pod, Workload},
     },
 };
 

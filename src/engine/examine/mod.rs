@@ -103,18 +103,16 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
             return Evidence::unread();
         };
         let repair = Box::pin(self.unfinished_repair(observed, occasion)).await;
-        let (tested, configuration, services, pods, nodes, inventory, mounted) = futures::join!(
+        let (tested, configuration, services, nodes, inventory, mounted) = futures::join!(
             Box::pin(servers::test(self.ports, observed)),
             Box::pin(self.configuration(observed, occasion)),
             Box::pin(self.services(occasion)),
-            self.read(self.kube.pod_details()),
             Box::pin(self.kube_nodes(observed, occasion)),
             Box::pin(self.inventory(observed, repair.as_ref())),
             Box::pin(objects::mounted(self.ports, observed, occasion)),
         );
         let mut evidence = Evidence {
             hold: Fact::Known(self.kube.rollout_hold()),
-            pods: pods.unwrap_or_default(),
             pending: Box::pin(self.pending(observed, &configuration, occasion)).await,
             configuration,
             services,

@@ -48,22 +48,16 @@ impl Stability {
         is_needed: bool,
     ) -> Result<Option<Decision>, PortError> {
         let (pods, mut found) = (stability::to_watch(world), Vec::new());
-        if pods
-            .iter()
-            .any(|(_, it)| is_needed || it.ready && !self.first_seen.contains_key(&it.pod.uid))
-        {
-            let details = kube.pod_details().await?;
-            for (_, pod) in pods.iter().filter(|it| it.1.ready) {
-                let exits = details.get(&pod.pod.name).map_or(&[][..], |it| &it.exits);
-                let seen = self
-                    .first_seen
-                    .entry(pod.pod.uid.clone())
-                    .or_insert_with(|| FirstSeen::new(exits, world.now));
-                let exits = exits.iter().filter(|_| is_needed);
-                found.extend(exits.filter_map(|it| {
-                    seen.objection(&pod.pod.name, it, (world.now, world.observed.at))
-                }));
-            }
+        for (_, pod) in pods.iter().filter(|it| it.1.ready) {
+            let exits = &pod.exits;
+            let seen = self
+                .first_seen
+                .entry(pod.pod.uid.clone())
+                .or_insert_with(|| FirstSeen::new(exits, world.now));
+            let exits = exits.iter().filter(|_| is_needed);
+            found.extend(exits.filter_map(|it| {
+                seen.objection(&pod.pod.name, it, (world.now, world.observed.at))
+            }));
         }
         for (set, pod) in pods {
             if !self.passed_probes.contains(&pod.pod.uid) {

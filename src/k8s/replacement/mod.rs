@@ -39,7 +39,6 @@ use crate::{
     model::{
         change::Change,
         checked_input::{Source, SourceVersion},
-        evidence::PodDetails,
         names::{PodName, Pool},
         pending_change::Difference,
         probe::Probe,

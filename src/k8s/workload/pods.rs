@@ -1,5 +1,6 @@
 //! Parses a pod into the model.
 
+use super::containers::{last_exit, long_running};
 use jiff::Timestamp;
 use k8s_openapi::{
     api::core::v1::{
@@ -7,7 +8,10 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
-use kube::ResourceExt;
+use kube::{
+    ResourceExt,
+    core::{Selector, SelectorExt},
+};
 
 use crate::{
     k8s::{
@@ -93,6 +97,11 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
         image: server.and_then(|server| server.image.as_ref()).map(text),
         labels: pod.labels().clone().into(),
         plain_http: server.is_some_and(is_plain),
+        exits: long_running(pod)
+            .filter_map(|it| last_exit(it, pod))
+            .collect(),
+        needs_own_node: needs_own_node(pod),
+        has_sidecar: long_running(pod).count() > 1,
         container: container
             .and_then(|container| container.state.as_ref())
             .map_or(ContainerState::Absent, container_state),
@@ -119,6 +128,17 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
             name: PodName(pod.name_any()),
         },
     })
+}
+
+/// Whether a required anti-affinity of the pod selects the pod itself.
+fn needs_own_node(pod: &Pod) -> bool {
+    let affinity = pod.spec.iter().flat_map(|it| &it.affinity);
+    let terms = affinity
+        .flat_map(|it| &it.pod_anti_affinity)
+        .flat_map(|it| &it.required_during_scheduling_ignored_during_execution)
+        .flatten();
+    let mut selectors = terms.filter_map(|it| Selector::try_from(it.label_selector.clone()?).ok());
+    selectors.any(|it| it.matches(pod.labels()))
 }
 
 /// Whether the StatefulSet owns the pod. Labels are not enough, because the pods of the operator's

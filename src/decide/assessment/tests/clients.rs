@@ -8,11 +8,11 @@ use super::*;
 use crate::{
     decide::facts::members,
     model::{
-        evidence::{LastExit, PodDetails},
         http_status::HttpStatus,
         kube_node::KubeNode,
         service::{ACTIVE_LABEL, Service},
         warning::Warning,
+        workload::LastExit,
     },
 };
 
@@ -262,13 +262,7 @@ fn a_remedy_asks_for_another_node_unless_one_is_free() {
     {
         let mut case = Case::healthy();
         case.place(&vec!["a"; nodes], [0, 1, 2]);
-        case.evidence.pods.insert(
-            pod(2),
-            PodDetails {
-                needs_own_node,
-                ..PodDetails::default()
-            },
-        );
+        case.world.voters_mut().pods[2].needs_own_node = needs_own_node;
         case.loses_last_node();
         assert_eq!(case.problems().1.contains("add a node first"), is_asked);
     }

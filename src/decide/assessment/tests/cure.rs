@@ -4,11 +4,10 @@ use jiff::SignedDuration;
 
 use super::*;
 use crate::model::{
-    evidence::{LastExit, PodDetails},
     node::UnsealKeys,
     pending_change::{Difference, Pending, TemplateDifference},
     setting::ChartCopy,
-    workload::{ContainerState, Pod},
+    workload::{ContainerState, LastExit, Pod},
 };
 
 impl Case {
@@ -106,13 +105,7 @@ fn no_server_that_may_be_needed_is_replaced() {
                 running_since: None,
                 probe: None,
             };
-            it.evidence.pods.insert(
-                pod(1),
-                PodDetails {
-                    exits: vec![exit],
-                    ..PodDetails::default()
-                },
-            );
+            it.broken().exits = vec![exit];
         }),
         ("would be the same", |it| {
             it.differ(TemplateDifference::None, None);
