@@ -106,7 +106,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
         if let Some(trial) = &trial {
             let mut findings = trial.forecast();
-            let replacement = trial::replacement(&self.session.kubernetes, &view.observed);
+            let servers = view.servers.known().map_or(&[][..], Vec::as_slice);
+            let replacement = trial::replacement(&self.session.kubernetes, &view.observed, servers);
             findings.extend(Box::pin(replacement).await);
             warnings.extend(warnings_of(findings)?);
         }

@@ -121,7 +121,10 @@ fn replacement(
     whole: &Assessment,
     observed: &Observation,
 ) -> Option<NextStep> {
-    use ProblemId::{AheadOfLeader, NodeLost, SeveralClusters, VolumeFull, VolumeUnavailable};
+    use ProblemId::{
+        AheadOfLeader, Blocked, CorruptData, Empty, NodeLost, SeveralClusters, VolumeFull,
+        VolumeUnavailable,
+    };
     let is_safe = whole.original_id.is_some()
         && observed.possible_voters().any(|voter| voter == *pod)
         && has_quorum_without(pod, whole, observed);

@@ -180,7 +180,9 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
 /// Whether a logged failure can explain this kind of halt. In other cases the server is working,
 /// and errors in its log may be old.
 fn explains(cause: LogCause, reason: HaltReason) -> bool {
-    use HaltReason::{CannotLead, CrashLoop, PodNotReady, Sealed, StepDownFailed, StepDownIgnored};
+    use HaltReason::{
+        CannotLead, CrashLoop, NoLeader, PodNotReady, Sealed, StepDownFailed, StepDownIgnored,
+    };
     match reason {
         StepDownFailed | StepDownIgnored => true,
         CannotLead | CrashLoop | NoLeader | PodNotReady | Sealed => {

@@ -246,7 +246,7 @@ impl View {
     }
 
     fn server(&self, pod: &PodName) -> Option<&Server> {
-        self.servers.known()?.iter().find(|it| it.pod == *pod)
+        server_config::find(self.servers.known()?, pod)
     }
 
     /// Whether the leader's log shows that it regards the replaced server as a member.
@@ -280,10 +280,6 @@ impl View {
 
     fn joins_itself(&self, pod: &PodName) -> bool {
         self.server(pod).is_some_and(|it| it.next.joins_itself)
-    }
-
-    fn server(&self, pod: &PodName) -> Option<&Server> {
-        server_config::find(self.servers.known()?, pod)
     }
 
     fn list(&self) -> Option<&Membership> {

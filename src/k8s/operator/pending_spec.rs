@@ -186,7 +186,7 @@ mod tests {
         let before = cluster(&json!({ "version": "2.6.2", "telemetry": {}, "tls": {} }));
         let mut after =
             cluster(&json!({ "version": "2.7.2", "paused": true, "plugins": [], "tls": {} }));
-        assert!(of(&after, None).is_partial() && on_pause(&after).is_none());
+        assert!(of(&after, None).is_partial && on_pause(&after).is_none());
         after
             .annotations_mut()
             .extend(on_pause(&before).map(|it| (APPLIED_SPEC.to_owned(), it)));

@@ -246,7 +246,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let image = container.image.as_deref()?;
         let (kind, config) = match config {
-            it if it.is_partial() || it.is_assumed || server.next.is_partial => {
+            it if it.is_partial() || it.is_assumed || server.next.is_partial() => {
                 (Control::SameConfig, &server.next)
             }
             it if compared.is_unchanged() => (Control::Identical, it),
