@@ -374,8 +374,10 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
             (|f| f.with_mount("auth", "ldap", |_| ()), Fail),
             (
                 |f| {
-                    f.with_mount("auth", "ldap", |it| it.mounted[0].external = true);
-                    f.supplement.backends.declared.push((ldap(), String::new()));
+                    f.with_mount("auth", "ldap", |it| {
+                        it.mounted[0].external = true;
+                        it.declared.push((ldap(), String::new()));
+                    });
                 },
                 Fail,
             ),
