@@ -240,6 +240,9 @@ impl Pod {
             ip: None,
             labels: Labels(None),
             plain_http: false,
+            exits: Vec::new(),
+            needs_own_node: false,
+            has_sidecar: false,
         }
     }
 }

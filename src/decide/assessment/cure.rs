@@ -62,12 +62,7 @@ impl Context<'_> {
             }
             ProblemId::StartFailing | ProblemId::VolumeUnavailable => {
                 // A server that was Ready after its last start is only starting again, unless it keeps being stopped.
-                let mut exits = self
-                    .evidence
-                    .pods
-                    .get(name)
-                    .into_iter()
-                    .flat_map(|it| &it.exits);
+                let mut exits = self.observed.pod(name).into_iter().flat_map(|it| &it.exits);
                 self.keeps_being_stopped(name)
                     || !exits
                         .any(|it| it.is_server && pod.ready_since.is_some_and(|at| at > it.started))

@@ -163,12 +163,7 @@ fn a_container_keeps_restarting_only_if_its_last_stop_may_repeat() {
             running_since: Some(ended),
             probe: Some("GET /healthz".to_owned()),
         };
-        case.evidence
-            .pods
-            .entry(pod(1))
-            .or_default()
-            .exits
-            .push(exit);
+        case.world.voters_mut().pods[1].exits.push(exit);
         let event = Warning {
             reason: "Unhealthy".to_owned(),
             message: "Liveness probe failed".to_owned(),
@@ -292,21 +287,16 @@ fn a_server_that_waits_for_its_keys_shows_that_it_ran_out_of_memory() {
         needed: 3,
     });
     let ended = case.world.observed.at;
-    case.evidence
-        .pods
-        .entry(pod(2))
-        .or_default()
-        .exits
-        .push(LastExit {
-            container: "openbao".to_owned(),
-            is_server: true,
-            count: 1,
-            code: 137,
-            is_out_of_memory: true,
-            started: ended - SignedDuration::from_hours(24),
-            ended,
-            running_since: Some(ended),
-            probe: None,
-        });
+    case.world.voters_mut().pods[2].exits.push(LastExit {
+        container: "openbao".to_owned(),
+        is_server: true,
+        count: 1,
+        code: 137,
+        is_out_of_memory: true,
+        started: ended - SignedDuration::from_hours(24),
+        ended,
+        running_since: Some(ended),
+        probe: None,
+    });
     case.expect(&["sealed"], &["OOMKilled"], &[]);
 }
