@@ -4,8 +4,13 @@ use std::time::Duration;
 
 use super::{
     connect::{first_reads::PATIENCE, session::Session},
-    preflight::evaluation::{ExistingFile, Options, TrialUse},
+    preflight::evaluation::Options,
     trial,
+};
+use crate::{
+    bao::Transport,
+    decide::preflight::{ExistingFile, Intent, TrialUse},
+    ports::Clock,
 };
 use crate::{
     cli::{
@@ -95,17 +100,20 @@ impl Request {
     }
 
     /// The options of the checks before this upgrade's run.
-    pub(super) fn options<T, C>(&self, policy: &Policy, session: &Session<T, C>) -> Options<'_> {
+    pub(super) fn options<T: Transport, C: Clock + 'static>(
+        &self,
+        policy: &Policy,
+        session: &Session<T, C>,
+    ) -> Options<'static> {
         let ChangeArgs {
             run: flags,
             waivers,
             trial,
             ..
         } = &self.change;
-        Options {
+        let intent = Intent {
             waivers: trial::waivers(waivers, *trial),
             one_way_limit: waivers.one_way_limit(),
-            image: None,
             order: self.order,
             snapshot: flags.snapshot.clone(),
             existing_file: match policy.consent {
@@ -114,14 +122,12 @@ impl Request {
                 _ => ExistingFile::Refuse,
             },
             step_down: flags.step_down_via.into(),
-            driver_change: self.driver_change,
+            take_over: self.driver_change.takes_over(),
             end_pause: flags.end_pause,
             until_no_return: self.until_no_return,
             start_timeout: flags.start_timeout,
-            versions: &self.versions,
+            versions: self.versions.clone(),
             is_unattended: policy.is_unattended(),
-            subject: Subject::Run,
-            proposal: None,
             trial: match self.driver_change {
                 // After a hand-over, the operator replaces the pods.
                 DriverChange::ToOperator => TrialUse::Never,
@@ -129,6 +135,11 @@ impl Request {
                 _ => TrialUse::IfNeeded,
             },
             is_asked: !self.dry_run && policy.consent == Consent::AtPrompt,
+            ..session.intent()
+        };
+        Options {
+            intent,
+            proposal: None,
             // Waiting cannot supply a missing flag.
             patience: if session.missing_flags.is_empty() {
                 PATIENCE

@@ -19,7 +19,7 @@ use super::{
         session::{KubeSession, Session},
     },
     output::suggestions::Suggestions,
-    preflight::{flags::snapshot_path, settings},
+    preflight::{settings, snapshot_files::snapshot_path},
     process::signals,
     shown, snapshot_format, snapshot_trial, status, wait_for,
 };

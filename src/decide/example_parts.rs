@@ -224,28 +224,19 @@ pub(super) fn blue_green_run(blue: Revision, green: Revision) -> BlueGreenRun {
 
 /// Preflight data for `observed`, without permission checks, dry runs or a login.
 pub(super) fn survey(observed: &Observation) -> Survey {
-    Survey {
-        observed: observed.clone(),
+    let mut survey = Survey {
         server_version: Fact::Known("1.33".to_owned()),
         clock_skew_s: Fact::Known(0),
-        permissions: Vec::new(),
-        dry_runs: Vec::new(),
-        config: Fact::Unknown("not asked".to_owned()),
-        servers: Fact::Unknown("not asked".to_owned()),
-        services: Fact::Known(Vec::new()),
-        backends: None,
-        login: Fact::Unknown("not asked".to_owned()),
         idle_entry: Fact::Known(true),
         autopilot: Fact::Known(None),
-        forwards: Vec::new(),
-        login_deferred: false,
-        no_trust: None,
         lease_holder: Fact::Known(None),
         room: Fact::Known(None),
         claims: Fact::Known(Vec::new()),
         kube_nodes: Fact::Known(None),
         free_bytes: Fact::Known(None),
-        last_snapshot_bytes: None,
         certificate: certificate(start()),
-    }
+        ..Survey::unread(observed.clone())
+    };
+    survey.evidence.services = Fact::Known(Vec::new());
+    survey
 }

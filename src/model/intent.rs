@@ -1,42 +1,8 @@
-//! What the user asked for, fixed for the whole run.
+//! The choices that a user makes for a run with flags.
 
-use std::{fmt, path::PathBuf};
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
-
-use super::{names::ClusterRef, version::Version, waiver::Waiver};
-
-/// The options that the user specified for an upgrade.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Intent {
-    /// The cluster to upgrade.
-    pub cluster: ClusterRef,
-    /// The target version.
-    pub version: Version,
-    /// The target image, or `None` to derive it from the current image.
-    pub image: Option<String>,
-    /// The requested pod order.
-    pub order: OrderChoice,
-    /// The safety checks that the user explicitly waived.
-    pub waivers: Vec<Waiver>,
-    /// The path to save a snapshot to, if one was requested.
-    pub snapshot: Option<PathBuf>,
-    /// How a leader is made to step down.
-    pub step_down: StepDownVia,
-    /// Finish an upgrade that the operator left unfinished.
-    pub take_over: bool,
-    /// End a pause that another user requested.
-    pub end_pause: bool,
-}
-
-impl Intent {
-    /// Whether a waiver was given.
-    #[must_use]
-    pub fn waives(&self, waiver: &Waiver) -> bool {
-        self.waivers.contains(waiver)
-    }
-}
 
 /// The pod order that the user requested with `--order`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]

@@ -3,9 +3,28 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    action::Action, backends::Backends, certificate::ServerCertificate, claim::MountedClaim,
-    fact::Fact, kube_node::KubeNode, names::PodName, observation::Observation, raft::Autopilot,
-    room::Room, server_config::Server, service::Service,
+    action::Action,
+    audit_device::AuditDevice,
+    backends::Backends,
+    certificate::ServerCertificate,
+    claim::MountedClaim,
+    cluster::ImageFailurePolicy,
+    dead_servers::Cleanup,
+    evidence::{Evidence, unread},
+    fact::Fact,
+    finding::Finding,
+    kube_node::KubeNode,
+    login_failure::LoginFailure,
+    names::PodName,
+    observation::Observation,
+    pending_spec::PendingSpec,
+    raft::Autopilot,
+    replacement::Replacement,
+    reviewer_token::ReviewerToken,
+    room::Room,
+    server_config::Server,
+    service::Service,
+    version::Version,
 };
 
 /// All input to the preflight checks. It comes from reads, access reviews and server-side dry runs.
@@ -24,10 +43,8 @@ pub struct Survey {
     pub dry_runs: Vec<(Action, DryRun)>,
     /// The text of the configuration file that the operator or the chart generates.
     pub config: Fact<String>,
-    /// The effective configuration of each voter and of its next pod.
-    pub servers: Fact<Vec<Server>>,
-    /// The Services in the namespace.
-    pub services: Fact<Vec<Service>>,
+    /// It has the configuration of the servers and the Services, which can be proposed ones.
+    pub(crate) evidence: Evidence,
     /// The mounted auth methods and secrets engines; `None` if the target version removes none, or
     /// if the login failed or the token is a root token.
     pub backends: Option<Fact<Backends>>,
@@ -63,12 +80,78 @@ pub struct Survey {
     /// The reason why baoctl cannot verify the servers' certificates. If this is set, the servers
     /// were not queried.
     pub no_trust: Option<String>,
+    pub(crate) login_failure: Option<LoginFailure>,
+    pub(crate) image_failure_policy: ImageFailurePolicy,
+    pub(crate) pending_spec: PendingSpec,
+    /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
+    /// may not read them.
+    pub(crate) cleanup: Option<Fact<Cleanup>>,
+    /// The type of an external seal, and the lines about it in the leader's log.
+    pub(crate) seal_log: Option<(String, Vec<String>)>,
+    /// The cluster's audit devices, if they are known and a stanza needs to be compared with them.
+    pub(crate) audit_table: Option<Vec<AuditDevice>>,
+    /// The reviewer tokens that Kubernetes auth methods store. `None` if no server could be asked.
+    pub(crate) reviewer_tokens: Option<Fact<Vec<ReviewerToken>>>,
+    /// The version of the data, if the leader, a volume or a log shows it.
+    pub(crate) data_version: Option<Version>,
+    /// What is wrong with the file of the run's snapshot on this machine.
+    pub(crate) snapshot_file: Option<Finding>,
+    /// `None` if the run stops no pod.
+    pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
+    /// A changed probe that a running server fails. It is requested only if no server is spare.
+    pub(crate) failed_probe: Option<String>,
 }
 
 impl Survey {
+    /// The survey before any read besides the observation.
+    pub(crate) fn unread(observed: Observation) -> Self {
+        Self {
+            observed,
+            server_version: unread(),
+            clock_skew_s: unread(),
+            permissions: Vec::new(),
+            dry_runs: Vec::new(),
+            config: unread(),
+            evidence: Evidence::unread(),
+            backends: None,
+            login: unread(),
+            idle_entry: unread(),
+            autopilot: unread(),
+            forwards: Vec::new(),
+            login_deferred: false,
+            lease_holder: unread(),
+            room: unread(),
+            claims: unread(),
+            kube_nodes: unread(),
+            free_bytes: unread(),
+            last_snapshot_bytes: None,
+            certificate: unread(),
+            no_trust: None,
+            login_failure: None,
+            image_failure_policy: ImageFailurePolicy::default(),
+            pending_spec: PendingSpec::default(),
+            cleanup: None,
+            seal_log: None,
+            audit_table: None,
+            reviewer_tokens: None,
+            data_version: None,
+            snapshot_file: None,
+            replacements: None,
+            failed_probe: None,
+        }
+    }
+
     /// The servers whose configuration is known.
     pub(crate) fn servers(&self) -> &[Server] {
-        self.servers.known().map_or(&[], Vec::as_slice)
+        self.evidence.servers()
+    }
+
+    /// The replacements that are known.
+    pub(crate) fn replacements(&self) -> &[Replacement] {
+        self.replacements
+            .as_ref()
+            .and_then(Fact::known)
+            .map_or(&[], Vec::as_slice)
     }
 }
 

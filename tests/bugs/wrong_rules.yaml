@@ -676,9 +676,9 @@
 
 - file: src/decide/preflight/doubt.rs
   rule: |
-    let gives_up_pod = may_recover(preflight, supplement)
+    let gives_up_pod = may_recover(preflight)
   wrong: |
-    let gives_up_pod = may_recover(preflight, supplement)
+    let gives_up_pod = may_recover(preflight)
         && !bugs::has(Bug::CuresWithoutEvidence)
 
 - file: src/decide/safety/checked_input.rs

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
-    decide::{operator::migration, planning::permissions::Access},
+    decide::{operator::migration, planning::permissions::Access, preflight::Intent},
     engine::{self, WithDeadlines, examine::Examiner},
     error::Error,
     input,
@@ -432,6 +432,18 @@ impl<T, C> Session<T, C> {
     /// would otherwise deny.
     pub(crate) const fn as_operator(&self) -> bool {
         self.kubernetes.operator.is_some()
+    }
+
+    /// The intent of a command that has only the flags of this connection.
+    pub(crate) fn intent(&self) -> Intent {
+        Intent {
+            as_operator: self.as_operator(),
+            maintenance: self.maintenance(),
+            caller: self.caller,
+            lacks_plain_http_consent: self.missing_flags == ["--allow-plain-http"],
+            is_simulated: self.is_simulated,
+            ..Intent::new(self.cluster.reference.clone())
+        }
     }
 
     /// Whether `--maintenance-override` is in use.

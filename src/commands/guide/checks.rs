@@ -10,7 +10,7 @@ use crate::{
     cli::{self, preflight::PreflightArgs},
     commands::{
         files,
-        preflight::{self, Caller, flags::first_unused_path},
+        preflight::{self, Caller, snapshot_files::first_unused_path},
         snapshot::check_destination,
     },
     error::Error,

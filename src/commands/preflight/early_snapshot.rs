@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::flags::{first_unused_path, snapshot_path};
+use super::snapshot_files::{first_unused_path, snapshot_path};
 use crate::{
     bao::Transport,
     commands::{connect::session::Session, snapshot},

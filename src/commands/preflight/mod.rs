@@ -4,7 +4,6 @@ pub(super) mod check_ids;
 pub(super) mod early_snapshot;
 pub(super) mod evaluation;
 pub(super) mod first_observation;
-pub(super) mod flags;
 pub(super) mod idle;
 pub(super) mod idle_trial;
 pub(super) mod pending;
@@ -14,6 +13,7 @@ pub(super) mod refusal;
 mod retry;
 mod saved_snapshot;
 pub(super) mod settings;
+pub(super) mod snapshot_files;
 pub(super) mod standalone;
 mod targets;
 pub(super) mod unseal_test;
@@ -21,7 +21,7 @@ pub(super) mod unseal_test;
 use std::{collections::BTreeSet, time::Duration};
 
 use self::{
-    evaluation::{Checked, ExistingFile, Options, TrialUse, check},
+    evaluation::{Checked, Options, check},
     first_observation::FirstObservation,
     proposal::Proposal,
     reading::Reading,
@@ -38,6 +38,7 @@ use super::{
     shown, snapshot,
     trial::{self, LeaderAccess, Planned},
 };
+use crate::decide::preflight::{ExistingFile, Intent, TrialUse};
 use crate::{
     bao::Transport,
     cli::{
@@ -225,35 +226,28 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             return Ok(document(findings, version.clone(), version));
         }
     };
-    let options = Options {
+    let intent = Intent {
         waivers,
         one_way_limit: arguments.waivers.one_way_limit(),
-        image: arguments.image.clone(),
-        order: OrderChoice::Auto,
         snapshot: arguments.snapshot.clone(),
-        existing_file: ExistingFile::Refuse,
-        step_down: StepDownVia::Direct,
-        driver_change: if caller.takes_over {
-            DriverChange::FromOperator
-        } else {
-            DriverChange::None
-        },
+        take_over: caller.takes_over,
         end_pause: arguments.end_pause,
-        until_no_return: None,
-        start_timeout: START_TIMEOUT,
-        versions,
-        is_unattended: false,
+        versions: versions.clone(),
         subject: match &proposal {
             Some(proposal) => Box::pin(proposal.subject(&session.kubernetes)).await,
             None => Subject::Applied,
         },
-        proposal: proposal.as_ref(),
         trial: if has_trial {
             TrialUse::Forced
         } else {
             TrialUse::IfNeeded
         },
         is_asked: caller.is_guided,
+        ..session.intent()
+    };
+    let options = Options {
+        intent,
+        proposal: proposal.as_ref(),
         patience: PATIENCE,
     };
     let checked = Box::pin(check(session, options, &reading, &mut run)).await;
@@ -356,7 +350,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     // The guide's upgrade follows at once, and does all this after its own confirmation.
     let may_create = caller.screen.is_some()
         && !is_read_only(&survey)
-        && (!caller.is_guided || checks.options.proposal.is_some());
+        && (!caller.is_guided || checks.proposal.is_some());
     if survey.login_deferred && may_create && passes(&findings) {
         session.kubernetes.kube.allow_account_creation();
         let mut later = Box::pin(checks.evaluate_after_login(run, &mut survey)).await;
@@ -372,7 +366,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         && is_selected(check_id::TRIAL_SERVER)
         && passes(&findings);
     if let Some((screen, planned)) = caller.screen.zip(planned)
-        && (is_needed || checks.options.trial == TrialUse::Forced)
+        && (is_needed || checks.intent.trial == TrialUse::Forced)
     {
         let mut tried = match after_refused_seal(&findings) {
             Some(skipped) if !migrates_seal => vec![skipped],
@@ -381,9 +375,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         tried.extend(preflight::withdrawn_offer(&findings, &tried));
         finding::update(&mut findings, tried);
     }
-    let precedes_irreversible_step = checks.options.proposal.is_some()
+    let precedes_irreversible_step = checks.proposal.is_some()
         && !caller.is_guided
-        && irreversible::needs_consent(checks.options.versions, run, &survey.observed);
+        && irreversible::needs_consent(&checks.intent.versions, run, &survey.observed);
     if let Some((screen, path)) = caller.screen.zip(arguments.snapshot.as_deref())
         && precedes_irreversible_step
         && may_create

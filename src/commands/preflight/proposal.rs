@@ -255,7 +255,7 @@ impl Proposal {
         let (Some(objects), Some(set), Some(live)) = (
             &self.objects,
             survey.observed.voters.known(),
-            survey.servers.known(),
+            survey.evidence.configuration.known(),
         ) else {
             return;
         };
@@ -272,7 +272,7 @@ impl Proposal {
             read,
         )
         .await;
-        survey.servers = Fact::from(read).map(|mut servers| {
+        survey.evidence.configuration = Fact::from(read).map(|mut servers| {
             for (server, live) in servers.iter_mut().zip(live) {
                 server.reported.clone_from(&live.reported);
             }

@@ -47,13 +47,8 @@ impl<'a, C: Clock> Retry<'a, C> {
     }
 
     /// Returns whether to evaluate the checks again, and pauses first if so.
-    pub(super) async fn pause_for_retry(
-        &mut self,
-        findings: &[Finding],
-        survey: &Survey,
-        has_login_failure: bool,
-    ) -> bool {
-        let is_refused = has_login_failure || is_login_forbidden(survey);
+    pub(super) async fn pause_for_retry(&mut self, findings: &[Finding], survey: &Survey) -> bool {
+        let is_refused = survey.login_failure.is_some() || is_login_forbidden(survey);
         if is_refused && stopping_check_ids(findings).all(|id| id == check_id::AUTH_LOGIN) {
             self.refused_logins += 1;
         } else {

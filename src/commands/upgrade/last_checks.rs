@@ -57,7 +57,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             later = Box::pin(checks.evaluate_after_login(record, &mut survey)).await;
         }
         let mut doubts = Vec::new();
-        if checks.options.is_asked {
+        if checks.intent.is_asked {
             doubts = doubt::take_for_prompt(&mut later);
         }
         if refusal(&later).is_none() {
@@ -69,7 +69,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             falls_short = tried.falls_short;
             finding::update(&mut later, tried.findings);
-            if checks.options.is_asked {
+            if checks.intent.is_asked {
                 doubts.extend(doubt::take_for_prompt(&mut later));
             }
         }
@@ -80,12 +80,12 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 show.settle();
                 let given = ask_about_doubts(self.request, session, &doubts, record).await?;
                 Exit::unless_given(given, show)?;
-            } else if falls_short && checks.options.is_asked {
+            } else if falls_short && checks.intent.is_asked {
                 show.settle();
                 session.forget_token().await;
                 Exit::unless_given(trial::consent_without(screen, false).await?, show)?;
             }
-            if !checks.resumed && (trial.is_some() || checks.options.is_asked) {
+            if !checks.resumed && (trial.is_some() || checks.intent.is_asked) {
                 let run = (&*record, &survey.observed);
                 later.extend(Box::pin(check_plan_is_current(session, run)).await);
             }

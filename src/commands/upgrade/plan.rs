@@ -1,5 +1,7 @@
 //! The plan of a checked run, and the result of a dry run.
 
+use std::collections::BTreeSet;
+
 use super::{Exit, refused::command_with_version};
 use crate::{
     bao::Transport,
@@ -18,6 +20,8 @@ use crate::{
         intent::DriverChange,
         next_step::NextStep,
         plan::{Plan, PlanStep},
+        replacement::Replacement,
+        server_config::ConfigChange,
     },
     ports::Clock,
     ui::document::{Document, UpgradePlan},
@@ -41,7 +45,7 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     };
     let mut plan = hand_over::plan(plan, request.driver_change);
     plan.config_changes
-        .extend(evaluation.changes.iter().cloned());
+        .extend(distinct_changes(survey.replacements()));
     if request.driver_change == DriverChange::ToOperator {
         hand_over::add_rendering(&mut plan, record, &survey.observed);
     }
@@ -81,4 +85,15 @@ pub(super) fn report(
     }
     document.error = refused.map(|error| error.body());
     Exit::Plan(Box::new(Document::UpgradePlan(Box::new(document))))
+}
+
+/// Lists each changed setting once, although every pod has it.
+fn distinct_changes(replacements: &[Replacement]) -> Vec<ConfigChange> {
+    let mut seen = BTreeSet::new();
+    let changes = replacements
+        .iter()
+        .flat_map(|it| it.changes.iter().map(|change| change.in_plan(&it.pod)));
+    changes
+        .filter(|it| seen.insert(it.setting.clone()))
+        .collect()
 }

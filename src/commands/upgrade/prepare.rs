@@ -207,7 +207,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             finding::update(&mut checked.evaluation.findings, obstacles);
         }
         let mut doubts = Vec::new();
-        if checked.checks.options.is_asked {
+        if checked.checks.intent.is_asked {
             doubts = doubt::take_for_prompt(&mut checked.evaluation.findings);
         }
         let (findings, observed) = (

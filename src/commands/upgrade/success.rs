@@ -8,7 +8,7 @@ use crate::{
     commands::{
         output::show::Show,
         preflight::{
-            evaluation::{Evaluation, Options, TrialUse, check},
+            evaluation::{Evaluation, Options, check},
             first_observation::FirstObservation,
             idle, idle_trial, pending,
             reading::Reading,
@@ -18,7 +18,7 @@ use crate::{
     decide::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
-        preflight::{idle::changed_again, missing_flags, without_change},
+        preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
         run_choice::{Goal, choose_on_any_storage, later_commit, unattended, work::Work},
         trial,
     },
@@ -196,10 +196,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             _ => return Ok(None),
         };
-        let options = Options {
-            trial: TrialUse::Never,
-            ..self.request.options(&self.policy, self.session)
-        };
+        let mut options = self.request.options(&self.policy, self.session);
+        options.intent.trial = TrialUse::Never;
         let checked = Box::pin(check(self.session, options, reading, &mut run)).await;
         let mut evaluation = checked.evaluation;
         if evaluation.survey.login_deferred && !self.request.dry_run {
@@ -209,11 +207,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 .evaluate_after_login(&run.record, &mut evaluation.survey);
             evaluation.findings = Box::pin(again).await;
         }
-        let servers = evaluation
-            .survey
-            .servers
-            .known()
-            .map_or(&[][..], Vec::as_slice);
+        let servers = evaluation.survey.servers();
         let has_raft = storage_type::in_use(observed, servers).is_none();
         let mut findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
         unattended::sort_by_cause(&mut findings, observed);

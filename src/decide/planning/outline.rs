@@ -34,7 +34,7 @@ use crate::{
 
 /// Lists what is left to do for a run.
 pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
-    let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
+    let servers = survey.servers();
     let plan = steps(run, survey, order_reason);
     Plan {
         step_down_fallback: hung_step_down::in_plan(run, &survey.observed)

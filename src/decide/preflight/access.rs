@@ -11,13 +11,9 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, Supplement, evaluate_fact, print_role, services, workload};
+use super::{Preflight, evaluate_fact, print_role, services, workload};
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
     findings.push(evaluate_fact(
         check_id::KUBE_REACHABLE,
@@ -44,7 +40,7 @@ pub(super) fn check(
         .permissions
         .iter()
         .filter(|it| it.1.known() == Some(&false));
-    if supplement.is_unattended && denied.any(|it| it.0.why == HOLDS_ROLLOUT) {
+    if preflight.intent.is_unattended && denied.any(|it| it.0.why == HOLDS_ROLLOUT) {
         let message = "the StatefulSet uses RollingUpdate, so Kubernetes replaces the pods before \
                        baoctl can check a change, and baoctl may not hold that rollout";
         findings.push(Finding::fail(check_id::KUBE_PERMISSIONS, message).remedy(
@@ -177,7 +173,7 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
         }
         if !policies.iter().all(is_validation) {
             finding = finding.remedy(ways_through(preflight));
-            if !preflight.as_operator && !preflight.maintenance {
+            if !preflight.intent.as_operator && !preflight.intent.maintenance {
                 finding = finding.needs("--as-operator");
             }
         }
@@ -202,14 +198,14 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
 /// permissions for each (`docs/facts/operator.md` P14). Omits a flag that the user already passed.
 fn ways_through(preflight: &Preflight<'_>) -> String {
     let mut ways = Vec::new();
-    if !preflight.as_operator {
+    if !preflight.intent.as_operator {
         ways.push(
             "Pass --as-operator to send only the locked writes as the operator's ServiceAccount. \
              This requires the impersonate verb on that ServiceAccount"
                 .to_owned(),
         );
     }
-    if !preflight.maintenance {
+    if !preflight.intent.maintenance {
         ways.push(
             "Pass --maintenance-override to add openbao.org/maintenance=true to the locked \
              writes. This requires the group system:masters or, if the policy supports it, the \

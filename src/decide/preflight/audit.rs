@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement, config::for_gap, is_before_point_of_no_return, print_policy};
+use super::{Preflight, config::for_gap, is_before_point_of_no_return, print_policy};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
@@ -17,10 +17,13 @@ use crate::{
 
 /// Checks for audit formats that the target removes. A server without a working audit device cannot
 /// become leader.
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_AUDIT;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let removed = supplement.versions.removed(Feature::AuditFormat, from, to);
+    let removed = preflight
+        .intent
+        .versions
+        .removed(Feature::AuditFormat, from, to);
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no audit format");
     }
@@ -58,12 +61,13 @@ pub(super) struct Comparison {
 }
 
 /// Only a leader stores its stanzas, so only the leader's configuration shows what is stored.
-pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Option<Comparison> {
+pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
     const ID: &str = check_id::CONFIG_AUDIT;
     let leader = leadership::followed(&preflight.survey.observed)?;
     let server = preflight
         .survey
-        .servers
+        .evidence
+        .configuration
         .known()?
         .iter()
         .find(|it| it.pod == leader)?;
@@ -78,7 +82,7 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
         .as_ref()
         .filter(|_| gap.is_none())
         .map(|it| &it.audit);
-    let table = supplement.audit_table.as_ref();
+    let table = preflight.survey.audit_table.as_ref();
     let mut comparison = Comparison::default();
     for device in &server.next.audit {
         let path = &device.path;
@@ -119,7 +123,7 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
                 )
                 .remedy("If this change adds or alters the device, apply that separately")
                 .steps([print_policy()]);
-                for_gap(preflight, supplement, gap, usual)
+                for_gap(preflight, gap, usual)
             }
             (None, None, _) => {
                 comparison.new.insert(path.clone());
@@ -138,43 +142,40 @@ pub(super) fn compare(preflight: &Preflight<'_>, supplement: &Supplement) -> Opt
     Some(comparison)
 }
 
-pub(super) fn is_irreversible(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+pub(super) fn is_irreversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     is_before_point_of_no_return(preflight)
-        || may_be_one_way(&supplement.versions, &run.from, &run.target.version)
+        || may_be_one_way(&preflight.intent.versions, &run.from, &run.target.version)
 }
 
 /// The new devices that a leader would first create when the old version may no longer lead.
 pub(super) fn must_be_tried(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     comparison: &Comparison,
 ) -> BTreeSet<String> {
     comparison
         .new
         .iter()
-        .filter(|_| is_irreversible(preflight, supplement))
+        .filter(|_| is_irreversible(preflight))
         .cloned()
         .collect()
 }
 
-pub(super) fn devices(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    has_trial: bool,
-) -> Finding {
+pub(super) fn devices(preflight: &Preflight<'_>, has_trial: bool) -> Finding {
     const ID: &str = check_id::CONFIG_AUDIT;
-    let Some(comparison) = compare(preflight, supplement) else {
+    let Some(comparison) = compare(preflight) else {
         return Finding::skipped(ID, "there is no leader whose configuration is known");
     };
-    let untried = must_be_tried(preflight, supplement, &comparison);
+    let untried = must_be_tried(preflight, &comparison);
     let new = comparison.new.into_iter().collect::<Vec<_>>().join(", ");
     match comparison.obstacle {
         Some(obstacle) if obstacle.verdict.stops() => obstacle,
         _ if !untried.is_empty() && !has_trial => report::untried_devices(&untried),
         Some(obstacle) => obstacle,
         None if new.is_empty() => Finding::pass(ID, "no audit device is added or changed"),
-        None if supplement.audit_table.is_none() && downtime::is_unavoidable(preflight.run) => {
+        None if preflight.survey.audit_table.is_none()
+            && downtime::is_unavoidable(preflight.run) =>
+        {
             let message = format!(
                 "audit device {new} is new, and the server cannot lead if a device at that path \
                  was created through the API"

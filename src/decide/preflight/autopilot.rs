@@ -1,6 +1,6 @@
 //! Checks of autopilot's state and configuration.
 
-use super::{Preflight, Supplement, without_login};
+use super::{Preflight, without_login};
 use crate::{
     decide::{
         facts::{members::promotion, unseal},
@@ -13,17 +13,13 @@ use crate::{
     },
 };
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(health(preflight));
-    findings.push(dead_servers(preflight, supplement));
+    findings.push(dead_servers(preflight));
     findings.push(non_voter_list(preflight));
 }
 
-fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+fn dead_servers(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_DEAD_SERVERS;
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let Some(list) = observed
@@ -33,7 +29,7 @@ fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     else {
         return Finding::skipped(ID, "no listed member is restarted");
     };
-    let limit = match &supplement.cleanup {
+    let limit = match &preflight.survey.cleanup {
         _ if !Cleanup::is_possible(list) => None,
         None => return Finding::skipped(ID, "the token cannot read the autopilot configuration"),
         Some(Fact::Unknown(why)) => {
@@ -47,7 +43,7 @@ fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let Some(limit) = limit else {
         return Finding::pass(ID, "autopilot removes no server");
     };
-    let start = timeouts::for_start(supplement.start_timeout, observed);
+    let start = timeouts::for_start(preflight.intent.start_timeout, observed);
     let (wait, reason) = if unseal::is_manual(run) {
         (unseal::TIMEOUT.max(start), "for its unseal keys")
     } else {

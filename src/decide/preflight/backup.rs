@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Preflight, Supplement, evaluate_fact, if_applicable, is_before_point_of_no_return};
+use super::{Preflight, evaluate_fact, if_applicable, is_before_point_of_no_return};
 use crate::{
     decide::{facts::leadership, safety::irreversible},
     model::{
@@ -22,18 +22,16 @@ const OLD_HOURS: i64 = 25;
 /// The free space in MiB below which to warn if the snapshot's size is unknown.
 const SMALL_MIB: u64 = 256;
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let space = space(preflight);
     findings.push(in_progress(preflight));
-    findings.push(match (&supplement.snapshot_file, &preflight.run.snapshot) {
-        (Some(fault), _) if !space.verdict.stops() => fault.clone(),
-        (_, Some(taken)) => further_snapshot(preflight, taken),
-        (_, None) => snapshot(preflight, supplement),
-    });
+    findings.push(
+        match (&preflight.survey.snapshot_file, &preflight.run.snapshot) {
+            (Some(fault), _) if !space.verdict.stops() => fault.clone(),
+            (_, Some(taken)) => further_snapshot(preflight, taken),
+            (_, None) => snapshot(preflight),
+        },
+    );
     findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
         recent(preflight)
     }));
@@ -104,12 +102,12 @@ fn further_snapshot(preflight: &Preflight<'_>, taken: &SnapshotRecord) -> Findin
     }
 }
 
-fn snapshot(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+fn snapshot(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = SNAPSHOT;
-    let is_cure = !supplement.cures.is_empty();
+    let is_cure = !preflight.run.cures.is_empty();
     let observed = &preflight.survey.observed;
     let is_unknown =
-        irreversible::enters_unknown_version(&supplement.versions, preflight.run, observed);
+        irreversible::enters_unknown_version(&preflight.intent.versions, preflight.run, observed);
     let is_irreversible = is_unknown || is_before_point_of_no_return(preflight);
     // `preUpgradeSnapshot` applies only to upgrades, so a rollback ignores it.
     let demanded = preflight.run.abandoned.is_none()

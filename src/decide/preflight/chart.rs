@@ -13,7 +13,7 @@ use crate::model::{
     workload::{Pod, Workload},
 };
 
-use super::{Preflight, Supplement, doubt, evaluate_fact, read_only};
+use super::{Preflight, doubt, evaluate_fact, read_only};
 use crate::decide::{assessment::take_over_rollout, steps::chart_partition};
 
 /// The ID and a one-line description of each Helm chart check.
@@ -32,11 +32,7 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
 ];
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     if !preflight.run.kind().is_on_chart() {
         return;
     }
@@ -47,7 +43,7 @@ pub(super) fn check(
         })
     };
     findings.push(of_set(check_id::CHART_STRATEGY, &|preflight, set| {
-        strategy(preflight, supplement, set)
+        strategy(preflight, set)
     }));
     findings.push(owner(
         preflight,
@@ -58,17 +54,21 @@ pub(super) fn check(
 
 /// With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous one is Ready, so the
 /// rollout must be held before the template changes.
-fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) -> Finding {
+fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_STRATEGY;
-    let (run, cluster, hold) = (
-        preflight.run,
-        &preflight.intent.cluster,
-        &supplement.chart_hold,
-    );
+    let run = preflight.run;
+    let cluster = &preflight.intent.cluster;
+    let hold = &preflight
+        .survey
+        .evidence
+        .hold
+        .known()
+        .cloned()
+        .unwrap_or_default();
     let Some(partition) = set.partition() else {
         return Finding::pass(ID, "OnDelete");
     };
-    if !supplement.cures.is_empty() && !supplement.subject.is_proposed() {
+    if !preflight.run.cures.is_empty() && !preflight.intent.subject.is_proposed() {
         return Finding::skipped(
             ID,
             "a server that does not serve is replaced without a hold",
@@ -92,7 +92,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
     let has_new_template = due.clone().next().is_some();
     let needs_step_down = chart_partition::descends(run, set) && due.skip(1).any(leads);
     match hold {
-        ChartHold::Unneeded if supplement.subject.is_proposed() => Finding::fail(
+        ChartHold::Unneeded if preflight.intent.subject.is_proposed() => Finding::fail(
             ID,
             "the manifests switch to RollingUpdate, so Kubernetes would replace the pods without \
              checks",
@@ -100,10 +100,10 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
         .remedy(
             "Change server.updateStrategyType separately, while every pod matches the template",
         ),
-        _ if supplement.subject.is_proposed() && partition < ALL_PODS => {
-            unheld(preflight, supplement, has_new_template)
+        _ if preflight.intent.subject.is_proposed() && partition < ALL_PODS => {
+            unheld(preflight, has_new_template)
         }
-        _ if preflight.resuming || supplement.subject.is_proposed() => {
+        _ if preflight.resuming || preflight.intent.subject.is_proposed() => {
             Finding::pass(ID, "RollingUpdate, held with the partition")
         }
         _ if set.is_rolling() => Finding::fail(
@@ -135,7 +135,7 @@ fn strategy(preflight: &Preflight<'_>, supplement: &Supplement, set: &Workload) 
 }
 
 /// The finding of a proposed template that Kubernetes would roll out at once.
-fn unheld(preflight: &Preflight<'_>, supplement: &Supplement, has_new_template: bool) -> Finding {
+fn unheld(preflight: &Preflight<'_>, has_new_template: bool) -> Finding {
     let warning = Finding::warn(
         check_id::CHART_STRATEGY,
         "the StatefulSet uses RollingUpdate, and the rollout is not held",
@@ -145,17 +145,17 @@ fn unheld(preflight: &Preflight<'_>, supplement: &Supplement, has_new_template: 
         Command::baoctl("pause", &preflight.intent.cluster),
     );
     let cluster = preflight.survey.observed.cluster.known();
-    let may_set_image = !supplement.subject.has_manifests()
+    let may_set_image = !preflight.intent.subject.has_manifests()
         && cluster.is_some_and(|it| it.template_owner().is_none());
     // The guide and `--set-image` hold the rollout themselves, and a pull request applies nothing.
     if !has_new_template
-        || preflight.invoker.asked
+        || preflight.intent.is_asked
         || may_set_image
-        || read_only::applies(preflight, &supplement.subject)
+        || read_only::applies(preflight, &preflight.intent.subject)
     {
         return warning;
     }
-    doubt::raise(preflight, supplement, warning)
+    doubt::raise(preflight, warning)
 }
 
 fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {

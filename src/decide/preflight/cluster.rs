@@ -1,6 +1,6 @@
 //! Checks of the cluster resource.
 
-use super::{Preflight, Supplement, doubt, evaluate_fact, of_cluster};
+use super::{Preflight, doubt, evaluate_fact, of_cluster};
 use crate::{
     decide::run_choice::declared,
     decide::{
@@ -27,11 +27,7 @@ fn take_over(preflight: &Preflight<'_>, cluster: &Cluster) -> [NextStep; 2] {
     ]
 }
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let mut ask = |id: &str, question: fn(&Preflight<'_>, &Cluster) -> Finding| {
         findings.push(of_cluster(preflight, id, question));
     };
@@ -116,12 +112,12 @@ pub(super) fn check(
     findings.push(of_cluster(
         preflight,
         check_id::CLUSTER_GITOPS_OWNER,
-        |preflight, cluster| gitops_owner(preflight, supplement, cluster),
+        |preflight, cluster| gitops_owner(preflight, cluster),
     ));
     findings.push(lease(preflight));
 }
 
-fn gitops_owner(preflight: &Preflight<'_>, supplement: &Supplement, cluster: &Cluster) -> Finding {
+fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_GITOPS_OWNER;
     let owners = cluster.gitops_owners().join(", ");
     let run = preflight.run;
@@ -163,14 +159,14 @@ fn gitops_owner(preflight: &Preflight<'_>, supplement: &Supplement, cluster: &Cl
             "Then start the upgrade",
             Command::baoctl(strategy, &cluster.reference),
         );
-    doubt::raise(preflight, supplement, warning)
+    doubt::raise(preflight, warning)
 }
 
 fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_PAUSED_BY;
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),
-        Some(request) if request.is_for(preflight.invoker.user, preflight.intent.end_pause) => {
+        Some(request) if request.is_for(&preflight.intent.user, preflight.intent.end_pause) => {
             Finding::warn(
                 ID,
                 format!("paused by {request}; your upgrade ends that pause"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement, doubt, idle, lock_out, read_only};
+use super::{Preflight, doubt, idle, lock_out, read_only};
 use crate::{
     decide::{
         facts::{downtime, pending},
@@ -22,7 +22,7 @@ use crate::{
 
 /// The servers whose configuration is known.
 pub(super) fn servers<'a>(preflight: &Preflight<'a>) -> &'a [Server] {
-    preflight.survey.servers.known().map_or(&[], Vec::as_slice)
+    preflight.survey.servers()
 }
 
 /// The servers whose pods the run has yet to replace.
@@ -45,7 +45,7 @@ pub(super) fn evaluate_pending(
     id: &str,
     check: impl FnOnce(&[&Server]) -> Finding,
 ) -> Finding {
-    match &preflight.survey.servers {
+    match &preflight.survey.evidence.configuration {
         Fact::Unknown(why) => {
             let gap = Gap::Unreadable(why.clone());
             cannot_verify(preflight, id, "the server configuration", &gap)
@@ -82,29 +82,13 @@ fn cannot_verify(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> 
     ))
 }
 
-pub(super) fn unverified(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    id: &str,
-    what: &str,
-    gap: &Gap,
-) -> Finding {
-    for_gap(
-        preflight,
-        supplement,
-        gap,
-        cannot_verify(preflight, id, what, gap),
-    )
+pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
+    for_gap(preflight, gap, cannot_verify(preflight, id, what, gap))
 }
 
 /// The result of a check that a gap keeps from passing. It is `usual` unless the gap's cause is a syntax
 /// error, or a file that this user may not read.
-pub(super) fn for_gap(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    gap: &Gap,
-    usual: Finding,
-) -> Finding {
+pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> Finding {
     if syntax_error(preflight).is_some() {
         return match (gap, usual.verdict) {
             (Gap::Unreadable(_), Verdict::Unknown) => Finding {
@@ -123,8 +107,8 @@ pub(super) fn for_gap(
             .any(|it| it.next.has_denied_source)
     {
         // The read-only Role gets no Secret, and the upgrade repeats the check.
-        return if supplement.subject.has_manifests()
-            || read_only::applies(preflight, &supplement.subject)
+        return if preflight.intent.subject.has_manifests()
+            || read_only::applies(preflight, &preflight.intent.subject)
         {
             Finding::warn(&usual.id, usual.message)
         } else {
@@ -142,7 +126,7 @@ pub(super) fn for_gap(
         return usual;
     };
     let is_denied = config.copy == ChartCopy::Denied;
-    match (supplement.subject.has_manifests(), is_denied) {
+    match (preflight.intent.subject.has_manifests(), is_denied) {
         // The upgrade's Role can read a server's copy, but no more than that.
         (true, true) => Finding {
             verdict: Verdict::Skipped,
@@ -177,19 +161,19 @@ pub(super) fn syntax_error<'a>(preflight: &Preflight<'a>) -> Option<&'a String> 
 
 /// Warns about each setting that differs in the new pods. Other checks refuse the dangerous
 /// changes.
-pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
     evaluate_pending(preflight, ID, |servers| {
         if let Some(error) = syntax_error(preflight) {
             return Finding::fail(ID, format!("a recreated pod would not start: {error}"))
                 .remedy("Correct or revert the configuration before any pod restarts");
         }
-        if let Some(finding) = lock_out::check(preflight, supplement) {
+        if let Some(finding) = lock_out::check(preflight) {
             return finding;
         }
         let partial = idle::partial_release(self::servers(preflight));
-        if let Some(warning) = partial.filter(|_| !supplement.subject.is_proposed()) {
-            return doubt::raise(preflight, supplement, warning);
+        if let Some(warning) = partial.filter(|_| !preflight.intent.subject.is_proposed()) {
+            return doubt::raise(preflight, warning);
         }
         let changes = changes(servers.iter().copied());
         let mut changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
@@ -209,11 +193,7 @@ pub(super) fn differences(preflight: &Preflight<'_>, supplement: &Supplement) ->
         if !changes.is_empty() {
             return Finding::warn(ID, changes.join("; "));
         }
-        let replacements = supplement
-            .replacements
-            .iter()
-            .filter_map(Fact::known)
-            .flatten();
+        let replacements = preflight.survey.replacements().iter();
         let others: BTreeSet<&str> = replacements
             .flat_map(|it| &it.changes)
             .map(|it| it.name.as_str())

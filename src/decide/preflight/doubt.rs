@@ -2,55 +2,49 @@
 //! irreversible step, or may not take effect. It stops the command, unless a person accepts it at the
 //! prompt or a flag waives it. It never stops a recovery.
 
-use super::{Preflight, Subject, Supplement};
+use super::{Preflight, Subject};
 use crate::{
     decide::facts::{cure, downtime, leadership},
     model::finding::{Finding, Verdict, reported},
 };
 
 /// Whether a cure replaces a pod that has served, and so may serve again if it is left alone.
-pub(super) fn may_recover(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
-    let mut pods = supplement.cures.iter();
+pub(super) fn may_recover(preflight: &Preflight<'_>) -> bool {
+    let mut pods = preflight.run.cures.iter();
     pods.any(|it| cure::has_served_on_other_template(it, &preflight.survey.observed))
 }
 
 /// Whether the change undoes another one, or the cluster is already down and cannot recover without it.
-pub(super) fn is_recovery(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+pub(super) fn is_recovery(preflight: &Preflight<'_>) -> bool {
     // A proposal has no revision yet that would show a revert, and it stops no pod.
-    let gives_up_pod = may_recover(preflight, supplement)
-        && !supplement.has_earlier_template
-        && !supplement.subject.is_proposed();
+    let gives_up_pod = may_recover(preflight)
+        && !preflight.has_earlier_template()
+        && !preflight.intent.subject.is_proposed();
     let is_down =
-        !supplement.cures.is_empty() || !leadership::is_claimed(&preflight.survey.observed);
+        !preflight.run.cures.is_empty() || !leadership::is_claimed(&preflight.survey.observed);
     preflight.run.abandoned.is_some()
-        || matches!(&supplement.subject, Subject::Manifests(set) if set.is_revert)
+        || matches!(&preflight.intent.subject, Subject::Manifests(set) if set.is_revert)
         || is_down && !gives_up_pod
 }
 
 /// Whether the cluster serves without the pod that the run stops next.
-pub(super) fn has_spare(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+pub(super) fn has_spare(preflight: &Preflight<'_>) -> bool {
     let is_needed_for_quorum =
-        may_recover(preflight, supplement) && !leadership::is_claimed(&preflight.survey.observed);
+        may_recover(preflight) && !leadership::is_claimed(&preflight.survey.observed);
     !downtime::is_unavoidable(preflight.run) && !is_needed_for_quorum
 }
 
 /// Makes a warning a doubt, unless the change is a recovery.
-pub(super) fn raise(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    warning: Finding,
-) -> Finding {
-    if is_recovery(preflight, supplement) {
+pub(super) fn raise(preflight: &Preflight<'_>, warning: Finding) -> Finding {
+    if is_recovery(preflight) {
         return warning;
     }
     warning.into_doubt()
 }
 
 /// Whether the run stops a server without which the cluster is down, so that a wrong guess is an outage.
-pub(super) fn stops_needed_server(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
-    !has_spare(preflight, supplement)
-        && supplement.replacements.is_some()
-        && !is_recovery(preflight, supplement)
+pub(super) fn stops_needed_server(preflight: &Preflight<'_>) -> bool {
+    !has_spare(preflight) && preflight.survey.replacements.is_some() && !is_recovery(preflight)
 }
 
 /// If only doubts stop the command, turns them into the warnings that precede the prompt, and returns them.

@@ -1,19 +1,19 @@
 //! Whether this command could still reach the servers once they have their new listeners.
 
-use super::{Preflight, Supplement, doubt};
+use super::{Preflight, doubt};
 use crate::model::{
     check_id::CONFIG_CHANGES as ID, endpoint::Caller, finding::Finding, server_config::Server,
     setting::Demand, version::Version,
 };
 
 /// The run would halt at the first new pod, and the same command could not even apply the revert.
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Option<Finding> {
+pub(super) fn check(preflight: &Preflight<'_>) -> Option<Finding> {
     let mut servers = preflight.survey.servers().iter();
-    let (why, remedy) =
-        servers.find_map(|it| obstacle(it, supplement.caller, &preflight.run.target.version))?;
+    let (why, remedy) = servers
+        .find_map(|it| obstacle(it, preflight.intent.caller, &preflight.run.target.version))?;
     let message = format!("baoctl could not reach the new pods, because {why}");
     let warning = Finding::warn(ID, message).remedy(format!("Revert that setting, or {remedy}"));
-    Some(doubt::raise(preflight, supplement, warning))
+    Some(doubt::raise(preflight, warning))
 }
 
 fn obstacle(

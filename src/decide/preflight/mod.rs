@@ -15,6 +15,7 @@ mod cure;
 mod disruption_budget;
 pub(crate) mod doubt;
 pub(crate) mod idle;
+mod intent;
 mod lock_out;
 pub(crate) mod missing_flags;
 mod no_token;
@@ -32,6 +33,7 @@ mod proposal;
 mod quota;
 mod raft;
 pub(crate) mod read_only;
+pub(crate) mod record;
 mod refused_template;
 mod replacement;
 mod reviewer_token;
@@ -48,6 +50,7 @@ mod without_raft;
 mod workload;
 
 pub(crate) use self::{
+    intent::{ExistingFile, Intent, TrialUse},
     occasion::{Restart, Subject},
     problems::without_change,
     proposal::{ProposedSet, without_restart},
@@ -58,7 +61,12 @@ pub use catalog::CHECKS;
 use std::time::Duration;
 
 use self::{problems::Problems, scaling::Scaling};
-use super::{assessment::assess, safety::irreversible, steps::chart_partition};
+use super::{
+    assessment::{Context, assess},
+    facts::{self, pending::changed_key},
+    safety::irreversible,
+    steps::chart_partition,
+};
 use crate::model::{
     assessment::Assessment,
     audit_device::AuditDevice,
@@ -71,7 +79,6 @@ use crate::model::{
     evidence::Evidence,
     fact::Fact,
     finding::{self, Finding, Verdict},
-    intent::Intent,
     login_failure::LoginFailure,
     names::PodName,
     next_step::NextStep,
@@ -83,196 +90,164 @@ use crate::model::{
     reviewer_token::ReviewerToken,
     server_config::Server,
     survey::Survey,
-    trial::{Proof, TrialMode},
+    trial::{Assignment, Proof, TrialMode},
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
     version_data::VersionData,
     waiver::Waiver,
 };
 
-/// The inputs of the checks.
+/// The input of every check.
 #[derive(Debug, Clone, Copy)]
-pub struct Preflight<'a> {
-    /// What the user asked for.
-    pub intent: &'a Intent,
-    /// The run record: the planned one for a new run, or the stored one for an unfinished run.
-    pub run: &'a RunRecord,
-    /// Whether the run is an unfinished one found in the cluster.
-    pub resuming: bool,
-    /// The data gathered from the cluster.
-    pub survey: &'a Survey,
-    /// Whether baoctl impersonates the operator for writes that the operator's admission policy
-    /// would otherwise deny (`--as-operator`).
-    pub as_operator: bool,
-    /// Whether baoctl adds the maintenance annotation to get writes past the operator's admission
-    /// policy (`--maintenance-override`).
-    pub maintenance: bool,
-    /// The user who runs the command.
-    pub invoker: Invoker<'a>,
+pub(crate) struct Preflight<'a> {
+    intent: &'a Intent,
+    /// The planned record of a new run, or the stored one of an unfinished run.
+    run: &'a RunRecord,
+    /// Whether baoctl or the operator has already begun the run.
+    resuming: bool,
+    survey: &'a Survey,
+    assessment: &'a Assessment,
 }
 
-/// The user who runs a command.
-#[derive(Debug, Clone, Copy)]
-pub struct Invoker<'a> {
-    /// The user's name, as the API server reports it.
-    pub user: &'a str,
-    /// Whether the user is prompted for confirmation before any change.
-    pub asked: bool,
-}
-
-/// Further inputs of the checks. They are separate because adding fields to the public
-/// [`Preflight`] would break its callers.
-#[derive(Debug, Clone, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
-pub(crate) struct Supplement {
-    pub(crate) image_failure_policy: ImageFailurePolicy,
-    pub(crate) login_failure: Option<LoginFailure>,
-    /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
-    pub(crate) lacks_plain_http_consent: bool,
-
-    /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
-    /// may not read them.
-    pub(crate) cleanup: Option<Fact<Cleanup>>,
-    /// The type of an external seal, and the lines about it in the leader's log.
-    pub(crate) seal_log: Option<(String, Vec<String>)>,
-    /// The cluster's audit devices, if they are known and a stanza needs to be compared with them.
-    pub(crate) audit_table: Option<Vec<AuditDevice>>,
-    /// The reviewer tokens that Kubernetes auth methods store. `None` if no server could be asked.
-    pub(crate) reviewer_tokens: Option<Fact<Vec<ReviewerToken>>>,
-    pub(crate) trial: TrialMode,
-    pub(crate) start_timeout: Duration,
-    pub(crate) versions: VersionData,
-    pub(crate) one_way_limit: Option<OneWayLimit>,
-    /// Only selects the advice, because a Job has other remedies than a person.
-    pub(crate) is_unattended: bool,
-    pub(crate) caller: Caller,
-    pub(crate) subject: Subject,
-    pub(crate) restart: Restart,
-    /// The pods of a cure. Empty for any other run.
-    pub(crate) cures: Vec<PodName>,
-    /// Whether a cure returns its pods to an earlier template.
-    pub(crate) has_earlier_template: bool,
-    /// The version of the data, if the leader, a volume or a log shows it.
-    pub(crate) data_version: Option<Version>,
-    /// What is wrong with the file of the run's snapshot on this machine.
-    pub(crate) snapshot_file: Option<Finding>,
+impl Preflight<'_> {
     /// Whether a running server has an earlier seal key than its replacement would.
-    pub(crate) has_changed_key: bool,
-    pub(crate) chart_hold: ChartHold,
-    /// `None` if the run stops no pod.
-    pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
-    /// A changed probe that a running server fails. It is requested only if no server is spare.
-    pub(crate) failed_probe: Option<String>,
-    pub(crate) pending_spec: PendingSpec,
+    fn has_changed_key(&self) -> bool {
+        changed_key(&self.survey.evidence.pending, &self.survey.observed).is_some()
+    }
+
+    /// Whether a cure returns its pods to an earlier template.
+    fn has_earlier_template(&self) -> bool {
+        let revisions = self
+            .survey
+            .evidence
+            .revisions
+            .known()
+            .map_or(&[][..], Vec::as_slice);
+        facts::cure::has_earlier_template(&self.run.cures, &self.survey.observed, revisions)
+    }
+}
+
+/// The result of the checks.
+pub(crate) struct Report {
+    pub(crate) findings: Vec<Finding>,
+    pub(crate) restart: Restart,
+    /// What the run's trial must show, if it has one.
+    pub(crate) trial: Option<Assignment>,
 }
 
 /// Evaluates every check.
-pub(crate) fn check_with(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    evidence: &Evidence,
-) -> Vec<Finding> {
-    let mut observed = preflight.survey.observed.clone();
+pub(crate) fn check(intent: &Intent, run: &RunRecord, is_resumed: bool, survey: &Survey) -> Report {
+    let mut observed = survey.observed.clone();
     // With `--set-image`, no new pod gets the image that the template has now.
-    if let (Fact::Known(set), Some(_)) = (&mut observed.voters, preflight.run.template_image) {
-        set.image = Some(preflight.run.target.image.clone());
+    if let (Fact::Known(set), Some(_)) = (&mut observed.voters, run.template_image) {
+        set.image = Some(run.target.image.clone());
     }
-    check_assessed(
-        preflight,
-        supplement,
-        evidence,
-        &assess(&observed, evidence),
-    )
+    let preflight = &Preflight {
+        intent,
+        run,
+        resuming: is_resumed || run.took_over,
+        survey: &without_disproved_settings(survey),
+        assessment: &assess(&observed, &survey.evidence),
+    };
+    let findings = evaluate(preflight);
+    let restart = preflight.restart();
+    let trial = match restart {
+        Restart::None => None,
+        _ => trial::assignment(preflight, trial::proof(preflight, &findings)).ok(),
+    };
+    Report {
+        findings,
+        restart,
+        trial,
+    }
 }
 
-fn check_assessed(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    evidence: &Evidence,
-    assessment: &Assessment,
-) -> Vec<Finding> {
-    let problems = Problems::new(preflight, supplement, assessment.clone());
-    let trial = trial::assignment(preflight, supplement, Proof::None);
-    let or_refusal = |it| pending_spec::or_refusal(preflight, supplement, it);
+fn without_disproved_settings(survey: &Survey) -> Survey {
+    let context = Context {
+        observed: &survey.observed,
+        evidence: &survey.evidence,
+    };
+    let mut corrected = survey.clone();
+    if let Fact::Known(servers) = &mut corrected.evidence.configuration {
+        for server in servers {
+            context.drop_disproved(server);
+        }
+    }
+    corrected
+}
+
+fn evaluate(preflight: &Preflight<'_>) -> Vec<Finding> {
+    let evidence = &preflight.survey.evidence;
+    let assessment = preflight.assessment;
+    let problems = Problems::new(preflight);
+    let trial = trial::assignment(preflight, Proof::None);
+    let or_refusal = |it| pending_spec::or_refusal(preflight, it);
     let mut findings = Vec::new();
-    access::check(preflight, supplement, &mut findings);
-    token::check(preflight, supplement, &mut findings);
-    cluster::check(preflight, supplement, &mut findings);
+    access::check(preflight, &mut findings);
+    token::check(preflight, &mut findings);
+    cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
-    operator::check(preflight, supplement.image_failure_policy, &mut findings);
-    findings.push(pending_spec::check(preflight, supplement));
-    version::check(preflight, supplement, &mut findings);
-    workload::check(preflight, &problems, &mut findings);
-    findings.push(replacement::check(preflight, supplement));
-    findings.push(storage::check(preflight, supplement));
-    findings.push(config::differences(preflight, supplement));
-    findings.push(or_refusal(seal::unchanged(preflight, supplement)));
-    findings.push(plugin_stanzas::check(preflight, supplement));
-    findings.push(or_refusal(audit::devices(
+    operator::check(
         preflight,
-        supplement,
-        trial.is_ok(),
-    )));
-    findings.push(replacement::untested(preflight, supplement));
+        preflight.survey.image_failure_policy,
+        &mut findings,
+    );
+    findings.push(pending_spec::check(preflight));
+    version::check(preflight, &mut findings);
+    workload::check(preflight, &problems, &mut findings);
+    findings.push(replacement::check(preflight));
+    findings.push(storage::check(preflight));
+    findings.push(config::differences(preflight));
+    findings.push(or_refusal(seal::unchanged(preflight)));
+    findings.push(plugin_stanzas::check(preflight));
+    findings.push(or_refusal(audit::devices(preflight, trial.is_ok())));
+    findings.push(replacement::untested(preflight));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &mut findings);
     nodes::check(preflight, &problems, evidence, &mut findings);
-    nodes::advise_connection(preflight, supplement, evidence, &mut findings);
+    nodes::advise_connection(preflight, evidence, &mut findings);
     findings.push(seal::service(
         preflight,
-        supplement.seal_log.as_ref(),
+        preflight.survey.seal_log.as_ref(),
         trial.is_ok(),
     ));
-    findings.push(seal::namespaces(
-        preflight,
-        supplement,
-        &evidence.namespaces,
-    ));
-    findings.push(reviewer_token::check(preflight, supplement));
+    findings.push(seal::namespaces(preflight, &evidence.namespaces));
+    findings.push(reviewer_token::check(preflight));
     raft::check(preflight, &problems, &mut findings);
-    findings.push(node_id::check(preflight, supplement));
-    autopilot::check(preflight, supplement, &mut findings);
-    backup::check(preflight, supplement, &mut findings);
+    findings.push(node_id::check(preflight));
+    autopilot::check(preflight, &mut findings);
+    backup::check(preflight, &mut findings);
     findings.push(trial::pending(&trial));
-    chart::check(preflight, supplement, &mut findings);
+    chart::check(preflight, &mut findings);
     problems.enforce(preflight, &mut findings);
-    without_raft::adapt(preflight, supplement, assessment, &mut findings);
+    without_raft::adapt(preflight, assessment, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
     let (pending, scaling) = (
         &evidence.pending,
-        Scaling::of(preflight, supplement, evidence, assessment),
+        Scaling::of(preflight, evidence, assessment),
     );
     let conclude = |finding| {
-        let finding = occasion::conclude(
-            preflight,
-            supplement,
-            pending,
-            waived_or_awaited(preflight, supplement, finding),
-        );
+        let finding = occasion::conclude(preflight, pending, waived_or_awaited(preflight, finding));
         match scaling.as_ref().and_then(|it| it.exemption(&finding.id)) {
             Some(why) if finding.verdict.stops() => Finding::skipped(&finding.id, why),
-            _ if !supplement.cures.is_empty() => {
-                cure::conclude(preflight, &supplement.subject, finding)
+            _ if !preflight.run.cures.is_empty() => {
+                cure::conclude(preflight, &preflight.intent.subject, finding)
             }
             _ => finding,
         }
     };
     let mut findings: Vec<Finding> = findings.into_iter().map(conclude).collect();
-    let last = proposal::check(preflight, supplement, pending, scaling.as_ref(), &findings);
+    let last = proposal::check(preflight, pending, scaling.as_ref(), &findings);
     finding::update(&mut findings, last);
-    if read_only::applies(preflight, &supplement.subject) {
-        let has_trial = trial.is_ok() && supplement.restart == Restart::ByRun;
+    if read_only::applies(preflight, &preflight.intent.subject) {
+        let has_trial = trial.is_ok() && preflight.restart() == Restart::ByRun;
         read_only::adapt(preflight, has_trial, &mut findings);
     }
     findings
 }
 
 /// A finding does not stop the run if the run waits for its cause to clear, or if the user waives it.
-fn waived_or_awaited(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    mut finding: Finding,
-) -> Finding {
+fn waived_or_awaited(preflight: &Preflight<'_>, mut finding: Finding) -> Finding {
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()
         && irreversible::needs_new_leader(preflight.run, &preflight.survey.observed);
@@ -287,7 +262,7 @@ fn waived_or_awaited(
         finding.message.push_str(remark::RUN_WAITS);
     } else if finding.verdict.stops()
         && waivers.any(|it| *it == Waiver::IgnoreCheck(finding.id.clone()))
-        && !version::is_not_waived_by_id(preflight, &supplement.versions, &finding)
+        && !version::is_not_waived_by_id(preflight, &preflight.intent.versions, &finding)
     {
         finding.verdict = Verdict::Ignored;
     }
@@ -384,7 +359,7 @@ fn print_role(preflight: &Preflight<'_>) -> NextStep {
             chart_partition::is_written(run, &preflight.survey.observed)
                 .then_some("--rolling-update"),
         )
-        .args(preflight.as_operator.then_some("--as-operator"));
+        .args(preflight.intent.as_operator.then_some("--as-operator"));
     NextStep::run("To print a Role with the permissions to grant", command)
 }
 

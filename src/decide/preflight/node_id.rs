@@ -6,31 +6,27 @@ use crate::{
 };
 
 use super::{
-    Preflight, Supplement,
+    Preflight,
     config::{evaluate_pending, unverified},
 };
 
 const ID: &str = check_id::RAFT_NODE_ID;
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     if preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the green servers join as new members");
     }
     evaluate_pending(preflight, ID, |servers| {
         let findings = servers
             .iter()
-            .filter_map(|server| of_server(preflight, supplement, server));
+            .filter_map(|server| of_server(preflight, server));
         let worst = findings.min_by_key(|finding| !finding.verdict.stops());
         worst.unwrap_or_else(|| Finding::pass(ID, "every server keeps its node ID"))
     })
 }
 
 /// The finding for one server, or `None` if no change of its node ID is found.
-fn of_server(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    server: &Server,
-) -> Option<Finding> {
+fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let members = preflight.survey.observed.membership.known();
     let peer = members
         .filter(|it| !it.assumed)
@@ -64,7 +60,6 @@ fn of_server(
             let gap = running?.gap.as_ref()?;
             return Some(unverified(
                 preflight,
-                supplement,
                 ID,
                 "that the node IDs stay the same",
                 gap,

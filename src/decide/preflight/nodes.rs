@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Problems, Supplement, per_pod, without_login};
+use super::{Preflight, Problems, per_pod, without_login};
 use crate::{
     decide::{
         assessment::Context, facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK,
@@ -88,7 +88,6 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
 /// or come from baoctl's chart.
 pub(super) fn advise_connection(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     evidence: &Evidence,
     findings: &mut [Finding],
 ) {
@@ -101,7 +100,7 @@ pub(super) fn advise_connection(
             .then(|| (pod.clone(), ConnectionFailure::in_error(why)))
     });
     let (pods, causes): (Vec<PodName>, Vec<_>) = silent.unzip();
-    if !supplement.is_unattended || pods.is_empty() {
+    if !preflight.intent.is_unattended || pods.is_empty() {
         return;
     }
     let step = if causes
@@ -111,7 +110,7 @@ pub(super) fn advise_connection(
         let action = "If a renewal has replaced the CA, the servers still present their old \
                       certificate. Reload it";
         Context { observed, evidence }.reload(action, &pods)
-    } else if supplement.caller.route == Route::Direct
+    } else if preflight.intent.caller.route == Route::Direct
         && pods.len() == observed.nodes.len()
         && causes.iter().all(Option::is_none)
     {
@@ -154,7 +153,7 @@ fn unsealed(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
 
 fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_AUTO_UNSEAL;
-    let servers = match &preflight.survey.servers {
+    let servers = match &preflight.survey.evidence.configuration {
         Fact::Known(servers) if servers.is_empty() => {
             return Finding::skipped(ID, "no servers were found");
         }
@@ -175,7 +174,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             ID,
             "auto-unseal is not configured, so a restarted server stays sealed",
         )
-        .steps(if preflight.invoker.asked {
+        .steps(if preflight.intent.is_asked {
             vec![NextStep::note(
                 "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders \
                  ready",
@@ -356,7 +355,7 @@ fn standby_reads(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
     let has_standby = run.target.replicas != 1 || !run.kind().replaces_pods();
-    let servers = preflight.survey.servers.known();
+    let servers = preflight.survey.evidence.configuration.known();
     let next = servers.and_then(|all| Some(&all.first()?.next));
     let is_off = has_standby && next.is_some_and(|it| it.standby_reads_disabled);
     // Only warn about a server that cannot lead, because replacing its pod may fix it.

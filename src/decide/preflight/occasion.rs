@@ -2,7 +2,7 @@
 //! the verdict of each check.
 
 use super::{
-    Preflight, Supplement,
+    Preflight, TrialUse,
     catalog::{self, When},
     proposal::{self, ProposedSet},
     read_only, seal,
@@ -52,25 +52,22 @@ pub(crate) enum Restart {
     ByUser,
 }
 
-impl Restart {
+impl Preflight<'_> {
     /// A forced trial is a restart of its own, so all checks apply to it.
-    pub(crate) fn of(
-        preflight: &Preflight<'_>,
-        subject: &Subject,
-        pending: &Pending,
-        is_trial_forced: bool,
-    ) -> Self {
-        match subject {
-            Subject::Run => Self::ByRun,
-            Subject::Manifests(set) if set.refusal(preflight).is_some() => Self::ByRun,
-            Subject::Manifests(set) if set.scales(preflight) => Self::ByScaling,
-            _ if seal::refuses_to_leave_shamir(preflight) => Self::ByUser,
+    pub(super) fn restart(&self) -> Restart {
+        let pending = &self.survey.evidence.pending;
+        let is_trial_forced = self.intent.trial == TrialUse::Forced;
+        match &self.intent.subject {
+            Subject::Run => Restart::ByRun,
+            Subject::Manifests(set) if set.refusal(self).is_some() => Restart::ByRun,
+            Subject::Manifests(set) if set.scales(self) => Restart::ByScaling,
+            _ if seal::refuses_to_leave_shamir(preflight) => Restart::ByUser,
             Subject::Manifests(_)
                 if pending.restarts() == 0 && pending.doubt().is_none() && !is_trial_forced =>
             {
-                Self::None
+                Restart::None
             }
-            _ => Self::ByRun,
+            _ => Restart::ByRun,
         }
     }
 }
@@ -87,26 +84,25 @@ fn may_be_correction(preflight: &Preflight<'_>, subject: &Subject) -> bool {
 /// Gives a finding its verdict on this occasion.
 pub(super) fn conclude(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     pending: &Pending,
     mut finding: Finding,
 ) -> Finding {
     let needs = |flag: &str| finding.missing_flags.iter().any(|it| it.starts_with(flag));
-    if matches!(supplement.restart, Restart::ByScaling | Restart::ByUser)
+    if matches!(preflight.restart(), Restart::ByScaling | Restart::ByUser)
         && (needs("--allow-downtime") || needs("--wait-for-unseal"))
     {
         return Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
     }
-    if !supplement.subject.has_manifests() {
+    if !preflight.intent.subject.has_manifests() {
         return finding;
     }
     // A proposal restarts nothing, so it needs no consent to a restart. Once it is applied, however,
     // any restart can make an upgrade irreversible, so its consent and its snapshot cannot wait.
     let precedes_apply = needs("--accept-one-way")
         || needs("--snapshot")
-            && !read_only::applies(preflight, &supplement.subject)
+            && !read_only::applies(preflight, &preflight.intent.subject)
             && irreversible::needs_consent(
-                &supplement.versions,
+                &preflight.intent.versions,
                 preflight.run,
                 &preflight.survey.observed,
             );
@@ -115,9 +111,9 @@ pub(super) fn conclude(
     }
     let faults_change = finding.verdict == Verdict::Fail
         && [check_id::RAFT_NODE_ID, check_id::RAFT_ADDRESSES].contains(&finding.id.as_str())
-        && supplement.restart != Restart::None;
-    if may_be_correction(preflight, &supplement.subject)
-        && matches!(supplement.restart, Restart::None | Restart::ByRun)
+        && preflight.restart() != Restart::None;
+    if may_be_correction(preflight, &preflight.intent.subject)
+        && matches!(preflight.restart(), Restart::None | Restart::ByRun)
         && finding.verdict.stops()
         && catalog::is_about_health(&finding.id)
         && !faults_change
@@ -131,7 +127,7 @@ pub(super) fn conclude(
         When::Unhealthy => finding.verdict.stops(),
         When::Restart => false,
     };
-    match (supplement.restart, finding.verdict) {
+    match (preflight.restart(), finding.verdict) {
         (_, Verdict::Pass) => finding,
         (Restart::None, _) if !applies => Finding::skipped(
             &finding.id,

@@ -1,6 +1,6 @@
 //! The changes to the spec that the operator applies after the run, without a trial or a safety gate.
 
-use super::{Preflight, Supplement, audit, doubt, if_applicable};
+use super::{Preflight, audit, doubt, if_applicable};
 use crate::{
     decide::facts::downtime,
     model::{check_id, finding::Finding},
@@ -9,15 +9,15 @@ use crate::{
 const SEPARATELY: &str =
     "Revert that change for now, and apply it separately, before or after this upgrade";
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::OPERATOR_SPEC;
-    let pending = &supplement.pending_spec;
+    let pending = &preflight.survey.pending_spec;
     if_applicable(preflight, ID, || match pending.warning() {
         // An unfinished run must be able to end.
         Some(message) if preflight.resuming => Finding::warn(ID, message).remedy(SEPARATELY),
         Some(message) => {
             let warning = Finding::warn(ID, message).remedy(SEPARATELY);
-            doubt::raise(preflight, supplement, warning)
+            doubt::raise(preflight, warning)
         }
         None if pending.is_partial && !preflight.resuming => Finding::warn(
             ID,
@@ -30,14 +30,9 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
 
 /// The result of a check that the same change would fail on a chart cluster. It is `usual` if that
 /// stops the run, or if the run is unfinished, because that must be able to end.
-pub(super) fn or_refusal(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    usual: Finding,
-) -> Finding {
-    let pending = &supplement.pending_spec;
-    let is_fatal =
-        audit::is_irreversible(preflight, supplement) || downtime::is_unavoidable(preflight.run);
+pub(super) fn or_refusal(preflight: &Preflight<'_>, usual: Finding) -> Finding {
+    let pending = &preflight.survey.pending_spec;
+    let is_fatal = audit::is_irreversible(preflight) || downtime::is_unavoidable(preflight.run);
     let message = match usual.id.as_str() {
         _ if usual.verdict.stops() || preflight.resuming => return usual,
         check_id::CONFIG_SEAL if pending.changes_seal => "spec.unseal names another seal or key, \

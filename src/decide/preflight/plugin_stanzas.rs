@@ -1,7 +1,7 @@
 //! Whether the new and the old version start with the plugin settings of the new pods.
 
 use super::{
-    Preflight, Supplement,
+    Preflight,
     config::{evaluate_pending, for_gap},
 };
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
 
 const ID: &str = check_id::CONFIG_PLUGINS;
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let to = &run.target.version;
     if preflight
@@ -41,7 +41,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
         }
         servers
             .iter()
-            .find_map(|server| warning(preflight, supplement, server))
+            .find_map(|server| warning(preflight, server))
             .unwrap_or_else(|| {
                 Finding::pass(
                     ID,
@@ -51,7 +51,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
     })
 }
 
-fn warning(preflight: &Preflight<'_>, supplement: &Supplement, server: &Server) -> Option<Finding> {
+fn warning(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let (run, observed, next) = (
         preflight.run,
         &preflight.survey.observed,
@@ -59,7 +59,7 @@ fn warning(preflight: &Preflight<'_>, supplement: &Supplement, server: &Server) 
     );
     if let Some(gap) = &server.next.gap {
         let usual = Finding::warn(ID, format!("cannot verify the plugin settings: {gap}"));
-        return Some(for_gap(preflight, supplement, gap, usual));
+        return Some(for_gap(preflight, gap, usual));
     }
     let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
     if let Some(fault) = startup::next_fault(server, &run.from, observed).filter(|_| can_roll_back)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, Supplement, plugin_stanzas, print_policy};
+use super::{Preflight, plugin_stanzas, print_policy};
 use crate::{
     decide::{facts::plugin_advice, safety::irreversible},
     model::{
@@ -20,10 +20,10 @@ use crate::{
 
 const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
     let dropped = dropped(preflight);
-    let mut removed = supplement.versions.removed_plugins(from, to);
+    let mut removed = preflight.intent.versions.removed_plugins(from, to);
     let subject = if dropped.is_empty() {
         format!("{to} no longer includes")
     } else {
@@ -52,8 +52,8 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
                 .steps([print_policy()]);
         }
     };
-    let affected = on_dropped(preflight, backends, &dropped)
-        .or_else(|| on_built_in(preflight, supplement, backends));
+    let affected =
+        on_dropped(preflight, backends, &dropped).or_else(|| on_built_in(preflight, backends));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
     }
@@ -86,9 +86,10 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
 }
 
 /// Whether only a trial can show that no mount needs a plugin that the target version has removed.
-pub(super) fn are_mounts_unread(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+pub(super) fn are_mounts_unread(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
-    let removed = supplement
+    let removed = preflight
+        .intent
         .versions
         .removed_plugins(&run.from, &run.target.version);
     let backends = preflight.survey.backends.as_ref().and_then(Fact::known);
@@ -132,7 +133,8 @@ fn is_same_version(a: &str, b: &str) -> bool {
 fn dropped<'a>(preflight: &Preflight<'a>) -> BTreeSet<(&'a Plugin, &'a str)> {
     let is_known = preflight
         .survey
-        .servers
+        .evidence
+        .configuration
         .known()
         .is_some_and(|all| all.iter().all(|it| it.next.gap.is_none()));
     let running = preflight
@@ -235,13 +237,9 @@ fn on_dropped(
 }
 
 /// The finding for the mounts that use a built-in plugin that the target lacks.
-fn on_built_in(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    backends: &Backends,
-) -> Option<Finding> {
+fn on_built_in(preflight: &Preflight<'_>, backends: &Backends) -> Option<Finding> {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let removed = supplement.versions.removed_backends(from, to);
+    let removed = preflight.intent.versions.removed_backends(from, to);
     let is_lost = |mount: &&Backend| {
         // A mount without a version loads the catalog entry without a version.
         let version = mount.version.as_deref().unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Preflight, Subject, Supplement, cure};
+use super::{Preflight, Subject, cure};
 use crate::{
     decide::{
         assessment::{Gate, gate},
@@ -79,11 +79,10 @@ pub(super) struct Problems<'a> {
 }
 
 impl<'a> Problems<'a> {
-    pub(super) fn new(
-        preflight: &Preflight<'_>,
-        Supplement { subject, cures, .. }: &'a Supplement,
-        mut assessment: Assessment,
-    ) -> Self {
+    pub(super) fn new(preflight: &Preflight<'a>) -> Self {
+        let subject = &preflight.intent.subject;
+        let cures = &preflight.run.cures;
+        let mut assessment = preflight.assessment.clone();
         let observed = &preflight.survey.observed;
         // The remedy for a failing pod assumes that its correction is applied.
         for problem in &mut assessment.problems {

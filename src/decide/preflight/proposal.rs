@@ -1,8 +1,6 @@
 //! The checks of manifests that are not applied yet, and the answer to what the upgrade would do with them.
 
-use super::{
-    Preflight, Restart, Subject, Supplement, config::servers, scaling::Scaling, without_raft,
-};
+use super::{Preflight, Restart, Subject, config::servers, scaling::Scaling, without_raft};
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
     model::{
@@ -94,6 +92,7 @@ fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
     let leader = leadership::sole_claimant(observed)?;
     let service = format!("{}-active", observed.user_managed()?.reference.name);
     let exists = survey
+        .evidence
         .services
         .known()
         .is_some_and(|all| all.iter().any(|it| it.name == service));
@@ -116,12 +115,11 @@ fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
 /// The findings that depend on the `others`: those about the StatefulSet itself, and the answer.
 pub(super) fn check(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     pending: &Pending,
     scaling: Option<&Scaling<'_>>,
     others: &[Finding],
 ) -> Vec<Finding> {
-    let Subject::Manifests(set) = &supplement.subject else {
+    let Subject::Manifests(set) = &preflight.intent.subject else {
         return Vec::new();
     };
     let mut findings = Vec::new();
@@ -136,8 +134,8 @@ pub(super) fn check(
         if pending.restarts() == 0 && !pending.changes_template() {
             findings.push(without_restart(pending));
         }
-    } else if supplement.restart == Restart::None || without_raft::storage(preflight).is_none() {
-        findings.push(answer(preflight, pending, &supplement.cures, others));
+    } else if preflight.restart() == Restart::None || without_raft::storage(preflight).is_none() {
+        findings.push(answer(preflight, pending, &preflight.run.cures, others));
     }
     findings
 }

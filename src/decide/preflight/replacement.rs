@@ -1,6 +1,6 @@
 //! Whether the new pods can exist, and which of their changes nothing tests.
 
-use super::{Preflight, Supplement, doubt};
+use super::{Preflight, doubt};
 use crate::{
     decide::{
         safety::replacement::{self, Situation},
@@ -13,12 +13,15 @@ use crate::{
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let situation = Situation {
-        has_spare: doubt::has_spare(preflight, supplement),
-        is_proposal: supplement.subject.is_proposed(),
+        has_spare: doubt::has_spare(preflight),
+        is_proposal: preflight.intent.subject.is_proposed(),
     };
-    match (&supplement.failed_probe, &supplement.replacements) {
+    match (
+        &preflight.survey.failed_probe,
+        &preflight.survey.replacements,
+    ) {
         (Some(failure), _) => Finding::fail(
             ID,
             format!("no server is spare, and the new pod would fail {failure}"),
@@ -30,7 +33,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
         ),
         (_, Some(Fact::Known(all))) => {
             let finding = replacement::finding(all, situation);
-            if finding.verdict.stops() || !doubt::stops_needed_server(preflight, supplement) {
+            if finding.verdict.stops() || !doubt::stops_needed_server(preflight) {
                 return finding;
             }
             let warning = all.iter().find_map(|it| replacement::doubt(it, situation));
@@ -41,18 +44,14 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
 }
 
 /// The finding without a trial. The design of a trial replaces it.
-pub(super) fn untested(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
-    let all = supplement
-        .replacements
-        .iter()
-        .filter_map(Fact::known)
-        .flatten();
+pub(super) fn untested(preflight: &Preflight<'_>) -> Finding {
+    let all = preflight.survey.replacements().iter();
     let changes = all
         .filter(|_| preflight.run.abandoned.is_none())
         .flat_map(|it| &it.changes);
-    let finding = coverage::finding(changes, doubt::has_spare(preflight, supplement), None);
+    let finding = coverage::finding(changes, doubt::has_spare(preflight), None);
     if finding.verdict == Verdict::Pass {
         return finding;
     }
-    doubt::raise(preflight, supplement, finding)
+    doubt::raise(preflight, finding)
 }

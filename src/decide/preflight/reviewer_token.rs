@@ -1,6 +1,6 @@
 //! Whether Kubernetes auth survives the replacement of the servers' pods.
 
-use super::{Preflight, Supplement, doubt};
+use super::{Preflight, doubt};
 use crate::model::{
     check_id::BAO_REVIEWER_TOKEN as ID,
     command::Command,
@@ -10,14 +10,14 @@ use crate::model::{
     reviewer_token::{Authority, ReviewerToken},
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
-    match &supplement.reviewer_tokens {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+    match &preflight.survey.reviewer_tokens {
         None => Finding::skipped(ID, "there is no leader that baoctl can ask with its token"),
         Some(Fact::Unknown(why)) => {
             Finding::skipped(ID, format!("Kubernetes auth could not be read: {why}"))
         }
         Some(Fact::Known(tokens)) => match warning(tokens) {
-            Some(warning) => doubt::raise(preflight, supplement, warning),
+            Some(warning) => doubt::raise(preflight, warning),
             None => Finding::pass(
                 ID,
                 "no Kubernetes auth method stores a reviewer token for this cluster",

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Preflight, Restart, Subject, Supplement};
+use super::{Preflight, Restart, Subject};
 use crate::{
     decide::facts::{
         absent_servers, leadership,
@@ -72,12 +72,11 @@ pub(super) struct Scaling<'a> {
 impl<'a> Scaling<'a> {
     pub(super) fn of(
         preflight: &Preflight<'a>,
-        supplement: &Supplement,
         evidence: &'a Evidence,
         assessment: &'a Assessment,
     ) -> Option<Self> {
         let (Subject::Manifests(proposed), Restart::ByScaling) =
-            (&supplement.subject, supplement.restart)
+            (&preflight.intent.subject, preflight.restart())
         else {
             return None;
         };

@@ -1,7 +1,7 @@
 //! Whether the new pods can use the cluster's seal.
 
 use super::{
-    Preflight, Supplement,
+    Preflight,
     config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
     doubt,
     nodes::without_key_holders,
@@ -25,10 +25,11 @@ use crate::{
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
-pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_SEAL;
     let to = &preflight.run.target.version;
-    let removed = supplement
+    let removed = preflight
+        .intent
         .versions
         .removed(Feature::Seal, &preflight.run.from, to);
     if removed.is_empty() {
@@ -51,15 +52,10 @@ pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Fin
                 };
                 let message =
                     format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}");
-                for_gap(
-                    preflight,
-                    supplement,
-                    gap,
-                    Finding::unknown(ID, message).steps(steps),
-                )
+                for_gap(preflight, gap, Finding::unknown(ID, message).steps(steps))
             }
             (None, Some(gap)) if seal.is_none() || matches!(gap, Gap::Unreadable(_)) => {
-                unverified(preflight, supplement, ID, "the seal of the new pods", gap)
+                unverified(preflight, ID, "the seal of the new pods", gap)
             }
             (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),
         }
@@ -96,7 +92,7 @@ pub(super) fn service(
 
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
 /// every server is unsealed manually.
-pub(super) fn unchanged(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     evaluate_pending(preflight, ID, |servers| {
         match type_change(preflight) {
@@ -107,8 +103,7 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, supplement: &Supplement) -> F
                 let unsealed = servers
                     .iter()
                     .filter(|it| observed.node(&it.pod).is_some_and(NodeView::is_unsealed));
-                let findings =
-                    unsealed.filter_map(|server| key_change(preflight, supplement, server));
+                let findings = unsealed.filter_map(|server| key_change(preflight, server));
                 let worst = findings.min_by_key(|finding| !finding.verdict.stops());
                 match (worst, syntax_error(preflight)) {
                     (Some(worst), Some(error)) if !worst.verdict.stops() => {
@@ -134,7 +129,7 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, supplement: &Supplement) -> F
 pub(super) fn type_change<'a>(preflight: &Preflight<'a>) -> Option<(&'a str, &'a str)> {
     let (observed, servers) = (
         &preflight.survey.observed,
-        preflight.survey.servers.known()?,
+        preflight.survey.evidence.configuration.known()?,
     );
     let leader = leadership::followed(observed)
         .and_then(|pod| servers.iter().find(|it| it.pod == pod)?.reported_seal());
@@ -187,11 +182,7 @@ pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
     })
 }
 
-fn key_change(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    server: &Server,
-) -> Option<Finding> {
+fn key_change(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let running = server.running.as_ref()?;
     match &running.gap {
         Some(gap) if running.seal_settings.is_empty() => {
@@ -205,7 +196,7 @@ fn key_change(
                 .remedy(
                     "Check that the new configuration includes the key that the servers use now",
                 );
-                for_gap(preflight, supplement, gap, usual)
+                for_gap(preflight, gap, usual)
             })
         }
         _ => seal_key::compare(running, &server.next),
@@ -214,17 +205,13 @@ fn key_change(
 
 /// Warns if namespaces with their own seal need their key holders. A server holds a namespace's key
 /// only in memory, and gets it from the leader after a restart (`docs/facts/openbao.md` O33).
-pub(super) fn namespaces(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    seals: &NamespaceSeals,
-) -> Finding {
+pub(super) fn namespaces(preflight: &Preflight<'_>, seals: &NamespaceSeals) -> Finding {
     const ID: &str = check_id::BAO_NAMESPACE_SEALS;
     let namespaces = &seals.found;
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));
-    let is_unwatched = doubt::stops_needed_server(preflight, supplement)
-        && !preflight.intent.waives(&Waiver::WaitForUnseal);
+    let is_unwatched =
+        doubt::stops_needed_server(preflight) && !preflight.intent.waives(&Waiver::WaitForUnseal);
     if is_unwatched && namespaces.iter().any(|it| !it.is_sealed) {
         Finding::fail(ID, format!("{own}; the restart would seal them"))
             .steps(without_key_holders(preflight))

@@ -84,7 +84,7 @@ fn steps(survey: &Survey, is_proposal: bool) -> Option<Vec<NextStep>> {
     let observed = &survey.observed;
     let (cluster, server, leader) = (
         observed.user_managed()?,
-        survey.servers.known()?.first()?,
+        survey.evidence.configuration.known()?.first()?,
         leadership::followed(observed)?,
     );
     let (name, standby) = (

@@ -34,7 +34,7 @@ fn is_used(permission: &Permission) -> bool {
 
 fn selectors(preflight: &Preflight<'_>) -> Finding {
     let survey = preflight.survey;
-    let services = match &survey.services {
+    let services = match &survey.evidence.services {
         Fact::Known(services) => services,
         Fact::Unknown(why) => return unread(preflight, why),
     };
@@ -43,7 +43,11 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
     } else {
         to_track(services, &survey.observed)
     };
-    let server = survey.servers.known().and_then(|servers| servers.first());
+    let server = survey
+        .evidence
+        .configuration
+        .known()
+        .and_then(|servers| servers.first());
     let doubt = tracked.iter().find_map(|tracked| {
         let service = services.iter().find(|it| it.name == tracked.name)?;
         missing_label(tracked, service, server?)
@@ -108,7 +112,7 @@ fn missing_label(tracked: &TrackedService, service: &Service, server: &Server) -
 
 fn not_ready_addresses(survey: &Survey) -> Finding {
     const ID: &str = check_id::SERVICE_NOT_READY_ADDRESSES;
-    let Some(services) = survey.services.known() else {
+    let Some(services) = survey.evidence.services.known() else {
         return Finding::skipped(ID, format!("the Services are unknown; see {CHECK}"));
     };
     let Some(message) = sent_to_sealed_pods(survey) else {
@@ -132,7 +136,7 @@ fn reaches_a_server(service: &Service, survey: &Survey) -> bool {
 
 /// The warning for Services that keep sending requests to a pod while it restarts.
 pub(in crate::decide) fn sent_to_sealed_pods(survey: &Survey) -> Option<String> {
-    let services = survey.services.known()?.iter().filter(|service| {
+    let services = survey.evidence.services.known()?.iter().filter(|service| {
         service.publishes_not_ready
             && !service.headless
             && !service.selector.contains_key(ACTIVE_LABEL)

@@ -10,13 +10,13 @@ use crate::model::{
 };
 
 use super::{
-    Preflight, Supplement,
+    Preflight,
     config::{evaluate_pending, unverified},
 };
 
 const ID: &str = check_id::WORKLOAD_STORAGE;
 
-pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     evaluate_pending(preflight, ID, |servers| {
         if let Some(failure) = servers
             .iter()
@@ -33,13 +33,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
         });
         let mut configs = next.chain(running);
         if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {
-            return unverified(
-                preflight,
-                supplement,
-                ID,
-                "that the Raft data survives a restart",
-                gap,
-            );
+            return unverified(preflight, ID, "that the Raft data survives a restart", gap);
         }
         match servers
             .first()

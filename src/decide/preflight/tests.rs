@@ -21,12 +21,13 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{CHECKS, Evidence, Invoker, Preflight, Supplement, check_with},
+        preflight::{CHECKS, Evidence, Preflight},
     },
     model::{
         action::Action,
         blue_green::{BlueGreenPhase, BlueGreenStatus},
         cluster::OperationLock,
+        evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
         intent::{Intent, OrderChoice, StepDownVia},
@@ -56,39 +57,22 @@ fn each_is(id: &str, cases: &[(Mutation, Verdict)]) {
     }
 }
 
-#[derive(PartialEq)]
-enum Asked {
-    Yes,
-    No,
-}
-
 /// All inputs of preflight, set up so that no check fails.
 struct Healthy {
     intent: Intent,
     run: RunRecord,
     resuming: bool,
-    as_operator: bool,
-    maintenance: bool,
-    asked: Asked,
     world: Example,
     survey: Survey,
-    supplement: Supplement,
-    evidence: Evidence,
 }
 
 impl Healthy {
     fn new() -> Self {
         let mut world = Example::three("2.6.2");
         let intent = Intent {
-            cluster: world.cluster().reference.clone(),
-            version: "2.7.2".parse().expect("a version"),
-            image: None,
-            order: OrderChoice::Auto,
+            user: world.run.user.clone(),
             waivers: vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot],
-            snapshot: None,
-            step_down: StepDownVia::Direct,
-            take_over: false,
-            end_pause: false,
+            ..Intent::new(world.cluster().reference.clone())
         };
         let permission = Permission {
             group: "apps".to_owned(),
@@ -103,14 +87,16 @@ impl Healthy {
             (path.to_owned(), may.collect())
         };
         let survey = Survey {
-            observed: world.observed.clone(),
             server_version: Fact::Known("1.37".to_owned()),
             clock_skew_s: Fact::Known(0),
             permissions: vec![(permission, Fact::Known(true))],
             dry_runs: vec![(Action::Complete, DryRun::Accepted)],
             config: Fact::Known("seal \"static\" {\n}\nstorage \"raft\" {\n}\n".to_owned()),
-            servers: Fact::Known((0..3).map(configuration::server).collect()),
-            services: Fact::Known(Vec::new()),
+            evidence: Evidence {
+                configuration: Fact::Known((0..3).map(configuration::server).collect()),
+                services: Fact::Known(Vec::new()),
+                ..Evidence::unread()
+            },
             backends: None,
             login: Fact::Known(Login {
                 source: "TokenRequest".to_owned(),
@@ -134,18 +120,14 @@ impl Healthy {
             free_bytes: Fact::Known(None),
             last_snapshot_bytes: None,
             certificate: certificate(start() + Duration::from_secs(86_400)),
+            ..Survey::unread(world.observed.clone())
         };
         Self {
             intent,
             run: world.run.clone(),
             resuming: false,
-            as_operator: false,
-            maintenance: false,
-            asked: Asked::No,
             world,
             survey,
-            supplement: Supplement::default(),
-            evidence: Evidence::unread(),
         }
     }
 
@@ -166,22 +148,18 @@ impl Healthy {
     fn findings(mut self, mutate: impl FnOnce(&mut Self)) -> Vec<Finding> {
         mutate(&mut self);
         self.survey.observed = self.world.observed.clone();
-        check_with(&self.preflight(), &self.supplement, &self.evidence)
+        check(&self.intent, &self.run, self.resuming, &self.survey).findings
     }
 
-    fn preflight(&self) -> Preflight<'_> {
-        Preflight {
+    /// The findings if the cluster has the problems of this assessment.
+    fn findings_with(&self, assessment: &Assessment) -> Vec<Finding> {
+        evaluate(&Preflight {
             intent: &self.intent,
             run: &self.run,
             resuming: self.resuming,
             survey: &self.survey,
-            as_operator: self.as_operator,
-            maintenance: self.maintenance,
-            invoker: Invoker {
-                user: &self.run.user,
-                asked: self.asked == Asked::Yes,
-            },
-        }
+            assessment,
+        })
     }
 }
 
@@ -340,7 +318,7 @@ fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
             f.survey.login = Fact::Unknown("x".to_owned());
         }),
         ("version.removed-seal", |f| {
-            f.survey.servers = Fact::Unknown("x".to_owned());
+            f.survey.evidence.configuration = Fact::Unknown("x".to_owned());
         }),
         ("workload.disruption-budget", |f| {
             f.world.observed.disruptions_allowed = Fact::Unknown("x".to_owned());

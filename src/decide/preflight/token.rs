@@ -1,6 +1,6 @@
 //! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, Supplement, evaluate_fact, without_login};
+use super::{Preflight, evaluate_fact, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
@@ -21,25 +21,21 @@ const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let mut add = |id: &str, evaluate: &dyn Fn(&Preflight<'_>) -> Finding| {
         findings.push(without_login(preflight, id).unwrap_or_else(|| evaluate(preflight)));
     };
-    add(check_id::AUTH_LOGIN, &|it| login(it, supplement));
+    add(check_id::AUTH_LOGIN, &login);
     add(check_id::AUTH_NOT_ROOT, &not_root);
     add(check_id::AUTH_LIFETIME, &lifetime);
     add(check_id::AUTH_CAPABILITIES, &capabilities);
     add(check_id::AUTH_IDLE_ENTRY, &idle_entry);
 }
 
-fn login(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+fn login(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_LOGIN;
     const FAILED: &str = "baoctl cannot log in to OpenBao";
-    let finding = match (&preflight.survey.login, &supplement.login_failure) {
+    let finding = match (&preflight.survey.login, &preflight.survey.login_failure) {
         (Fact::Known(login), None) if login.is_opaque() => {
             return Finding::pass(ID, &login.source);
         }
@@ -59,8 +55,8 @@ fn login(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
             } else {
                 Finding::fail
             };
-            let is_unattended =
-                supplement.is_unattended && preflight.survey.observed.user_managed().is_some();
+            let is_unattended = preflight.intent.is_unattended
+                && preflight.survey.observed.user_managed().is_some();
             let finding = finding(ID, format!("{FAILED}: {failure}"));
             match login_advice::for_own_account(failure, &preflight.run.user) {
                 Some(steps) if is_unattended => return finding.steps(steps),
@@ -68,7 +64,7 @@ fn login(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
             }
         }
     };
-    if supplement.lacks_plain_http_consent {
+    if preflight.intent.lacks_plain_http_consent {
         return finding.remedy("Add --allow-plain-http to this command");
     }
     // On a Helm chart cluster, also explain how to create a token. Only the operator provides a
@@ -274,7 +270,7 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
             Command::new("bao", "token create -policy=baoctl -ttl=4h -field=token"),
         ),
     ];
-    let login = (run.kind().is_on_chart() && !preflight.invoker.asked).then(|| {
+    let login = (run.kind().is_on_chart() && !preflight.intent.is_asked).then(|| {
         NextStep::note(
             "A stored token expires. In a pipeline, log in instead: give baoctl's policy to a \
              role of the Kubernetes auth method, and pass --auth-role ROLE --service-account NAME",

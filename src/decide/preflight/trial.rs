@@ -1,8 +1,6 @@
 //! Whether a run has a trial, and what that trial must show.
 
-use super::{
-    Preflight, Supplement, audit, doubt, missing_flags::needs_consent, plugins, seal, without_raft,
-};
+use super::{Preflight, audit, doubt, missing_flags::needs_consent, plugins, seal, without_raft};
 use crate::{
     decide::{
         facts::{cure, leadership},
@@ -27,16 +25,15 @@ use crate::{
 /// Returns the run's trial, or why it has none.
 pub(crate) fn assignment(
     preflight: &Preflight<'_>,
-    supplement: &Supplement,
     proof: Proof,
 ) -> Result<Assignment, &'static str> {
     let run = preflight.run;
-    let devices = audit::compare(preflight, supplement).unwrap_or_default();
-    let (observed, versions) = (&preflight.survey.observed, &supplement.versions);
-    let may_recover = doubt::may_recover(preflight, supplement);
-    let retries_seal = supplement.is_unattended
+    let devices = audit::compare(preflight).unwrap_or_default();
+    let (observed, versions) = (&preflight.survey.observed, &preflight.intent.versions);
+    let may_recover = doubt::may_recover(preflight);
+    let retries_seal = preflight.intent.is_unattended
         && !cure::lacking_secret(observed, preflight.survey.servers()).is_empty();
-    let mode = match supplement.trial {
+    let mode = match preflight.intent.trial_mode() {
         TrialMode::IfNeeded if may_recover && !run.waivers.contains(&trial::waiver()) => {
             TrialMode::Forced
         }
@@ -50,11 +47,11 @@ pub(crate) fn assignment(
         seal::is_migrated(preflight)
             .then_some(Reason::Irreversible)
             .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
-            .or(supplement.has_changed_key.then_some(Reason::ChangedKey))
+            .or(preflight.has_changed_key().then_some(Reason::ChangedKey))
             .or(retries_seal.then_some(Reason::UnwatchedSeal))
-            .or(changes_setting(preflight, supplement).then_some(Reason::ChangedSetting)),
+            .or(changes_setting(preflight).then_some(Reason::ChangedSetting)),
     )?;
-    let mut required_devices = audit::must_be_tried(preflight, supplement, &devices);
+    let mut required_devices = audit::must_be_tried(preflight, &devices);
     if proof != Proof::None {
         required_devices.clone_from(&devices.new);
     }
@@ -68,7 +65,7 @@ pub(crate) fn assignment(
         } else {
             reason
         },
-        has_spare: doubt::has_spare(preflight, supplement),
+        has_spare: doubt::has_spare(preflight),
         version: Some(run.target.version.clone()),
         new_devices: devices.new,
         required_devices,
@@ -80,11 +77,7 @@ pub(crate) fn assignment(
 }
 
 /// What the trial must show before the run stops a server. A run that lacks consent stops no server.
-pub(crate) fn proof(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &[Finding],
-) -> Proof {
+pub(crate) fn proof(preflight: &Preflight<'_>, findings: &[Finding]) -> Proof {
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let lacks_consent = findings
         .iter()
@@ -94,27 +87,27 @@ pub(crate) fn proof(
     }
     // Even a recovery must not delete the last copy of the key.
     let is_unsealed = |pod: &PodName| observed.node(pod).is_some_and(NodeView::is_unsealed);
-    if supplement.has_changed_key && supplement.cures.iter().any(is_unsealed) {
+    if preflight.has_changed_key() && preflight.run.cures.iter().any(is_unsealed) {
         return Proof::Key;
     }
-    if doubt::is_recovery(preflight, supplement) {
+    if doubt::is_recovery(preflight) {
         return Proof::None;
     }
-    if plugins::are_mounts_unread(preflight, supplement) {
+    if plugins::are_mounts_unread(preflight) {
         return Proof::Mounts;
     }
-    if doubt::stops_needed_server(preflight, supplement) {
+    if doubt::stops_needed_server(preflight) {
         // A container that restarts reads its variables again, so a crashing one holds no key in them.
         let may_hold_key = |it: &Server| {
             it.next.has_key_only_in_pod()
-                || supplement.cures.is_empty() && it.next.seal_secret() == SealSecret::HiddenKey
+                || preflight.run.cures.is_empty() && it.next.seal_secret() == SealSecret::HiddenKey
         };
-        if supplement.has_changed_key || preflight.survey.servers().iter().any(may_hold_key) {
+        if preflight.has_changed_key() || preflight.survey.servers().iter().any(may_hold_key) {
             return Proof::Key;
         }
         return Proof::Start;
     }
-    if changes_setup_of_leader(preflight, supplement) {
+    if changes_setup_of_leader(preflight) {
         return Proof::Lead;
     }
     // Green starts before any voter stops.
@@ -124,33 +117,33 @@ pub(crate) fn proof(
     Proof::None
 }
 
-fn replacements(supplement: &Supplement) -> impl Iterator<Item = &Replacement> {
-    supplement
-        .replacements
-        .iter()
-        .filter_map(Fact::known)
-        .flatten()
-}
-
 /// Whether the change has a part that only a leader sets up, so that a standby shows nothing about it.
-fn changes_setup_of_leader(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+fn changes_setup_of_leader(preflight: &Preflight<'_>) -> bool {
     let leader = leadership::followed(&preflight.survey.observed);
-    let of_leader = replacements(supplement).filter(|it| Some(&it.pod) == leader.as_ref());
+    let of_leader = preflight
+        .survey
+        .replacements()
+        .iter()
+        .filter(|it| Some(&it.pod) == leader.as_ref());
     of_leader
         .flat_map(|it| &it.changes)
         .any(|it| it.aspect == Aspect::Leader)
-        || audit::compare(preflight, supplement).is_some_and(|it| !it.new.is_empty())
+        || audit::compare(preflight).is_some_and(|it| !it.new.is_empty())
 }
 
 /// Whether the change has a part that a trial can fail with, and that no earlier command has checked.
-fn changes_setting(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+fn changes_setting(preflight: &Preflight<'_>) -> bool {
     let stored = preflight.survey.observed.recorded_run();
     let was_checked = stored.filter(|_| preflight.resuming).is_some_and(|it| {
         it.target.revision == preflight.run.target.revision
             && it.target.config_written_at == config_written_at(preflight.survey.servers())
     });
-    let mut changes = replacements(supplement).flat_map(|it| &it.changes);
-    supplement.trial == TrialMode::IfNeeded
+    let mut changes = preflight
+        .survey
+        .replacements()
+        .iter()
+        .flat_map(|it| &it.changes);
+    preflight.intent.trial_mode() == TrialMode::IfNeeded
         && preflight.run.kind().is_on_chart()
         && !was_checked
         && changes.any(|it| it.aspect.is_tried())

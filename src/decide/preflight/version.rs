@@ -1,8 +1,7 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, Supplement, config::evaluate_pending, is_before_point_of_no_return, plugins, seal,
-    with_image,
+    Preflight, config::evaluate_pending, is_before_point_of_no_return, plugins, seal, with_image,
 };
 use crate::{
     decide::{
@@ -33,15 +32,11 @@ use crate::{
 
 const NEWER_DATA: &str = "Use a newer baoctl, or pass newer facts with --version-data FILE";
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    findings: &mut Vec<Finding>,
-) {
-    let audit = super::audit::check(preflight, supplement);
-    let plugins = plugins::check(preflight, supplement);
-    let seal = seal::removed(preflight, supplement);
-    let data = &supplement.versions;
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+    let audit = super::audit::check(preflight);
+    let plugins = plugins::check(preflight);
+    let seal = seal::removed(preflight);
+    let data = &preflight.intent.versions;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     // Whether the run is a rollback to its original version. That is allowed unless an irreversible
@@ -53,7 +48,7 @@ pub(super) fn check(
     ));
     findings.push(image_tag(preflight, data));
     findings.push(if to < from {
-        downgrade(preflight, supplement)
+        downgrade(preflight)
     } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
             check_id::VERSION_NO_DOWNGRADE,
@@ -86,7 +81,7 @@ pub(super) fn check(
     };
     let based_on_data = [
         bad_pair,
-        on_a_guess(preflight, supplement, one_way(preflight, supplement)),
+        on_a_guess(preflight, one_way(preflight)),
         seal,
         storage(preflight, data),
         plugins,
@@ -174,10 +169,10 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
 }
 
 /// Whether the version from which the run starts comes only from a tag.
-fn is_guess(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
+fn is_guess(preflight: &Preflight<'_>) -> bool {
     let is_down =
-        !supplement.cures.is_empty() || data_version::needs_volume(&preflight.survey.observed);
-    let read = [&supplement.data_version, &preflight.run.newest_active];
+        !preflight.run.cures.is_empty() || data_version::needs_volume(&preflight.survey.observed);
+    let read = [&preflight.survey.data_version, &preflight.run.newest_active];
     is_down
         && !preflight.resuming
         && read
@@ -187,9 +182,9 @@ fn is_guess(preflight: &Preflight<'_>, supplement: &Supplement) -> bool {
 }
 
 /// Without the data's version, baoctl prints no command that takes the irreversible step.
-fn on_a_guess(preflight: &Preflight<'_>, supplement: &Supplement, finding: Finding) -> Finding {
+fn on_a_guess(preflight: &Preflight<'_>, finding: Finding) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    if finding.missing_flags.is_empty() || !is_guess(preflight, supplement) {
+    if finding.missing_flags.is_empty() || !is_guess(preflight) {
         return finding;
     }
     let message = format!(
@@ -203,11 +198,11 @@ fn on_a_guess(preflight: &Preflight<'_>, supplement: &Supplement, finding: Findi
     ))
 }
 
-fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+fn downgrade(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
-    if is_guess(preflight, supplement) {
+    if is_guess(preflight) {
         let message = format!(
             "the template has {to}, but the data may belong to {from}, and no server shows its \
              version"
@@ -216,7 +211,7 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     }
     if run.kind().is_on_chart()
         && from.line() == to.line()
-        && !supplement.versions.is_irreversible(to, from)
+        && !preflight.intent.versions.is_irreversible(to, from)
     {
         let message = format!(
             "{to} is older than {from}, which the pods run. OpenBao does not support downgrades, \
@@ -228,14 +223,16 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
              --snapshot"
         ));
     }
-    if supplement.subject.is_proposed() || run.kind().target_source() != TargetSource::Template {
+    if preflight.intent.subject.is_proposed()
+        || run.kind().target_source() != TargetSource::Template
+    {
         return Finding::fail(ID, format!("{to} is older than {from}"))
             .steps(by_snapshot(preflight, to));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
     );
-    if !supplement.cures.is_empty() && is_one_way(to, from) {
+    if !preflight.run.cures.is_empty() && is_one_way(to, from) {
         let message =
             format!("a {from} server has been the leader, so a {to} server can no longer lead");
         return Finding::fail(ID, message)
@@ -353,7 +350,7 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
     if is_accepted {
         return Finding::warn(ID, format!("{what}; {} this", remark::ACCEPTED));
     }
-    if preflight.invoker.asked {
+    if preflight.intent.is_asked {
         return Finding::warn(
             ID,
             format!("{what}; baoctl asks you to confirm this separately"),
@@ -366,10 +363,10 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
         .needs(&flag)
 }
 
-fn one_way(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+fn one_way(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let (data, limit) = (&supplement.versions, supplement.one_way_limit);
+    let (data, limit) = (&preflight.intent.versions, preflight.intent.one_way_limit);
     if let Some(finding) = added_irreversible_step(preflight, data) {
         return finding;
     }

@@ -1,7 +1,7 @@
 //! Adapts the findings to servers that do not use Raft. baoctl does not upgrade them, so the checks
 //! of its own run do not apply.
 
-use super::{Preflight, Subject, Supplement, config::servers};
+use super::{Preflight, Subject, config::servers};
 use crate::{
     decide::facts::{
         storage_advice, storage_type,
@@ -37,13 +37,8 @@ pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
     storage_type::in_use(&preflight.survey.observed, servers(preflight))
 }
 
-pub(super) fn adapt(
-    preflight: &Preflight<'_>,
-    supplement: &Supplement,
-    assessment: &Assessment,
-    findings: &mut [Finding],
-) {
-    let subject = &supplement.subject;
+pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings: &mut [Finding]) {
+    let subject = &preflight.intent.subject;
     let Some(storage) = storage(preflight) else {
         return;
     };
@@ -52,7 +47,7 @@ pub(super) fn adapt(
         let id = finding.id.as_str();
         *finding = match id {
             // The guide asks for these flags before it migrates.
-            _ if preflight.invoker.asked && !finding.missing_flags.is_empty() => continue,
+            _ if preflight.intent.is_asked && !finding.missing_flags.is_empty() => continue,
             // Once the manifests are applied, any restart makes the upgrade.
             check_id::VERSION_ONE_WAY_PAIR | check_id::CHART_STRATEGY
                 if subject.has_manifests() =>
@@ -64,7 +59,7 @@ pub(super) fn adapt(
             }
             // Neither the migration nor a plain restart needs a token. The guide's later upgrade does.
             check_id::AUTH_LOGIN | check_id::AUTH_NOT_ROOT | check_id::BAO_STANDBY_FORWARDS
-                if finding.verdict.stops() && !preflight.invoker.asked =>
+                if finding.verdict.stops() && !preflight.intent.is_asked =>
             {
                 Finding::skipped(id, &finding.message)
             }
@@ -94,11 +89,11 @@ pub(super) fn adapt(
         check_id::WORKLOAD_STORAGE => it.verdict == Verdict::Unknown,
         _ => {
             it.verdict.stops()
-                && (supplement.cures.is_empty() || !super::cure::excuses(preflight, it))
+                && (preflight.run.cures.is_empty() || !super::cure::excuses(preflight, it))
         }
     };
     let may_restart = !subject.is_proposed()
-        && is_reversible(&supplement.versions, from, to)
+        && is_reversible(&preflight.intent.versions, from, to)
         && !findings.iter().any(forbids_restart);
     let restart = match servers(preflight) {
         [server] if may_restart => {

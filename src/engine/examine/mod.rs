@@ -41,7 +41,7 @@ pub(crate) enum Occasion<'a> {
     /// A report on the cluster as it is.
     Report,
     /// Preflight has read the Services, the configuration and the pending change. They can be proposed.
-    Preflight(&'a Survey, &'a Pending),
+    Preflight(&'a Evidence),
     /// A run waits or has halted, possibly for this pod. The run can see a symptom that one
     /// observation does not show, such as an ignored step-down. No token is sent.
     Run(Option<&'a PodName>),
@@ -100,7 +100,10 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
 
     async fn evidence(&self, observed: &Observation, occasion: Occasion<'_>) -> Evidence {
         let Some(set) = observed.voters.known() else {
-            return Evidence::unread();
+            return match occasion {
+                Occasion::Preflight(known) => known.clone(),
+                _ => Evidence::unread(),
+            };
         };
         let repair = Box::pin(self.unfinished_repair(observed, occasion)).await;
         let (tested, configuration, services, nodes, inventory, mounted) = futures::join!(

@@ -38,7 +38,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         occasion: Occasion<'_>,
     ) -> Fact<Vec<Server>> {
         let inspection = match occasion {
-            Occasion::Preflight(survey, _) => return survey.servers.clone(),
+            Occasion::Preflight(known) => return known.configuration.clone(),
             Occasion::Repair(_, inspection) => inspection,
             // The operator applies a configuration at once, so no change is pending.
             _ if observed.user_managed().is_none() => return unread(),
@@ -65,8 +65,8 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         configuration: &Fact<Vec<Server>>,
         occasion: Occasion<'_>,
     ) -> Pending {
-        if let Occasion::Preflight(_, pending) = occasion {
-            return pending.clone();
+        if let Occasion::Preflight(known) = occasion {
+            return known.pending.clone();
         }
         // A run or a repair must not wait for a command in each pod.
         let inspection = match occasion {
@@ -90,7 +90,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
 
     pub(super) async fn services(&self, occasion: Occasion<'_>) -> Fact<Vec<Service>> {
         match occasion {
-            Occasion::Preflight(survey, _) => survey.services.clone(),
+            Occasion::Preflight(known) => known.services.clone(),
             _ => self.read(self.kube.services()).await.into(),
         }
     }

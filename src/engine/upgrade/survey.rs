@@ -20,6 +20,7 @@ use crate::{
         backends::Backends,
         certificate::ServerCertificate,
         cluster::Cluster,
+        evidence::Evidence,
         fact::Fact,
         intent::StepDownVia,
         names::PodName,
@@ -120,14 +121,16 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         .zip(observed.cluster.known())
         .and_then(|(file, cluster)| last_snapshot::bytes(folder_of(file), &cluster.reference));
     Survey {
-        observed,
         server_version,
         clock_skew_s,
         permissions,
         dry_runs,
         config,
-        servers,
-        services: services.into(),
+        evidence: Evidence {
+            configuration: servers,
+            services: services.into(),
+            ..Evidence::unread()
+        },
         backends: token.backends.or(postponed),
         login_deferred,
         login: token.login.into(),
@@ -142,6 +145,7 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         last_snapshot_bytes,
         certificate,
         no_trust: access.no_trust.clone(),
+        ..Survey::unread(observed)
     }
 }
 

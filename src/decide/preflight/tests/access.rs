@@ -152,8 +152,8 @@ fn an_admission_denial_names_the_policy_and_the_override_flags_not_yet_used() {
     let locked = |as_operator, maintenance| {
         Healthy::new().finding("kube.admission", |f| {
             f.survey.dry_runs[0].1 = denied(Some("openbao-lock"));
-            f.as_operator = as_operator;
-            f.maintenance = maintenance;
+            f.intent.as_operator = as_operator;
+            f.intent.maintenance = maintenance;
         })
     };
     let finding = locked(false, false);
@@ -291,7 +291,7 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
 fn a_token_that_lacks_only_consent_to_plain_http_is_not_to_be_replaced() {
     let finding = Healthy::new().finding("auth.login", |f| {
         f.survey.login = Fact::Unknown("the servers do not use TLS".to_owned());
-        f.supplement.lacks_plain_http_consent = true;
+        f.intent.lacks_plain_http_consent = true;
     });
     assert!(finding.verdict.stops());
     assert_eq!(

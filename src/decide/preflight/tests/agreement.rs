@@ -6,7 +6,7 @@ use crate::{
         assessment::{Context, assess},
         diagnosis::{halt_cause::diagnose, stall::Causes},
         fleet,
-        preflight::{check_assessed, without_change},
+        preflight::without_change,
     },
     model::{
         assessment::{Problem, ProblemId, Severity},
@@ -21,7 +21,7 @@ fn every_problem_reaches_every_command_except_as_listed() {
     let (remedy, mut passed) = (NextStep::note("the remedy"), Vec::new());
     for &id in ProblemId::ALL {
         let mut case = Healthy::new();
-        let mut assessment = assess(&case.world.observed, &case.evidence);
+        let mut assessment = assess(&case.world.observed, &case.survey.evidence);
         assessment.problems.push(
             Problem::new(id, "the cause")
                 .evidence(["a line".to_owned()])
@@ -32,19 +32,12 @@ fn every_problem_reaches_every_command_except_as_listed() {
                 it.verdict.stops() && it.message == "the cause" && it.next_steps.contains(&remedy)
             })
         };
-        let refuses = |case: &Healthy| {
-            stops(check_assessed(
-                &case.preflight(),
-                &case.supplement,
-                &case.evidence,
-                &assessment,
-            ))
-        };
+        let refuses = |case: &Healthy| stops(case.findings_with(&assessment));
         let upgrade = refuses(&case);
         case.run.target.version = case.run.from.clone();
         let context = Context {
             observed: &case.world.observed,
-            evidence: &case.evidence,
+            evidence: &case.survey.evidence,
         };
         let halt = diagnose(
             &mut Halt::new(HaltReason::NoLeader, ""),
@@ -101,15 +94,10 @@ fn a_template_with_which_a_pod_keeps_restarting_is_not_rolled_out() {
         }
         let problem =
             Problem::new(ProblemId::Restarting, "the cause").on([set.pods[2].pod.name.clone()]);
-        let mut assessment = assess(&case.world.observed, &case.evidence);
+        let mut assessment = assess(&case.world.observed, &case.survey.evidence);
         assessment.problems.push(problem);
         case.survey.observed = case.world.observed.clone();
-        let findings = check_assessed(
-            &case.preflight(),
-            &case.supplement,
-            &case.evidence,
-            &assessment,
-        );
+        let findings = case.findings_with(&assessment);
         let found = findings.iter().find(|it| it.message == "the cause");
         assert_eq!(found.map(|it| it.verdict.stops()), Some(has_template));
     }

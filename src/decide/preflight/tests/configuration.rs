@@ -52,7 +52,7 @@ pub(super) fn server(ordinal: u32) -> Server {
 
 impl Healthy {
     fn servers(&mut self) -> &mut Vec<Server> {
-        let Fact::Known(servers) = &mut self.survey.servers else {
+        let Fact::Known(servers) = &mut self.survey.evidence.configuration else {
             panic!("no servers")
         };
         servers
@@ -139,7 +139,7 @@ impl Healthy {
             target_ports: [8200].into(),
             endpoints: pods.iter().take(count).map(|pod| pod.pod.clone()).collect(),
         };
-        self.survey.services = Fact::Known(vec![
+        self.survey.evidence.services = Fact::Known(vec![
             service("prod", &[], 3),
             service("prod-active", &[(ACTIVE_LABEL, "true")], 1),
         ]);

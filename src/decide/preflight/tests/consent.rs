@@ -1,6 +1,6 @@
 //! Tests of the checks that need explicit consent: irreversible upgrades and another user's pause.
 
-use super::{Asked, Healthy, Mutation};
+use super::{Healthy, Mutation};
 use crate::{
     decide::example::start,
     model::{finding::Verdict, pause::PauseRequest, waiver::Waiver},
@@ -86,7 +86,7 @@ fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let mutations: [Mutation; 3] = [
         |f| f.run.waivers = vec![Waiver::AcceptOneWay],
         |f| f.intent.waivers = vec![Waiver::AcceptOneWay],
-        |f| f.asked = Asked::Yes,
+        |f| f.intent.is_asked = true,
     ];
     for mutate in mutations {
         assert_eq!(finding(mutate).verdict, Verdict::Warn);

@@ -47,11 +47,11 @@ impl Healthy {
 
     fn cleans_up(&mut self, minutes: u64, min_quorum: usize) {
         let threshold = Duration::from_secs(minutes * 60);
-        self.supplement.cleanup = Some(Fact::Known(Cleanup::On {
+        self.survey.cleanup = Some(Fact::Known(Cleanup::On {
             threshold,
             min_quorum,
         }));
-        self.supplement.start_timeout = Duration::from_secs(300);
+        self.intent.start_timeout = Duration::from_secs(300);
     }
 }
 

@@ -325,7 +325,7 @@ fn a_stuck_standby_stops_only_a_new_run() {
         let finding = Healthy::new().finding("raft.in-sync", |f| {
             f.resuming = resuming;
             committed(f, Some(101));
-            f.evidence.applied_later = [(PodName::of("prod", 2), 100)].into();
+            f.survey.evidence.applied_later = [(PodName::of("prod", 2), 100)].into();
         });
         assert_eq!(finding.verdict, verdict);
         assert!(finding.message.starts_with("prod-2 does not replicate"));

@@ -1,12 +1,9 @@
 //! The checks that use the version data.
 
 use super::*;
-use crate::{
-    decide::preflight::{Evidence, Supplement, check_with},
-    model::{
-        version::Version,
-        version_data::{VersionData, tests::with_rows},
-    },
+use crate::model::{
+    version::Version,
+    version_data::{VersionData, tests::with_rows},
 };
 
 fn upgrade(from: &str, to: &str) -> Healthy {
@@ -18,23 +15,14 @@ fn upgrade(from: &str, to: &str) -> Healthy {
 }
 
 fn checked(fine: &Healthy, versions: &VersionData, id: &str) -> Finding {
-    let preflight = Preflight {
-        intent: &fine.intent,
-        run: &fine.run,
-        resuming: fine.resuming,
-        survey: &fine.survey,
-        as_operator: false,
-        maintenance: false,
-        invoker: Invoker {
-            user: &fine.run.user,
-            asked: false,
-        },
-    };
-    let supplement = Supplement {
+    let intent = Intent {
         versions: versions.clone(),
-        ..Supplement::default()
+        is_asked: false,
+        ..fine.intent.clone()
     };
-    let mut findings = check_with(&preflight, &supplement, &Evidence::unread()).into_iter();
+    let mut findings = check(&intent, &fine.run, fine.resuming, &fine.survey)
+        .findings
+        .into_iter();
     findings.find(|it| it.id == id).expect(id)
 }
 
@@ -147,7 +135,6 @@ fn only_an_older_target_is_refused_as_a_downgrade() {
                 it.run.from = from.clone();
                 it.run.newest_active = None;
                 it.run.target.version = to.clone();
-                it.intent.version = to.clone();
                 it.world.observed.nodes.clear();
             });
             assert_eq!(verdict.stops(), to < from, "{from} to {to}");

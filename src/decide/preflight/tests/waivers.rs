@@ -2,7 +2,7 @@
 
 use super::{Healthy, Mutation};
 use crate::{
-    decide::preflight::{Invoker, Preflight},
+    decide::preflight::Preflight,
     model::{fact::Fact, finding::Verdict, waiver::Waiver},
 };
 
@@ -94,7 +94,7 @@ fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
             f.survey.server_version = Fact::Unknown("x".to_owned());
         }),
         ("version.removed-seal", |f| {
-            f.survey.servers = Fact::Unknown("x".to_owned());
+            f.survey.evidence.configuration = Fact::Unknown("x".to_owned());
         }),
         ("bao.one-cluster-id", |f| {
             if let Fact::Known(health) = &mut f.world.node(1).health {
