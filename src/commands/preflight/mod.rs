@@ -38,7 +38,10 @@ use super::{
     shown, snapshot,
     trial::{self, LeaderAccess, Planned},
 };
-use crate::decide::preflight::{ExistingFile, Intent, TrialUse};
+use crate::decide::{
+    preflight::{ExistingFile, Intent, TrialUse},
+    run_choice::next::restart_to_check,
+};
 use crate::{
     bao::Transport,
     cli::{
@@ -277,11 +280,8 @@ async fn run_to_check<T: Transport, C: Clock + Clone + 'static>(
     // The guide asks for the flags of a restart before it migrates such a server.
     let migrates = is_guided && storage_type::in_use(observed, evidence.servers()).is_some();
     Ok(
-        match aim
-            .choose(&Goal::Restart, &reading.first.beginning())
-            .map(Work::from)
-        {
-            Ok(Work::Run(run)) if migrates => Ok(run),
+        match restart_to_check(aim.driver_change, &reading.first.beginning()) {
+            Ok(Some(run)) if migrates => Ok(run),
             _ => Err(evidence),
         },
     )

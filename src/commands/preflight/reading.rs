@@ -74,24 +74,35 @@ impl Reading {
     ) -> Result<Self, Error> {
         let mut reading = Self::new(first, Pending::NotRead.into());
         Box::pin(reading.settle(session, aim)).await?;
+        Box::pin(reading.read(session, aim, proposed)).await?;
+        Ok(reading)
+    }
+
+    /// Reads the evidence on which the choice of a command with this aim can depend.
+    pub(crate) async fn read<T: Transport, C: Clock + Clone + 'static>(
+        &mut self,
+        session: &Session<T, C>,
+        aim: Aim<'_>,
+        proposed: Option<Comparison>,
+    ) -> Result<(), Error> {
         if aim.policy.is_unattended()
-            && unattended::work_of_a_person(aim.policy, reading.facts()).is_some()
+            && unattended::work_of_a_person(aim.policy, self.facts()).is_some()
         {
-            return Ok(reading);
+            return Ok(());
         }
         if aim.heeds_halt() {
-            Box::pin(reading.read_release_and_lease(&session.kubernetes)).await?;
+            Box::pin(self.read_release_and_lease(&session.kubernetes)).await?;
         }
         let proposed_change = proposed.as_ref().map(|it| &it.pending);
-        let has_cure = Box::pin(reading.examine(session, aim, proposed_change)).await;
+        let has_cure = Box::pin(self.examine(session, proposed_change)).await;
         let comparison = match proposed {
             Some(comparison) => comparison,
-            None if has_cure => return Ok(reading),
-            None => Box::pin(pending::read_for(&session.kubernetes, &reading.first, aim)).await?,
+            None if has_cure => return Ok(()),
+            None => Box::pin(pending::read_for(&session.kubernetes, &self.first, aim)).await?,
         };
-        reading.evidence.pending = comparison.pending;
-        reading.compared = comparison.servers;
-        Ok(reading)
+        self.evidence.pending = comparison.pending;
+        self.compared = comparison.servers;
+        Ok(())
     }
 
     /// The servers whose configuration has been read.
@@ -166,20 +177,14 @@ impl Reading {
     async fn examine<T: Transport, C: Clock + 'static>(
         &mut self,
         session: &Session<T, C>,
-        aim: Aim<'_>,
         proposed: Option<&Pending>,
     ) -> bool {
-        let (kubernetes, examiner) = (&session.kubernetes, session.examiner());
+        let examiner = session.examiner();
         let observed = &*cure::without_its_record(&self.first.observed);
         if cure::suspects(observed).next().is_none() {
             return false;
         }
         let mut evidence = examiner.examine(observed, Occasion::Report).await;
-        if aim.purpose == Purpose::Perform
-            && Box::pin(refresh_keys(kubernetes, observed, &evidence)).await
-        {
-            evidence = examiner.examine(observed, Occasion::Report).await;
-        }
         if let Some(pending) = proposed {
             evidence.pending = pending.clone();
         }
@@ -233,33 +238,4 @@ impl Reading {
         };
         Ok(())
     }
-}
-
-/// A pipeline runs seconds after it has restored a key, and the kubelet can take a minute to mount that.
-/// It does so at once for a pod that changes. Returns whether a file may now differ.
-async fn refresh_keys<C: Clock + 'static>(
-    kubernetes: &KubeSession<C>,
-    observed: &Observation,
-    evidence: &Evidence,
-) -> bool {
-    const MOUNTED: Duration = Duration::from_secs(5);
-    let (assessment, clock, mut has_changed) =
-        (assess(observed, evidence), &kubernetes.clock, false);
-    for (pod, change) in evidence.pending.changes() {
-        if matches!(change, PendingChange::Nothing | PendingChange::Labels(_))
-            && !assessment.to_cure.contains(&pod.name)
-            && assessment
-                .condition_of(&pod.name)
-                .is_some_and(|it| it.id == ProblemId::UnsealFailing)
-        {
-            let write = kubernetes.kube.mark_compared(pod, clock.wall());
-            has_changed |= within(clock, kubernetes.request_timeout, write)
-                .await
-                .is_ok();
-        }
-    }
-    if has_changed {
-        clock.sleep(MOUNTED).await;
-    }
-    has_changed
 }

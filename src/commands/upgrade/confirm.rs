@@ -50,7 +50,7 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     }
     let given = input::consent(question, word.clone(), yes, look).await?;
     if given == Consent::Given && word.is_some() {
-        run.record.waivers.push(Waiver::AcceptOneWay);
+        run.accept(Waiver::AcceptOneWay);
     }
     Ok(given)
 }
@@ -61,7 +61,7 @@ pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
     doubts: &[Finding],
-    record: &mut RunRecord,
+    run: &mut Run,
 ) -> Result<Consent, Error> {
     for doubt in doubts {
         session.forget_token().await;
@@ -69,7 +69,7 @@ pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
         if input::consent(question, None, false, request.screen.err).await? != Consent::Given {
             return Ok(Consent::Declined);
         }
-        record.waivers.push(doubt.waiver());
+        run.accept(doubt.waiver());
     }
     Ok(Consent::Given)
 }

@@ -7,7 +7,7 @@ use crate::{
         connect::session::Session,
         output::show::Show,
         preflight::{
-            evaluation::{Checks, Evaluation},
+            evaluation::{Checked, Checks, Evaluation},
             refusal::{refusal, refusal_with},
         },
         trial::{self, LeaderAccess, Planned, Tried},
@@ -15,6 +15,7 @@ use crate::{
     decide::{
         facts::{cluster_ids, leadership, pending::next_restart},
         preflight::doubt,
+        run_choice::work::Run,
         safety::{irreversible, seal},
     },
     engine,
@@ -44,26 +45,38 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// With `may_repeat`, returns `Validity::Outdated` instead of refusing an input that has changed.
     pub(super) async fn run_last_checks(
         &self,
-        (checks, evaluation, trial): (&Checks<'_, T, C>, Evaluation, Option<&Planned<'_, C>>),
-        (record, plan): (&mut RunRecord, &Plan),
+        checked: Checked<'_, T, C>,
+        run: &mut Run,
+        plan: &Plan,
         may_repeat: bool,
         show: &mut Show,
     ) -> Result<Validity, Exit> {
+        let Checked {
+            checks,
+            evaluation,
+            trial,
+        } = checked;
         let (session, screen) = (self.session, self.request.screen);
         let (mut survey, mut findings) = (evaluation.survey, evaluation.findings);
         session.kubernetes.kube.allow_account_creation();
         let (mut later, mut falls_short) = (Vec::new(), false);
         if survey.login_deferred {
-            later = Box::pin(checks.evaluate_after_login(record, &mut survey)).await;
+            later = Box::pin(checks.evaluate_after_login(&run.record, &mut survey)).await;
         }
         let mut doubts = Vec::new();
         if checks.intent.is_asked {
             doubts = doubt::take_for_prompt(&mut later);
         }
         if refusal(&later).is_none() {
-            let run = (&*record, &survey.observed);
-            let tried =
-                Box::pin(run_trial_and_seal_test(session, trial, run, (screen, show))).await;
+            let tried = Box::pin(run_trial_and_seal_test(
+                session,
+                trial.as_ref(),
+                &run.record,
+                &survey.observed,
+                screen,
+                show,
+            ))
+            .await;
             if tried.is_outdated && may_repeat {
                 return Ok(Validity::Outdated);
             }
@@ -78,7 +91,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 .await;
             if !doubts.is_empty() {
                 show.settle();
-                let given = ask_about_doubts(self.request, session, &doubts, record).await?;
+                let given = ask_about_doubts(self.request, session, &doubts, run).await?;
                 Exit::unless_given(given, show)?;
             } else if falls_short && checks.intent.is_asked {
                 show.settle();
@@ -86,8 +99,14 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 Exit::unless_given(trial::consent_without(screen, false).await?, show)?;
             }
             if !checks.resumed && (trial.is_some() || checks.intent.is_asked) {
-                let run = (&*record, &survey.observed);
-                later.extend(Box::pin(check_plan_is_current(session, run)).await);
+                later.extend(
+                    Box::pin(check_plan_is_current(
+                        session,
+                        &run.record,
+                        &survey.observed,
+                    ))
+                    .await,
+                );
             }
         }
         let mut last = vec![NextStep::note(format!(
@@ -97,7 +116,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         last.extend(next_restart(
             &checks.reading.evidence.pending,
             &survey.observed,
-            record,
+            &run.record,
             false,
         ));
         let Some(error) = refusal_with(&later, last) else {
@@ -150,8 +169,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     trial: Option<&Planned<'_, C>>,
-    (run, observed): (&RunRecord, &Observation),
-    (screen, show): (Screen, &mut Show),
+    run: &RunRecord,
+    observed: &Observation,
+    screen: Screen,
+    show: &mut Show,
 ) -> Tried {
     let mut tried = Tried::default();
     if let Some(trial) = trial {
@@ -184,7 +205,8 @@ async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
 /// The confirmation and the trial take time, in which a pod can restart with the new version.
 async fn check_plan_is_current<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
-    (run, planned): (&RunRecord, &Observation),
+    run: &RunRecord,
+    planned: &Observation,
 ) -> Option<Finding> {
     let now = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
     irreversible::may_outrun_snapshot(run, planned, &now).then(|| {

@@ -3,6 +3,7 @@
 mod after_stop;
 mod chart_values;
 mod confirm;
+mod key_files;
 mod last_checks;
 mod last_result;
 mod namespaces;
@@ -257,46 +258,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                     Either::Left((prepared, _)) => prepared?,
                     Either::Right((why, _)) => return Err(Exit::Stopped(why)),
                 };
-            let set = reading
-                .first
-                .observed
-                .user_managed()
-                .and(reading.first.observed.voters.known())
-                .cloned();
-            match work {
-                Work::Nothing(why) => {
-                    show.result.message = show.result.run.is_none().then_some(why);
-                }
-                Work::EndPause(pause) => {
-                    let has_pending_spec = self.has_pending_spec(&reading.first);
-                    show.result.message =
-                        Some(self.end_pause(&pause, &reading.first.observed).await?);
-                    // The operator now restarts the pods for that change, so their state says nothing.
-                    if !has_pending_spec {
-                        self.verify_after(Done::PauseEnded, show).await?;
-                    }
-                }
-                Work::Relabel(relabeling) => {
-                    let update = Box::pin(self.relabel(&reading.first.cluster, &relabeling));
-                    show.result.message = Some(show.during(update).await?);
-                    self.verify_after(Done::Relabeled, show).await?;
-                }
-                Work::Run(run) => {
-                    if Box::pin(self.perform_run(run, reading.first, show)).await? == Next::Choose {
-                        continue;
-                    }
-                }
+            if Box::pin(self.perform(work, &reading, show)).await? == Next::Finish {
+                Box::pin(self.remove_helper_pods(&reading)).await;
+                return Ok(());
             }
-            if let Some(set) = set.filter(|_| !self.request.dry_run) {
-                let kubernetes = &self.session.kubernetes;
-                Box::pin(data_version::remove_leftovers(
-                    kubernetes.kube.as_ref(),
-                    &kubernetes.clock,
-                    &set,
-                ))
-                .await;
-            }
-            return Ok(());
         }
         let why = "the servers keep failing and recovering, or their template or configuration \
                    keeps changing";

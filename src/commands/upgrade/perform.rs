@@ -6,7 +6,7 @@ use crate::{
     commands::{
         output::show::Show,
         pause::{self, end_pause},
-        preflight::first_observation::FirstObservation,
+        preflight::{first_observation::FirstObservation, reading::Reading},
     },
     decide::{
         diagnosis::restore_path::restorable,
@@ -14,11 +14,11 @@ use crate::{
         operator::rendering,
         run_choice::{
             Goal, later_commit,
-            work::{Relabeling, Run},
+            work::{Relabeling, Run, Work},
         },
     },
     engine::{
-        End, Engine,
+        End, Engine, data_version,
         unrecorded::{self, Failure},
     },
     error::Error,
@@ -41,10 +41,53 @@ enum RunEnd {
 }
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
-    pub(super) async fn perform_run(
+    pub(super) async fn perform(
+        &self,
+        work: Work,
+        reading: &Reading,
+        show: &mut Show,
+    ) -> Result<Next, Exit> {
+        let first = &reading.first;
+        match work {
+            Work::Run(run) => return Box::pin(self.perform_run(run, first, show)).await,
+            Work::Nothing(why) => show.result.message = show.result.run.is_none().then_some(why),
+            Work::EndPause(_) if self.request.dry_run => {
+                let why = "nothing to upgrade; without --dry-run, this command ends the pause";
+                show.result.message = Some(why.to_owned());
+            }
+            Work::EndPause(pause) => {
+                let has_pending_spec = self.has_pending_spec(first);
+                show.result.message = Some(self.end_pause(&pause, &first.observed).await?);
+                // The operator now restarts the pods for that change, so their state says nothing.
+                if !has_pending_spec {
+                    self.verify_after(Done::PauseEnded, show).await?;
+                }
+            }
+            Work::Relabel(relabeling) => {
+                let update = Box::pin(self.relabel(&first.cluster, &relabeling));
+                show.result.message = Some(show.during(update).await?);
+                self.verify_after(Done::Relabeled, show).await?;
+            }
+        }
+        Ok(Next::Finish)
+    }
+
+    /// Removes the pods that an interrupted command has created to read a volume.
+    pub(super) async fn remove_helper_pods(&self, reading: &Reading) {
+        let observed = &reading.first.observed;
+        if self.request.dry_run || observed.user_managed().is_none() {
+            return;
+        }
+        let kubernetes = &self.session.kubernetes;
+        if let Some(set) = observed.voters.known() {
+            data_version::remove_leftovers(kubernetes.kube.as_ref(), &kubernetes.clock, set).await;
+        }
+    }
+
+    async fn perform_run(
         &self,
         run: Run,
-        first: FirstObservation,
+        first: &FirstObservation,
         show: &mut Show,
     ) -> Result<Next, Exit> {
         let (is_cure, earlier) = (run.record.is_cure(), show.result.run.clone());
@@ -67,21 +110,21 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     async fn run_engine(
         &self,
         run: Run,
-        first: FirstObservation,
+        first: &FirstObservation,
         namespaces: &[NamespaceSeal],
         show: &mut Show,
     ) -> Result<RunEnd, Exit> {
         let (flags, session) = (&self.request.change.run, self.session);
 
         self.begun.notify_one();
-        let pause = first.cluster.pause_requested;
+        let pause = first.cluster.pause_requested.clone();
         let suggestions = show.suggestions.clone();
         let engine = Engine {
             ports: session.ports(),
             events: self.events.shared(),
             stop: self.stop.clone(),
             run: *run.record,
-            record_before: first.cluster.run,
+            record_before: first.cluster.run.clone(),
             resumed: run.resumed,
             repeats_failed_step_down: matches!(self.request.goal, Goal::Resume { .. }),
             driver_change: self.request.driver_change,
@@ -173,7 +216,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 
     /// Whether the spec has a change that the operator applies once it is unpaused.
-    pub(super) fn has_pending_spec(&self, first: &FirstObservation) -> bool {
+    fn has_pending_spec(&self, first: &FirstObservation) -> bool {
         let voters = first.observed.voters.known();
         !self
             .session
@@ -186,7 +229,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 
     /// Returns the result's message.
-    pub(super) async fn end_pause(
+    async fn end_pause(
         &self,
         pause: &PauseRequest,
         observed: &Observation,
@@ -207,11 +250,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 
     /// Updates the labels, and ends the cluster's pause as a run would. Returns the result's message.
-    pub(super) async fn relabel(
-        &self,
-        cluster: &Cluster,
-        relabeling: &Relabeling,
-    ) -> Result<String, Error> {
+    async fn relabel(&self, cluster: &Cluster, relabeling: &Relabeling) -> Result<String, Error> {
         let (kubernetes, run) = (&self.session.kubernetes, &relabeling.run);
         let revision = run.target.revision.as_deref().unwrap_or_default();
         let updated = unrecorded::relabel(

@@ -4,6 +4,7 @@
 use super::{
     Exit, Upgrade,
     confirm::{ask_about_doubts, ask_for_consent},
+    key_files,
     last_checks::Validity,
     perform::failed,
     plan,
@@ -14,7 +15,7 @@ use crate::{
         connect::session::refuse_migration,
         output::show::Show,
         preflight::{
-            evaluation::{Checked, check},
+            evaluation::{Checked, Evaluation, check},
             first_observation::FirstObservation,
             pending,
             reading::Reading,
@@ -46,48 +47,60 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     pub(super) async fn prepare(&self, show: &mut Show) -> Result<(Reading, Work), Exit> {
         let mut may_repeat = true;
         loop {
-            let (reading, work) = Box::pin(self.choose(show)).await?;
-            let work = match work {
-                Work::Run(run) => {
-                    Box::pin(self.check_and_confirm(run, &reading, may_repeat, show)).await?
-                }
-                work => {
-                    Box::pin(self.check_without_run(&work, &reading, show)).await?;
-                    Some(work)
-                }
+            let mut reading = Box::pin(self.read(show)).await?;
+            let mut work = Box::pin(self.choose(&mut reading, show)).await?;
+            let Work::Run(run) = &mut work else {
+                Box::pin(self.check_without_run(&work, &reading, show)).await?;
+                return Ok((reading, work));
             };
-            match work {
-                None => may_repeat = false,
-                Some(Work::EndPause(_)) if self.request.dry_run => {
-                    let why = "nothing to upgrade; without --dry-run, this command ends the pause";
-                    return Ok((reading, Work::Nothing(why.to_owned())));
-                }
-                Some(work) => return Ok((reading, work)),
+            let checked = Box::pin(self.check(run, &reading, show)).await?;
+            let is_outdated = may_repeat && has_pod_started(run, &reading, &checked.evaluation);
+            if !is_outdated
+                && Box::pin(self.confirm(run, checked, may_repeat, show)).await?
+                    == Validity::Current
+            {
+                return Ok((reading, work));
             }
+            may_repeat = false;
         }
     }
 
-    async fn choose(&self, show: &mut Show) -> Result<(Reading, Work), Exit> {
-        let (request, session) = (self.request, self.session);
-        refuse_migration(&session.cluster)?;
-        let purpose = if request.dry_run {
-            Purpose::DryRun
-        } else {
-            session.kubernetes.kube.start_watches();
-            Purpose::Perform
-        };
-        let aim = Aim {
-            goal: &request.goal,
-            driver_change: request.driver_change,
+    fn aim(&self) -> Aim<'_> {
+        Aim {
+            goal: &self.request.goal,
+            driver_change: self.request.driver_change,
             policy: &self.policy,
-            purpose,
-        };
+            purpose: if self.request.dry_run {
+                Purpose::DryRun
+            } else {
+                Purpose::Perform
+            },
+        }
+    }
+
+    async fn read(&self, show: &Show) -> Result<Reading, Error> {
+        let session = self.session;
+        refuse_migration(&session.cluster)?;
+        if !self.request.dry_run {
+            session.kubernetes.kube.start_watches();
+        }
         let mut first = Box::pin(FirstObservation::take(session, &self.nonce)).await?;
         // The run that follows a cure shares its ID and its recording.
         first.run_id = show.result.run.clone().unwrap_or(first.run_id);
-        let mut reading = Box::pin(Reading::take(session, first, aim, None)).await?;
+        Box::pin(Reading::take(session, first, self.aim(), None)).await
+    }
+
+    /// Two facts need a write before they can be read, so a dry run chooses without them.
+    async fn choose(&self, reading: &mut Reading, show: &mut Show) -> Result<Work, Exit> {
+        let session = self.session;
+        let aim = self.aim();
+        let may_write = aim.purpose == Purpose::Perform;
+        if may_write && Box::pin(key_files::refresh(&session.kubernetes, reading)).await {
+            Box::pin(reading.read(session, aim, None)).await?;
+        }
         let mut work = reading.next_work(aim);
-        if let (Ok(Work::Run(run)), Purpose::Perform) = (&work, purpose)
+        if may_write
+            && let Ok(Work::Run(run)) = &work
             && reading.lacks_data_version(run)
         {
             let read = reading.read_volumes(session, (&self.events, &self.nonce), run);
@@ -100,11 +113,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
         match (work, &session.no_trust) {
             // The checks of a run report a missing CA, together with any other failure.
-            (Ok(work @ Work::Run(_)), _) | (Ok(work), None) => Ok((reading, work)),
+            (Ok(work @ Work::Run(_)), _) | (Ok(work), None) => Ok(work),
             (Ok(_) | Err(Refused::Invalid(_) | Refused::WithoutRaft(..)), Some(error)) => {
                 Err(error.repeated().into())
             }
-            (Err(refused), _) => Err(Box::pin(self.refuse(refused, &reading, show)).await),
+            (Err(refused), _) => Err(Box::pin(self.refuse(refused, reading, show)).await),
         }
     }
 
@@ -179,50 +192,48 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         Ok(())
     }
 
-    /// Returns `None` if a pod has become Ready or the input has changed during the checks, so that other work may be due.
-    async fn check_and_confirm(
-        &self,
-        mut run: Run,
-        reading: &Reading,
-        may_repeat: bool,
+    async fn check<'r>(
+        &'r self,
+        run: &mut Run,
+        reading: &'r Reading,
         show: &mut Show,
-    ) -> Result<Option<Work>, Exit> {
-        let (request, session, first) = (self.request, self.session, &reading.first);
-        let (pending, cluster) = (&reading.evidence.pending, &first.cluster.reference);
+    ) -> Result<Checked<'r, T, C>, Error> {
+        let request = self.request;
+        let cluster = &reading.first.cluster.reference;
         show.suggestions.own = Some(UpgradeLine::of(&run.record, cluster).opening_command());
         verify::record(&request.change.verify, &mut run.record, cluster)?;
-        if run.record.snapshot.is_none() {
-            // A cure has saved it before its first change.
-            run.record.snapshot.clone_from(&show.result.snapshot);
-        }
-        let mut checked = Box::pin(check(
-            session,
-            request.options(&self.policy, session),
-            reading,
-            &mut run,
-        ))
-        .await;
-        if let Some(trial) = checked.trial.as_ref().filter(|_| request.dry_run) {
+        run.keep_snapshot_of_cure(show.result.snapshot.as_ref());
+        let options = request.options(&self.policy, self.session);
+        let mut checked = Box::pin(check(self.session, options, reading, run)).await;
+        if request.dry_run
+            && let Some(trial) = &checked.trial
+        {
             let obstacles = Box::pin(trial.obstacles()).await;
             finding::update(&mut checked.evaluation.findings, obstacles);
         }
+        Ok(checked)
+    }
+
+    /// Shows the findings and the plan, asks for consent, and runs the checks that need it.
+    async fn confirm(
+        &self,
+        run: &mut Run,
+        mut checked: Checked<'_, T, C>,
+        may_repeat: bool,
+        show: &mut Show,
+    ) -> Result<Validity, Exit> {
+        let request = self.request;
+        let reading = checked.checks.reading;
+        let pending = &reading.evidence.pending;
         let mut doubts = Vec::new();
         if checked.checks.intent.is_asked {
             doubts = doubt::take_for_prompt(&mut checked.evaluation.findings);
         }
-        let (findings, observed) = (
-            &checked.evaluation.findings,
-            &checked.evaluation.survey.observed,
-        );
-        let needs_flags = lacks_only_flags(findings);
-        let has_started =
-            !run.resumed && !are_pods_ready(&first.observed) && are_pods_ready(observed);
-        if may_repeat && has_started && needs_flags && first.observed.user_managed().is_some() {
-            return Ok(None);
-        }
-        let plan = plan::of(request, &run, &checked);
-        let warning = next_restart(pending, observed, &run.record, needs_flags);
-        let refused = self.preflight_error(&plan, findings, warning.clone(), show)?;
+        let findings = &checked.evaluation.findings;
+        let observed = &checked.evaluation.survey.observed;
+        let plan = plan::of(request, run, &checked);
+        let warning = next_restart(pending, observed, &run.record, lacks_only_flags(findings));
+        let refused = self.preflight_error(&plan, findings, warning, show)?;
         if request.dry_run {
             if refused.is_none() {
                 show.suggestions.own = None;
@@ -242,31 +253,37 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         // Finish printing the findings and the plan before the prompt appears.
         show.settle();
         Exit::unless_given(
-            ask_about_doubts(request, session, &doubts, &mut run.record).await?,
+            ask_about_doubts(request, self.session, &doubts, run).await?,
             show,
         )?;
-        let given = ask_for_consent(request, session, &mut run, observed).await?;
-        Exit::unless_given(given, show)?;
-        let Checked {
-            checks,
-            evaluation,
-            trial,
-        } = checked;
-        // The user has just accepted that the trial cannot run.
-        let trial = trial.filter(|_| !doubts.iter().any(|it| it.waiver() == waiver()));
-        let last_checks = self.run_last_checks(
-            (&checks, evaluation, trial.as_ref()),
-            (&mut run.record, &plan),
-            may_repeat,
+        Exit::unless_given(
+            ask_for_consent(request, self.session, run, observed).await?,
             show,
-        );
-        if Box::pin(last_checks).await? == Validity::Outdated {
-            return Ok(None);
+        )?;
+        if doubts.iter().any(|it| it.waiver() == waiver()) {
+            // The user has just accepted that the trial cannot run.
+            checked.trial = None;
         }
-        let role = pending.lacks_permission().then(|| print_role(cluster));
-        show.result.advise(Vec::from_iter(role));
-        Ok(Some(Work::Run(run)))
+        let validity =
+            Box::pin(self.run_last_checks(checked, run, &plan, may_repeat, show)).await?;
+        if validity == Validity::Current {
+            let role = pending
+                .lacks_permission()
+                .then(|| print_role(&plan.cluster));
+            show.result.advise(Vec::from_iter(role));
+        }
+        Ok(validity)
     }
+}
+
+/// Whether a pod of a chart cluster has become Ready during the checks, so that other work may be due.
+fn has_pod_started(run: &Run, reading: &Reading, evaluation: &Evaluation) -> bool {
+    let before = &reading.first.observed;
+    !run.resumed
+        && before.user_managed().is_some()
+        && !are_pods_ready(before)
+        && are_pods_ready(&evaluation.survey.observed)
+        && lacks_only_flags(&evaluation.findings)
 }
 
 fn are_pods_ready(observed: &Observation) -> bool {

@@ -19,7 +19,10 @@ use crate::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
         preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
-        run_choice::{Goal, choose_on_any_storage, later_commit, unattended, work::Work},
+        run_choice::{
+            Goal, choose_on_any_storage, later_commit, next::restart_to_check, unattended,
+            work::Work,
+        },
         trial,
     },
     engine::examine::Occasion,
@@ -184,13 +187,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// `None` if no restart could be chosen.
     async fn check_next_change(&self, reading: &Reading) -> Result<Option<Evaluation>, Error> {
         let observed = &reading.first.observed;
-        let restart = choose_on_any_storage(
-            &Goal::Restart,
-            DriverChange::None,
-            &reading.first.beginning(),
-        );
-        let mut run = match restart.map(Work::from) {
-            Ok(Work::Run(run)) => run,
+        let mut run = match restart_to_check(DriverChange::None, &reading.first.beginning()) {
+            Ok(Some(run)) => run,
             Err(refusal) if changed_again(observed, &reading.evidence.pending).is_none() => {
                 return Err(refusal.into());
             }

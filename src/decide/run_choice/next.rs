@@ -1,9 +1,11 @@
 //! Chooses what a command does next. `upgrade`, its dry run, `preflight` and `status` all ask [`next_work`].
 
 use super::{
-    Beginning, Goal, Refusal, cure, pause_to_end, pending, require_raft, unattended,
-    work::{Aim, Facts, Purpose, Refused, Work},
+    Beginning, Goal, Refusal, choose_on_any_storage, cure, pause_to_end, pending, require_raft,
+    unattended,
+    work::{Aim, Facts, Purpose, Refused, Run, Work},
 };
+use crate::model::intent::DriverChange;
 
 pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused> {
     let beginning = &facts.beginning;
@@ -39,6 +41,21 @@ pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused>
         }
     }
     Ok(work)
+}
+
+/// The restart whose checks show whether the next change could be applied. It is never performed.
+pub(crate) fn restart_to_check(
+    driver_change: DriverChange,
+    beginning: &Beginning<'_>,
+) -> Result<Option<Run>, Refusal> {
+    match Work::from(choose_on_any_storage(
+        &Goal::Restart,
+        driver_change,
+        beginning,
+    )?) {
+        Work::Run(run) => Ok(Some(run)),
+        _ => Ok(None),
+    }
 }
 
 /// Refuses the work that the storage or a pause rules out.

@@ -12,7 +12,8 @@ use crate::model::{
     names::{PodName, PodRef},
     pause::PauseRequest,
     pending_change::LabelChanges,
-    record::RunRecord,
+    record::{RunRecord, SnapshotRecord},
+    waiver::Waiver,
 };
 
 /// What a command asks for.
@@ -135,6 +136,18 @@ impl Run {
             resumed,
             checked: CheckedInput::default(),
         }
+    }
+
+    /// Takes over the snapshot that a cure of the same command has saved before its first change.
+    pub(crate) fn keep_snapshot_of_cure(&mut self, saved: Option<&SnapshotRecord>) {
+        if self.record.snapshot.is_none() {
+            self.record.snapshot = saved.cloned();
+        }
+    }
+
+    /// Stores what the user has accepted at a prompt, so that `resume` does not ask again.
+    pub(crate) fn accept(&mut self, waiver: Waiver) {
+        self.record.waivers.push(waiver);
     }
 }
 
