@@ -61,7 +61,7 @@ impl Preflight<'_> {
             Subject::Run => Restart::ByRun,
             Subject::Manifests(set) if set.refusal(self).is_some() => Restart::ByRun,
             Subject::Manifests(set) if set.scales(self) => Restart::ByScaling,
-            _ if seal::refuses_to_leave_shamir(preflight) => Restart::ByUser,
+            _ if seal::refuses_to_leave_shamir(self) => Restart::ByUser,
             Subject::Manifests(_)
                 if pending.restarts() == 0 && pending.doubt().is_none() && !is_trial_forced =>
             {
