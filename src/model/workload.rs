@@ -198,7 +198,7 @@ pub struct Pod {
     /// Whether the pod's spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
     pub plain_http: bool,
     /// The latest finished run of each container that should keep running.
-    pub(crate) exits: Vec<LastExit>,
+    pub exits: Vec<LastExit>,
     /// Whether a required anti-affinity keeps the pod away from the other servers.
     pub needs_own_node: bool,
     /// Whether another container runs beside the server.
@@ -323,7 +323,7 @@ pub enum ContainerState {
 
 /// The latest finished run of a container that should keep running.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LastExit {
+pub struct LastExit {
     pub(crate) container: String,
     pub(crate) is_server: bool,
     /// How often the container has exited in this pod.
