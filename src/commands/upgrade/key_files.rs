@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
-use crate::{commands::{connect::session::KubeSession, preflight::reading::Reading}, decide::{assessment::assess, facts::cure}, model::{assessment::ProblemId, pending_change::PendingChange}, ports::{Clock, within}};
+use crate::{
+    commands::{connect::session::KubeSession, preflight::reading::Reading},
+    decide::{assessment::assess, facts::cure},
+    model::{assessment::ProblemId, pending_change::PendingChange},
+    ports::{Clock, within},
+};
 
 /// How long the kubelet takes to update the volumes of a pod that has changed.
 const MOUNTED: Duration = Duration::from_secs(5);

@@ -3,7 +3,18 @@
 use std::{path::PathBuf, time::Duration};
 
 use super::Subject;
-use crate::{decide::facts::limits::START_TIMEOUT, model::{endpoint::Caller, intent::{OrderChoice, StepDownVia}, names::ClusterRef, one_way_limit::OneWayLimit, trial::TrialMode, version_data::VersionData, waiver::Waiver}};
+use crate::{
+    decide::facts::limits::START_TIMEOUT,
+    model::{
+        endpoint::Caller,
+        intent::{OrderChoice, StepDownVia},
+        names::ClusterRef,
+        one_way_limit::OneWayLimit,
+        trial::TrialMode,
+        version_data::VersionData,
+        waiver::Waiver,
+    },
+};
 
 /// The flags and the identity of a command, as far as the checks and the run depend on them.
 #[derive(Debug, Clone)]

@@ -15,6 +15,7 @@ mod version_data;
 mod waivers;
 mod workload;
 
+use super::{Intent, check, evaluate};
 use std::time::Duration;
 
 use crate::{
@@ -25,12 +26,12 @@ use crate::{
     },
     model::{
         action::Action,
+        assessment::Assessment,
         blue_green::{BlueGreenPhase, BlueGreenStatus},
         cluster::OperationLock,
         evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
-        intent::{Intent, OrderChoice, StepDownVia},
         record::RunRecord,
         survey::{DryRun, Login, Permission, Survey},
         waiver::Waiver,

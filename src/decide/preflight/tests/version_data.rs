@@ -1,9 +1,12 @@
 //! The checks that use the version data.
 
 use super::*;
-use crate::model::{
-    version::Version,
-    version_data::{VersionData, tests::with_rows},
+use crate::{
+    decide::preflight::check,
+    model::{
+        version::Version,
+        version_data::{VersionData, tests::with_rows},
+    },
 };
 
 fn upgrade(from: &str, to: &str) -> Healthy {
