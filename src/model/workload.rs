@@ -150,7 +150,7 @@ impl fmt::Display for UpdateStrategy {
 }
 
 /// One pod of a StatefulSet.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub struct Pod {
     /// Name and UID.
@@ -322,7 +322,7 @@ pub enum ContainerState {
 }
 
 /// The latest finished run of a container that should keep running.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LastExit {
     pub(crate) container: String,
     pub(crate) is_server: bool,
