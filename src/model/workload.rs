@@ -14,7 +14,7 @@ use super::{
 };
 
 /// One StatefulSet of the cluster and the pods it owns.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[expect(
     clippy::struct_excessive_bools,
     reason = "what was seen, each by itself"
